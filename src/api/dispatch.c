@@ -253,7 +253,7 @@ static void admit(struct api_call *call)
     } else if (has_other_origin(http)) {
         api_fail(call, ERROR_FORBIDDEN, "Forbidden Origin header value");
     } else if ((result != ROUTE_NO_MEMORY && check_caller(call, &error) != ERROR_NONE) ||
-               https_check_share(call, &error) != ERROR_NONE) {
+               https_check_quota(call, &error) != ERROR_NONE) {
         response_error(call, &error);
     } else if (strcmp(http->method, "OPTIONS") == 0) {
         http_respond(http, 200, NULL, 0, NULL, 0);

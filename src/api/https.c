@@ -419,7 +419,7 @@ bool https_has_client(const struct api *api, const char *fingerprint)
            event_sockets_count(&api->event_sockets, fingerprint) > 0;
 }
 
-int https_check_share(const struct api_call *call, struct error *error)
+int https_check_quota(const struct api_call *call, struct error *error)
 {
     const struct https *https = call->api->https;
 

@@ -36,7 +36,7 @@ void https_close_client(struct api *api, const char *fingerprint);
 bool https_has_client(const struct api *api, const char *fingerprint);
 
 /* ERROR_UNAVAILABLE: CALL is one request too many of a restricted certificate. */
-MUST_CHECK int https_check_share(const struct api_call *call, struct error *error);
+MUST_CHECK int https_check_quota(const struct api_call *call, struct error *error);
 
 /* The connections of remote clients. */
 void https_get_metrics(const struct api *api, struct tunnel_metrics *ret_metrics);

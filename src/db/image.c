@@ -44,7 +44,7 @@ struct db_image {
     atomic_uint n_references;
     uint64_t number;
     uint64_t lineage;
-    uint64_t digest; /* The sum of share_of() for all pages. */
+    uint64_t digest; /* The sum of hash_page() for all pages. */
     size_t page_size;
     size_t n_pages;
     size_t n_leaves;
@@ -153,17 +153,17 @@ static uint32_t sum_of(const struct page *page)
 
 /* Returns what a page adds to the digest. A page of zeros counts like one that was never written,
  * because a snapshot of the engine doesn't tell them apart. Each step is reversible, so another
- * checksum or number always gives another share. */
-static uint64_t share_of(uint32_t sum, size_t number)
+ * checksum or number always gives another hash. */
+static uint64_t hash_page(uint32_t sum, size_t number)
 {
-    uint64_t share;
+    uint64_t hash;
 
     if (sum == 0) {
         return 0;
     }
-    share = ((uint64_t)number << 32 | sum) * UINT64_C(0x9e3779b97f4a7c15);
-    share = (share ^ share >> 32) * UINT64_C(0x9e3779b97f4a7c15);
-    return share ^ share >> 32;
+    hash = ((uint64_t)number << 32 | sum) * UINT64_C(0x9e3779b97f4a7c15);
+    hash = (hash ^ hash >> 32) * UINT64_C(0x9e3779b97f4a7c15);
+    return hash ^ hash >> 32;
 }
 
 static const struct page *find_page(const struct db_image *image, size_t number)
@@ -173,12 +173,12 @@ static const struct page *find_page(const struct db_image *image, size_t number)
     return leaf == NULL ? NULL : leaf->pages[(number - 1) % LEAF_PAGES];
 }
 
-static uint64_t add_shares(const struct db_image *image)
+static uint64_t add_hashes(const struct db_image *image)
 {
     uint64_t digest = 0;
 
     for (size_t number = 1; number <= image->n_pages; number++) {
-        digest += share_of(sum_of(find_page(image, number)), number);
+        digest += hash_page(sum_of(find_page(image, number)), number);
     }
     return digest;
 }
@@ -198,7 +198,7 @@ static char *set_page(struct db_image *image, size_t number, const void *data)
     memcpy(page->data, data, image->page_size);
     page->sum = sum_page(image->page_size, number, page->data);
     place = &leaf->pages[(number - 1) % LEAF_PAGES];
-    image->digest += share_of(page->sum, number) - share_of(sum_of(*place), number);
+    image->digest += hash_page(page->sum, number) - hash_page(sum_of(*place), number);
     unref_page(*place);
     *place = page;
     return page->data;
@@ -282,7 +282,7 @@ static bool drop_cut_pages(struct db_image *image)
         unref_page(last->pages[i]);
         last->pages[i] = NULL;
     }
-    image->digest = add_shares(image);
+    image->digest = add_hashes(image);
     return last != NULL;
 }
 
@@ -372,7 +372,7 @@ uint64_t db_image_digest_of(const struct db_pages *pages)
         const char *page = pages->pages[number - 1];
 
         if (page != NULL) {
-            digest += share_of(sum_page(pages->page_size, number, page), number);
+            digest += hash_page(sum_page(pages->page_size, number, page), number);
         }
     }
     return digest;

@@ -41,7 +41,7 @@ static const struct db_stmt add = {
     .n_params = 9,
 };
 
-static const struct db_stmt add_to_share = {
+static const struct db_stmt add_to_quota = {
     .name = "store_changes.create_in_share",
     .sql = "INSERT INTO store_changes (revision, position, events_size, changes_size, packed,"
            " routine_position, logged_at, formers_size, formers, project, project_position)"
@@ -111,9 +111,9 @@ static const struct db_stmt find_part = {
     .n_columns = 1,
 };
 
-/* Has the parameters of PRUNE() with the size of a share, and the last revision that may go. The names
- * come from the log's own index, because a project may be gone or renamed. */
-static const struct db_stmt prune_shares = {
+/* Has the parameters of PRUNE() with the size of a quota, and the last revision that may go. The
+ * names come from the log's own index, because a project may be gone or renamed. */
+static const struct db_stmt prune_quotas = {
     .name = "store_changes.prune_shares",
     .sql = "DELETE FROM store_changes WHERE revision IN (WITH RECURSIVE shares (name) AS ("
            "SELECT min(project) FROM store_changes WHERE project IS NOT NULL UNION ALL"
@@ -150,7 +150,7 @@ int change_log_add(struct db_tx *tx, int64_t schema, const struct change_entry *
 {
     const int64_t size = (int64_t)change_entry_size(entry);
     const bool is_routine = entry->events_size == 0;
-    const struct db_stmt *stmt = entry->project != NULL          ? &add_to_share
+    const struct db_stmt *stmt = entry->project != NULL          ? &add_to_quota
                                  : schema >= SCHEMA_WITH_FORMERS ? &add
                                                                  : &add_without_formers;
     struct buffer packed = {0};
@@ -390,7 +390,7 @@ int change_log_prune(struct db_tx *tx, int64_t schema, size_t size, int64_t *thi
     const struct db_value params[] = {db_integer(PRUNE_ROWS_MAX), db_integer((int64_t)size),
                                       db_integer(PRUNE_SIZE_MAX), db_integer(*thinned)};
     const bool keeps_users = schema >= SCHEMA_WITH_FORMERS;
-    struct db_exec_result of_shares = {.rows_affected = 0};
+    struct db_exec_result of_quotas = {.rows_affected = 0};
     struct db_exec_result result;
     int64_t last = *thinned;
     int rv = keeps_users ? query_revision(tx, &find_part, params, &last, error) : ERROR_NONE;
@@ -403,18 +403,18 @@ int change_log_prune(struct db_tx *tx, int64_t schema, size_t size, int64_t *thi
 
         rv = db_exec(tx, &prune_routine, part, &result, error);
     }
-    if (rv == ERROR_NONE && schema >= SCHEMA_WITH_SHARES) {
-        const struct db_value share[] = {params[0],
-                                         db_integer((int64_t)size / CHANGE_SHARE_DIVISOR),
+    if (rv == ERROR_NONE && schema >= SCHEMA_WITH_QUOTAS) {
+        const struct db_value quota[] = {params[0],
+                                         db_integer((int64_t)size / CHANGE_QUOTA_DIVISOR),
                                          params[2], db_integer(last)};
 
-        rv = db_exec(tx, &prune_shares, share, &of_shares, error);
+        rv = db_exec(tx, &prune_quotas, quota, &of_quotas, error);
     }
     if (rv == ERROR_NONE) {
         rv = db_exec(tx, keeps_users ? &prune : &prune_any, params, &result, error);
     }
     if (rv == ERROR_NONE) {
-        *ret_done = last == *thinned && result.rows_affected == 0 && of_shares.rows_affected == 0;
+        *ret_done = last == *thinned && result.rows_affected == 0 && of_quotas.rows_affected == 0;
         *thinned = last;
     }
     return rv;

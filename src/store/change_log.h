@@ -1,13 +1,12 @@
 /* change_log.h - the table store_changes: what each revision changed.
  *
- * A revision has one row, which is written in the transaction of its changes. So the newest rows are
- * consecutive and end with the store's revision. Only old rows are deleted (retention.h).
+ * A revision has one row, which is written in the transaction of its changes. So the newest rows
+ * are consecutive and end with the store's revision. Only old rows are deleted (retention.h).
  *
  * A user's write has events. An entry without any is "routine": a move of an address, for example.
- * A tenant's entry counts in the *share* of its project. Routine entries, the entries of each project, and
- * all others displace only their own kind, so the older part of the log has gaps. SCHEMA is the
- * database's version.
- * Errors are those of db/tx.h. */
+ * A tenant's entry counts in the *quota* of its project. Routine entries, the entries of each
+ * project, and all others displace only their own kind, so the older part of the log has gaps.
+ * SCHEMA is the database's version. Errors are those of db/tx.h. */
 #ifndef LBSTATE_STORE_CHANGE_LOG_H
 #define LBSTATE_STORE_CHANGE_LOG_H
 
@@ -22,8 +21,8 @@
 #define CHANGE_PAGE_SIZE        ((size_t)64 * 1024)
 #define CHANGE_PAGE_ENTRIES_MAX 256
 
-/* The share of a project is the size of the log divided by this. */
-#define CHANGE_SHARE_DIVISOR 16
+/* The quota of a project is the size of the log divided by this. */
+#define CHANGE_QUOTA_DIVISOR 16
 
 struct change_entry {
     int64_t revision;
@@ -34,7 +33,7 @@ struct change_entry {
     /* Of the functions that read, only change_log_get_older() sets these two. */
     struct changes formers; /* See change_former.h. Empty if they weren't kept. */
     int64_t logged_at_s;    /* Of a routine entry: seconds since 1970; 0: unknown. */
-    /* Only for change_log_add(): the project of a tenant's entry, or NULL. Needs SCHEMA_WITH_SHARES. */
+    /* Only for change_log_add(): the project of a tenant's entry, or NULL. Needs SCHEMA_WITH_QUOTAS. */
     const char *project;
 };
 
@@ -75,11 +74,10 @@ MUST_CHECK int change_log_find_oldest(struct db_tx *tx, int64_t *ret_revision, s
  * administrator has added a trigger. The result is the same in a whole lineage of images. */
 MUST_CHECK int change_log_is_complete(struct db_tx *tx, bool *ret_is_complete, struct error *error);
 
-/* Deletes some of the entries that aren't among the newest SIZE bytes. An administrator's entry stays until
- * SIZE bytes of such entries are newer. So does a tenant's, while it is within its project's share.
- * Before SCHEMA_WITH_FORMERS none stays.
- * *RET_DONE: there were none. No routine entry up to the revision *THINNED is left;
- * it is 0 in the first call. */
+/* Deletes some of the entries that aren't among the newest SIZE bytes. An administrator's entry
+ * stays until SIZE bytes of such entries are newer. So does a tenant's, while it is within its
+ * project's quota. Before SCHEMA_WITH_FORMERS none stays. *RET_DONE: there were none. No routine
+ * entry up to the revision *THINNED is left; it is 0 in the first call. */
 MUST_CHECK int change_log_prune(struct db_tx *tx, int64_t schema, size_t size, int64_t *thinned,
                                 bool *ret_done, struct error *error);
 

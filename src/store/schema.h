@@ -23,7 +23,7 @@
 #define SCHEMA_WITH_RIGHTS           5 /* client_certificates; every leader checks rights. */
 #define SCHEMA_WITH_FORMERS          5 /* store_changes.formers and others; projects_starts */
 
-#define SCHEMA_WITH_SHARES 6 /* The columns project and project_position of store_changes */
+#define SCHEMA_WITH_QUOTAS 6 /* The columns project and project_position of store_changes */
 #define SCHEMA_WITH_LEASES 6 /* No table: every leader reads whole leases and reports of health. */
 
 /* No table: every member knows rules/keys/additions.h. */

@@ -110,7 +110,7 @@ MUST_CHECK int store_tx_unwatched(struct store_tx *tx, int64_t *ret_revision, st
 /* Subjects this write to the database's size limit (size_limit.h), although it logs no record. */
 void store_tx_limit(struct store_tx *tx);
 
-/* Counts this write against the share of the history that its first project has (change_log.h). */
+/* Counts this write against the quota of the history that its first project has (change_log.h). */
 void store_tx_ration(struct store_tx *tx);
 
 /* Adds an event of Incus to this request's revision. TEXT is one line of JSON with its line feed. It

@@ -141,13 +141,13 @@ void store_tx_ration(struct store_tx *tx)
     tx->is_rationed = true;
 }
 
-/* Returns the project in whose share of the log ENTRY counts, or NULL. */
-static const char *find_share(const struct store_tx *tx, const struct change_entry *entry)
+/* Returns the project in whose quota of the log ENTRY counts, or NULL. */
+static const char *find_quota(const struct store_tx *tx, const struct change_entry *entry)
 {
     struct changes changes = entry->changes;
     struct change first;
 
-    return tx->is_rationed && tx->schema >= SCHEMA_WITH_SHARES && entry->events_size > 0 &&
+    return tx->is_rationed && tx->schema >= SCHEMA_WITH_QUOTAS && entry->events_size > 0 &&
                    change_next(&changes, &first)
                ? first.project
                : NULL;
@@ -169,7 +169,7 @@ static int add_entry(struct store_tx *tx, struct error *error)
         MIN(STORE_CHANGES_SIZE_MAX, tx->batch->retention.log_size)) {
         entry.formers = (struct changes){tx->formers.data, tx->formers.size};
     }
-    entry.project = find_share(tx, &entry);
+    entry.project = find_quota(tx, &entry);
     tx->request->changes = (struct changes){copy, entry.changes.size};
     tx->batch->n_logged += change_entry_size(&entry);
     return change_log_add(tx->db, tx->schema, &entry, error);

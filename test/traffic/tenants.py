@@ -1,4 +1,4 @@
-"""One node: a tenant exceeds its share of flows or probes, beside others that must not notice."""
+"""One node: a tenant exceeds its quota of flows or probes, beside others that must not notice."""
 import re
 import socket
 import struct
@@ -108,7 +108,7 @@ def test_tracked_flows(site):
         await_outcomes(site.client, LOUD, 80, {"refused"})
         connections.check()
 
-        print("An administrator's network has no share, although it has traffic.targets.")
+        print("An administrator's network has no quota, although it has traffic.targets.")
         site.node.lbctl("project", "set", "loud", "restricted=false")
         site.await_backends(LOUD, b1)
         await_no_problem(site, FLOWS)
@@ -119,7 +119,7 @@ def test_tracked_flows(site):
             print("In a table that is almost full, a tenant loses its closed flows.")
             site.node.lbctl("project", "set", "loud", "restricted=true")
             wait_for("hundreds of deleted flows", lambda: re.search(
-                r'beyond its share","deleted":\d{3}', site.node.traffic.log.read_text()))
+                r'beyond its quota","deleted":\d{3}', site.node.traffic.log.read_text()))
             assert "ASSURED" not in list_flows(site, LOUD, "--state", "TIME_WAIT")
             connections.check()
 

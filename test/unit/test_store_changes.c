@@ -339,7 +339,7 @@ static void projects_displace_only_their_own_entries(void **state)
                " project_position = CASE WHEN revision > 10 THEN revision / 2 * 100 ELSE position "
                "END"};
     struct db_conn *conn = connect_to_old_rows(*state);
-    struct retention retention = {.log_size = (size_t)500 * CHANGE_SHARE_DIVISOR};
+    struct retention retention = {.log_size = (size_t)500 * CHANGE_QUOTA_DIVISOR};
     struct db_exec_result result;
     enum db_outcome outcome;
     struct error error;

@@ -577,20 +577,20 @@ ROW(CONNTRACK_FILLING_UP, "conntrack_filling_up", FINDING_CAPACITY, SEVERITY_WAR
 /* -- Connections ----------------------------------------------------------- */
 
 ROW(SHARE_OF_FLOWS_USED_UP, "share_of_flows_used_up", FINDING_CONNECTIONS, SEVERITY_ERROR, 0,
-    "reference/rights.md#shares-of-a-node",
-    "The network has used up its share of the node's connections, so new clients are refused",
-    "Find the busy address in `lbctl lb info`, or raise net.netfilter.nf_conntrack_max. The share "
+    "reference/rights.md#quotas-on-a-node",
+    "The network has used up its quota of the node's connections, so new clients are refused",
+    "Find the busy address in `lbctl lb info`, or raise net.netfilter.nf_conntrack_max. The quota "
     "binds the networks of restricted projects")
 ROW(SHARE_OF_DSR_USED_UP, "share_of_dsr_used_up", FINDING_CONNECTIONS, SEVERITY_WARNING, 0,
-    "reference/rights.md#shares-of-a-node",
-    "The network has used up its share of the node's connections, so a change of backends may "
+    "reference/rights.md#quotas-on-a-node",
+    "The network has used up its quota of the node's connections, so a change of backends may "
     "reset new ones",
     "Find the busy address in `lbctl lb info`. If it is a flood, filter it before the nodes, or "
-    "set traffic.allow. The share binds the networks of restricted projects")
+    "set traffic.allow. The quota binds the networks of restricted projects")
 ROW(SHARE_OF_PROBES_USED_UP, "share_of_probes_used_up", FINDING_CONNECTIONS, SEVERITY_WARNING, 0,
-    "reference/rights.md#shares-of-a-node",
-    "The network has used up its share of the node's probes, so its health checks are late",
-    "Raise healthcheck.interval, lower healthcheck.timeout, or remove silent backends. The share "
+    "reference/rights.md#quotas-on-a-node",
+    "The network has used up its quota of the node's probes, so its health checks are late",
+    "Raise healthcheck.interval, lower healthcheck.timeout, or remove silent backends. The quota "
     "binds the networks of restricted projects")
 ROW(DSR_TABLE_FULL, "dsr_table_full", FINDING_CONNECTIONS, SEVERITY_WARNING, 0,
     "reference/dsr.md#limits",

@@ -347,7 +347,7 @@ bool advertisement_closes_missed(const struct vip *vip, const struct catalog_rec
            queue_empty(&vip->advertisement.in_grace_periods) && shares_rank_with_nat(vip, record);
 }
 
-static bool report_kept_share(struct vip *vip, const struct catalog_record *record)
+static bool report_resets(struct vip *vip, const struct catalog_record *record)
 {
     if (!advertisement_closes_missed(vip, record)) {
         return false;
@@ -507,29 +507,29 @@ static void mark_anchor(const struct aggregate *aggregate, const struct vip *upd
 
 /* Stale records alone don't weaken an address: each change of a route's rank moves NAT
  * connections. */
-static enum aggregate_share judge_share(const struct vip *vip, const struct catalog_record *record,
-                                        enum offer_state state)
+static enum serving judge_serving(const struct vip *vip, const struct catalog_record *record,
+                                  enum offer_state state)
 {
     enum offer_rank rank = vip->advertisement.rank;
 
     if (state == OFFER_STATE_PENDING) {
-        return SHARE_PENDING;
+        return SERVING_PENDING;
     }
     /* A withdrawn address lowers the route's rank only if its backends fail on this node alone. */
     if (is_withdrawn(vip)) {
-        return lacks_port(vip, record) || vip->advertisement.outage.gives_way ? SHARE_NONE
-                                                                              : SHARE_WITHDRAWN;
+        return lacks_port(vip, record) || vip->advertisement.outage.gives_way ? SERVING_NONE
+                                                                              : SERVING_WITHDRAWN;
     }
     if (rank == OFFER_NONE) {
-        return SHARE_NONE;
+        return SERVING_NONE;
     }
     /* With NAT the rank doesn't show a lacking port, because a standby has that rank anyway. */
     return is_willing(vip->vips) && rank == get_usual_rank(vip, record) &&
                    !lacks_port(vip, record) &&
                    vip->vips->advertisements.records != RECORDS_OUTDATED &&
                    !vip->advertisement.is_cut_off
-               ? SHARE_FULL
-               : SHARE_WEAK;
+               ? SERVING_FULL
+               : SERVING_WEAK;
 }
 
 /* A record that no node can serve doesn't count for the rank of its route. */
@@ -547,7 +547,8 @@ static void update_offer(struct vip *vip, const struct catalog_record *record,
         mark_anchor(aggregates_leave(&all->aggregates, member), vip);
     }
     if (counts) {
-        aggregates_join(&all->aggregates, member, &route->subnet, judge_share(vip, record, state));
+        aggregates_join(&all->aggregates, member, &route->subnet,
+                        judge_serving(vip, record, state));
         aggregate_describe(member, !record->service->is_direct,
                            vip->advertisement.rank != OFFER_NONE &&
                                vip->advertisement.withdrawal != WITHDRAWAL_AWAITS_OTHERS);
@@ -597,7 +598,7 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
     advertisement->rank = rank;
     if (is_hidden(vip, record)) {
         findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_OFFER_HIDDEN_BY_LO, NULL);
-    } else if (!report_kept_share(vip, record) && !report_dissent(vip, record) &&
+    } else if (!report_resets(vip, record) && !report_dissent(vip, record) &&
                !report_missing_backends(vip) && !report_withdrawal(vip, record) &&
                !report_covered_target(vip, record, route) && !report_subnet(vip, record)) {
         findings_clear(vip->findings, OWNER_ADVERTISEMENT);

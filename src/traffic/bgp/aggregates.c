@@ -27,18 +27,18 @@ const struct aggregate *aggregates_find(const struct aggregates *aggregates,
 /* A pending address keeps an offer from beginning, but a new record must not end an offer. */
 static void choose_rank(struct aggregate *aggregate)
 {
-    if (aggregate->counts[SHARE_WEAK] + aggregate->counts[SHARE_FULL] == 0 ||
-        (aggregate->rank == OFFER_NONE && aggregate->counts[SHARE_PENDING] > 0)) {
+    if (aggregate->counts[SERVING_WEAK] + aggregate->counts[SERVING_FULL] == 0 ||
+        (aggregate->rank == OFFER_NONE && aggregate->counts[SERVING_PENDING] > 0)) {
         aggregate->rank = OFFER_NONE;
     } else {
-        aggregate->rank = aggregate->counts[SHARE_NONE] + aggregate->counts[SHARE_WEAK] == 0
+        aggregate->rank = aggregate->counts[SERVING_NONE] + aggregate->counts[SERVING_WEAK] == 0
                               ? OFFER_PREFERRED
                               : OFFER_STANDBY;
     }
 }
 
 void aggregates_join(struct aggregates *aggregates, struct aggregate_member *member,
-                     const struct ip_subnet *route, enum aggregate_share share)
+                     const struct ip_subnet *route, enum serving serving)
 {
     struct aggregate *aggregate =
         member->aggregate != NULL ? member->aggregate : find(aggregates, route);
@@ -53,13 +53,13 @@ void aggregates_join(struct aggregates *aggregates, struct aggregate_member *mem
         member->aggregate = aggregate;
         queue_init(&member->in_served);
         /* A member that is served at once is from an earlier run, so the route's offer goes on. */
-        aggregate->rank = share >= SHARE_WEAK ? OFFER_STANDBY : aggregate->rank;
+        aggregate->rank = serving >= SERVING_WEAK ? OFFER_STANDBY : aggregate->rank;
     } else {
-        aggregate->counts[member->share]--;
+        aggregate->counts[member->serving]--;
     }
-    member->share = share;
-    aggregate->counts[share]++;
-    if (share < SHARE_WITHDRAWN) {
+    member->serving = serving;
+    aggregate->counts[serving]++;
+    if (serving < SERVING_WITHDRAWN) {
         queue_remove(&member->in_served);
     } else if (queue_empty(&member->in_served)) {
         queue_push(&aggregate->served, &member->in_served);
@@ -89,9 +89,9 @@ struct aggregate *aggregates_leave(struct aggregates *aggregates, struct aggrega
     aggregate_describe(member, false, false);
     member->aggregate = NULL;
     queue_remove(&member->in_served);
-    aggregate->counts[member->share]--;
+    aggregate->counts[member->serving]--;
     if (queue_empty(&aggregate->served) &&
-        aggregate->counts[SHARE_PENDING] + aggregate->counts[SHARE_NONE] == 0) {
+        aggregate->counts[SERVING_PENDING] + aggregate->counts[SERVING_NONE] == 0) {
         hash_table_remove(&aggregates->table, &aggregate->entry);
         free(aggregate);
         return NULL;

@@ -13,12 +13,12 @@
 #include <jansson.h>
 
 /* How well the node serves an address. */
-enum aggregate_share {
-    SHARE_PENDING, /* The node is about to serve the address. */
-    SHARE_NONE,
-    SHARE_WITHDRAWN, /* No backend: it needs no offer, but doesn't lower the rank either. */
-    SHARE_WEAK,
-    SHARE_FULL,
+enum serving {
+    SERVING_PENDING, /* The node is about to serve the address. */
+    SERVING_NONE,
+    SERVING_WITHDRAWN, /* No backend: it needs no offer, but doesn't lower the rank either. */
+    SERVING_WEAK,
+    SERVING_FULL,
 };
 
 struct aggregate {
@@ -30,7 +30,7 @@ struct aggregate {
 
     /* Private. */
     struct hash_entry entry;
-    size_t counts[SHARE_FULL + 1];
+    size_t counts[SERVING_FULL + 1];
     struct queue served; /* The members that are served or withdrawn. */
     bool had_nat;        /* N_NAT was above 0 at the last review. */
     uint64_t needed_us;  /* When another node last needed the route. 0: there was no review yet. */
@@ -41,7 +41,7 @@ struct aggregate_member {
     struct aggregate *aggregate; /* Read-only. NULL: the member is in no aggregate. */
 
     /* Private. */
-    enum aggregate_share share;
+    enum serving serving;
     bool is_nat;
     bool is_needing;
     struct queue in_served;
@@ -59,7 +59,7 @@ void aggregates_close(struct aggregates *aggregates);
 /* Puts MEMBER into the aggregate of ROUTE, or changes its SERVING there. MEMBER must be in no other
  * aggregate. */
 void aggregates_join(struct aggregates *aggregates, struct aggregate_member *member,
-                     const struct ip_subnet *route, enum aggregate_share share);
+                     const struct ip_subnet *route, enum serving serving);
 
 /* Sets how MEMBER, which is in an aggregate, counts in N_NAT and N_NEEDING. */
 void aggregate_describe(struct aggregate_member *member, bool is_nat, bool is_needing);

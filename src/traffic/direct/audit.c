@@ -47,7 +47,7 @@ struct pass {
     int64_t now_s;
     struct audit *audit;
     struct hash_table groups;
-    bool has_excess; /* A service exceeds its share. */
+    bool has_excess; /* A service exceeds its quota. */
     bool lacks_memory;
 };
 

@@ -23,8 +23,8 @@
 #define AUDIT_OVER_LIMIT 262144
 #define AUDIT_QUOTA      16384
 
-/* Beyond this, connections that don't count as open make room, the oldest first. Those of an address
- * within its share stay while another one exceeds it. */
+/* Beyond this, connections that don't count as open make room, the oldest first. Those of an
+ * address within its quota stay while another one exceeds it. */
 #define AUDIT_TIGHT (AUDIT_OVER_LIMIT / 8 * 7)
 
 /* One version of a direct service that the kernel has. */
@@ -49,7 +49,7 @@ int audited_compare(const void *a, const void *b);
 struct audited *audit_find(struct audited *const *services, size_t n_services,
                            const struct note *note);
 
-/* Sets N_ENTRIES of SERVICES. True: one exceeds its share. */
+/* Sets N_ENTRIES of SERVICES. True: one exceeds its quota. */
 bool audit_count(const struct sync_table *sync_table, struct audited *const *services,
                  size_t n_services);
 

@@ -24,8 +24,8 @@
 #define JUDGED_STARTS_MAX 16
 #define RUNNING_MAX       160
 
-/* An address has a share of so many suspected targets, and so has a tenant. Further ones let those of others go
- * first, and leave them as many of the running probes. */
+/* An address has a quota of so many suspected targets, and so has a tenant. Further ones let those
+ * of others go first, and leave them as many of the running probes. */
 #define SHARE 16
 
 /* After a verdict, up to so many other targets of the port are probed. A lone client's next SYN then
@@ -43,7 +43,7 @@
 /* Suspected targets that wait for their probes. */
 struct lane {
     struct queue waiting;
-    struct queue surplus; /* Those beyond the share of their address, or from its source pool. */
+    struct queue surplus; /* Those beyond the quota of their address, or from its source pool. */
     unsigned n_started;   /* In this tick. */
     unsigned n_running;
 };

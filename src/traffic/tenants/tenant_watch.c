@@ -175,7 +175,7 @@ static void log_count(struct tenant_watch *watch)
     }
     if (watch->n_deleted > 0) {
         log_event(LOG_LEVEL_WARNING, "forwarding",
-                  "The table of flows is almost full; deleting flows of a network beyond its share",
+                  "The table of flows is almost full; deleting flows of a network beyond its quota",
                   LOG_INTEGER("deleted", watch->n_deleted));
     }
     watch->has_failed = has_failed;

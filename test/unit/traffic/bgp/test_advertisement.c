@@ -480,10 +480,10 @@ static void test_backends_that_fail_only_here_speak_against_a_withdrawing_node(v
     member = &vips_find(&vips, &address)->advertisement.in_aggregate;
     world_probe("10.0.0.1", CHECK_OFFLINE, "Timed out");
     expect(NULL);
-    assert_int_equal(member->share, SHARE_WITHDRAWN);
+    assert_int_equal(member->serving, SERVING_WITHDRAWN);
     simulated_clock_skip_to(clock_monotonic_us() + 11000000);
     expect(NULL);
-    assert_int_equal(member->share, SHARE_NONE);
+    assert_int_equal(member->serving, SERVING_NONE);
 }
 
 static void test_a_route_is_withdrawn_with_its_last_address(void **state)
@@ -493,12 +493,12 @@ static void test_a_route_is_withdrawn_with_its_last_address(void **state)
     struct aggregates all = {0};
 
     (void)state;
-    aggregates_join(&all, &members[0], &route, SHARE_FULL);
-    aggregates_join(&all, &members[1], &route, SHARE_FULL);
-    aggregates_join(&all, &members[0], &route, SHARE_WITHDRAWN);
+    aggregates_join(&all, &members[0], &route, SERVING_FULL);
+    aggregates_join(&all, &members[1], &route, SERVING_FULL);
+    aggregates_join(&all, &members[0], &route, SERVING_WITHDRAWN);
     assert_int_equal(aggregates_find(&all, &route)->rank, OFFER_PREFERRED);
     assert_ptr_equal(aggregate_get_anchor(aggregates_find(&all, &route)), &members[0]);
-    aggregates_join(&all, &members[1], &route, SHARE_WITHDRAWN);
+    aggregates_join(&all, &members[1], &route, SERVING_WITHDRAWN);
     assert_int_equal(aggregates_find(&all, &route)->rank, OFFER_NONE);
     aggregates_leave(&all, &members[0]);
     assert_null(aggregates_leave(&all, &members[1]));
