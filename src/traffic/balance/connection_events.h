@@ -1,7 +1,7 @@
-/* connection_events.h - tells the daemon at once when a target opens or closes a connection of an idle pool
+/* connection_events.h - tells the daemon at once when a target opens or closes a connection of a long-lived port
  * (balance/shares.h). The rules log those segments to an NFLOG group.
  *
- * Events of connection tracking would cost each flow of the host some time, not only those of idle pools. */
+ * Events of connection tracking would cost each flow of the host some time, not only those of long-lived ports. */
 #ifndef LBSTATE_TRAFFIC_CONNECTION_EVENTS_H
 #define LBSTATE_TRAFFIC_CONNECTION_EVENTS_H
 

@@ -3,7 +3,7 @@
  * A round may read the connections, and then loads the changed weights. Readings take at most a twentieth of
  * a core, and loads about a thirtieth.
  *
- * A pool can replace its connections between two rounds. So a *burst* of opened or closed connections
+ * A connection pool can replace its connections between two rounds. So a *burst* of opened or closed connections
  * begins the next round early. Times are monotonic. */
 #ifndef LBSTATE_TRAFFIC_SHARE_SCHEDULE_H
 #define LBSTATE_TRAFFIC_SHARE_SCHEDULE_H

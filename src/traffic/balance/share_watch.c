@@ -189,7 +189,8 @@ void share_watch_start(struct share_watch *watch, uv_loop_t *loop, struct vips *
     *watch = (struct share_watch){.vips = vips, .request = {.data = watch, .done = on_counts}};
     counters_init(&watch->counters, loop);
     watch->counters.scope = &watch->scope;
-    watch->counters.skips_half_closed = true; /* A pool may notice that only at the next use. */
+    watch->counters.skips_half_closed =
+        true; /* A connection pool may notice that only at the next use. */
     uv_timer_init(loop, &watch->timer);
     watch->timer.data = watch;
 }

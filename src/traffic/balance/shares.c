@@ -37,11 +37,11 @@
 #define EMPTY_PART     0.01
 #define EMPTY_ARRIVALS 10
 
-/* A port with so many open connections is an idle pool until it gets so many new ones between two readings. */
+/* A port with so many open connections is long-lived until it gets so many new ones between two readings. */
 #define LONG_LIVED_MIN 20
 #define BURST_ARRIVALS 3
 
-/* An idle pool needs a reading when this part of it has opened or closed. Less would hardly change its shares. */
+/* A long-lived port needs a reading when this part of it has opened or closed. Less would hardly change its shares. */
 #define BURST_PART 0.05
 
 /* The time constants with which arrivals are forgotten. */
@@ -76,8 +76,8 @@ struct port_load {
     uint64_t read_ms;
     uint64_t period_ms;
     double arrivals_per_ms;
-    double burst;         /* The most arrivals between two recent readings. */
-    double n_missing;     /* The connections that an idle pool has lost, and not replaced yet. */
+    double burst;     /* The most arrivals between two recent readings. */
+    double n_missing; /* The connections that a long-lived port has lost, and not replaced yet. */
     double n_events_left; /* Until it needs a reading. */
 };
 
@@ -259,7 +259,7 @@ struct turnover {
     double n_opened;
 };
 
-/* Only connections that are replaced tell how fast a target is. While a pool fills, the base shares stay. */
+/* Only connections that are replaced tell how fast a target is. While a connection pool fills, the base shares stay. */
 static void learn_speeds(struct port_shares *state, const struct turnover *seen)
 {
     const double n_replaced = seen->n_opened - fmax(seen->n_open - seen->n_open_before, 0);
@@ -410,7 +410,7 @@ static bool divide_by_weight(struct shares *shares, size_t index, uint64_t now_m
 }
 
 /* Connections that are much shorter than the period don't add up, so the horizon has an upper bound. The
- * lower one keeps a small difference from sending a whole burst to one target. A pool that
+ * lower one keeps a small difference from sending a whole burst to one target. A connection pool that
  * replaces its connections stops when it is full, whatever its rate. */
 static double get_horizon(const struct port_load *load, double n_open, double n_targets)
 {

@@ -50,11 +50,11 @@ bool shares_are_rising(const struct shares *shares);
 /* Takes the connections of a held service. */
 void shares_observe(struct shares *shares, const struct shares_reading *reading);
 
-/* An *idle pool* is a port that had many open connections and hardly any new ones at the last reading.
+/* A *long-lived port* is a port that had many open connections and hardly any new ones at the last reading.
  * Notes that a TCP connection of one has opened or closed. True: so many have that a reading is due. */
 bool shares_note_event(struct shares *shares, uint16_t listen_port);
 
-/* Sets the adapted weights, and marks the idle pools. True: that has changed the service. The weights are 0 if
+/* Sets the adapted weights, and marks the long-lived ports. True: that has changed the service. The weights are 0 if
  * the address isn't held, and for a port without a slow start that has needed no correction yet. */
 bool shares_set_weights(struct shares *shares, uint64_t now_ms);
 

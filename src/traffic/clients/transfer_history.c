@@ -224,7 +224,7 @@ static void note_failure(struct transfer_failures *failures, const struct transf
     failures->state = TRANSFERS_FAILING;
 }
 
-/* Silent connections never suffice, because an idle pool has any number of them. */
+/* Silent connections never suffice, because a connection pool has any number of them. */
 static bool are_certain(const struct transfer_failures *failures, uint64_t now_us)
 {
     unsigned n_waiting = failures->counts[TRANSFER_WAITING];

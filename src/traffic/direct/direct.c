@@ -89,7 +89,7 @@ static uint32_t make_slot_table(unsigned picker, const struct service_port *port
     return picker << NAT_PICKER_SHIFT | (uint32_t)port->first << 8 | level;
 }
 
-/* Fills the slots as for PORT, and returns the pool. TARGETS are those of PORT with their true states:
+/* Fills the slots as for PORT, and returns the slot table. TARGETS are those of PORT with their true states:
  * the slots of those that aren't usable stay empty. */
 static uint32_t add_slot_table(const struct service *service, const struct service_port *port,
                                const struct target *targets, size_t max_slots, enum level level,
@@ -120,8 +120,8 @@ static uint32_t add_slot_table(const struct service *service, const struct servi
     return slot_table;
 }
 
-/* Returns the first pool. PORT is a result of service_port_in_use(). SCRATCH has room for its
- * targets. The slots by client need no spare pool, because affinity.h keeps them stable. */
+/* Returns the first slot table. PORT is a result of service_port_in_use(). SCRATCH has room for its
+ * targets. The slots by client need no spare table, because affinity.h keeps them stable. */
 static uint32_t add_slot_tables(const struct service *service, const struct service_port *port,
                                 size_t max_slots, struct target *scratch, struct elements *out)
 {

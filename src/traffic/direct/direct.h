@@ -2,9 +2,9 @@
  * Pure functions. The result depends only on the record and the health, so all nodes agree. Only the
  * interfaces are those of this node.
  *
- * A listen port maps to a pool, and a hash of the flow picks one of its slots. The slots are those of
+ * A listen port maps to a slot table, and a hash of the flow picks one of its slots. The slots are those of
  * all targets, whatever their state is. A target that isn't usable leaves its slots empty, and a
- * spare pool spreads their flows over the others. So it moves no flow but its own. */
+ * spare table spreads their flows over the others. So it moves no flow but its own. */
 #ifndef LBSTATE_TRAFFIC_DIRECT_H
 #define LBSTATE_TRAFFIC_DIRECT_H
 
@@ -17,7 +17,7 @@
 #define DIRECT_HAS_PEERS  4U /* and other nodes balance it at the same time. */
 #define DIRECT_OVER_LIMIT 8U /* Its new connections get no entry: the chains crowded_*. */
 
-/* These bits are zero in the id of a target, and in no pool. */
+/* These bits are zero in the id of a target, and in no slot table. */
 #define DIRECT_LEVEL_MASK 0xfU
 
 /* Returns the number that stands for the target with ADDRESS in the maps of flows. It is never 0.

@@ -13,13 +13,13 @@ enum set_id {
     SET_FORWARDED,   /* All services and their source pools, held or not. */
     SET_CONNECTIONS, /* These two have all services, and exist for their counters. */
     SET_REFUSED,
-    SET_PORTS,       /* A listen port, to its pool. */
+    SET_PORTS,       /* A listen port, to its slot table. */
     SET_INTERVALS,   /* The same for the 256 ports that have the same high byte as PORT. */
-    SET_TCP_TARGETS, /* A slot of a pool, to an address and a port. */
+    SET_TCP_TARGETS, /* A slot of a table, to an address and a port. */
     SET_UDP_TARGETS,
     SET_HOSTS, /* The same for targets that get the client's destination port. */
     SET_DEFAULTS,
-    SET_GUARDED_DEFAULTS, /* Instead of that for a service with allowed subnets, to a pool. */
+    SET_GUARDED_DEFAULTS, /* Instead of that for a service with allowed subnets, to a slot table. */
     SET_ALLOWED,  /* The first address of a subnet in TARGET, and its prefix length in SLOT. */
     SET_DENIED,   /* Services with allowed subnets. It exists for its counters. */
     SET_VISITORS, /* Addresses of other holders that have a target on this node. */
@@ -27,7 +27,7 @@ enum set_id {
     SET_LENT_SOURCES,     /* To the LENT_SOURCE of a service. */
     SET_SOURCE_POOLS,     /* For source_slots.h: the services that have slots, */
     SET_SOURCE_SLOTS,     /* a slot, to a source, */
-    SET_SOURCE_ADDRESSES, /* and the held addresses of the pools, in ADDRESS. */
+    SET_SOURCE_ADDRESSES, /* and the held addresses of the source pools, in ADDRESS. */
     SET_KEEPS_SOURCE,
     SET_HAIRPINS,   /* Clients that are their own target, and so can't keep their address. */
     SET_SENT_PORTS, /* These two have all targets, and exist for their counters (nat_counter()). */
@@ -38,8 +38,8 @@ enum set_id {
     SET_SECOND_TRIES,   /* and the counters of hidden resets. */
     SET_RESET_PORTS,    /* These two count them for each target (nat_reset_counter()). */
     SET_RESET_HOSTS,
-    SET_SPARES,        /* A pool with silent targets, to the one for repeated SYNs, */
-    SET_SPARED,        /* and the addresses that have such a pool. */
+    SET_SPARES,        /* A slot table with silent targets, to the one for repeated SYNs, */
+    SET_SPARED,        /* and the addresses that have such a slot table. */
     SET_PARENTS,       /* No rule uses it. It tells the next run on which interface to answer. */
     SET_FLOATING,      /* Floating addresses, for trace.h. */
     SET_TRIED,         /* The checked UDP ports, whose answers may be for a try. */
@@ -51,7 +51,7 @@ enum set_id {
     SET_USABLE_HOSTS, /* and the hosts of ranges and default targets. */
 
     /* For affinity_rules.h. */
-    SET_AFFINITY_SLOT_TABLES, /* A pool without its highest byte, to its affinity pool. */
+    SET_AFFINITY_SLOT_TABLES, /* A slot table without its highest byte, to its affinity slot table. */
     SET_AFFINITY_SLOTS,       /* A slot of that, to the id of a target. */
     SET_AFFINITY_TCP, /* A listen port in SLOT and an id in CLASSID, to an address and a port. */
     SET_AFFINITY_UDP,
@@ -69,8 +69,8 @@ enum set_id {
     SET_DIRECT_ALLOWED,
     SET_DIRECT_PORTS,
     SET_DIRECT_INTERVALS,
-    SET_DIRECT_SLOTS,   /* A slot of a pool, to a target. */
-    SET_DIRECT_SPARES,  /* A pool, to the one for the flows of its empty slots. */
+    SET_DIRECT_SLOTS,   /* A slot of a table, to a target. */
+    SET_DIRECT_SPARES,  /* A slot table, to the one for the flows of its empty slots. */
     SET_DIRECT_HOSTS,   /* A target, to its address, */
     SET_DIRECT_DEVICES, /* and to the index of its interface, in SLOT. */
     SET_DIRECT_RETRIED, /* Of a range, only the first port. */

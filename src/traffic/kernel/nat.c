@@ -38,12 +38,12 @@ void nat_add_range(const struct service *service, const struct service_port *por
 static uint32_t make_slot_table(const struct service *service, unsigned picker, uint8_t protocol,
                                 uint16_t port)
 {
-    static_assert(PICKER_LAST < NAT_REMEMBERS, "a pool has the picker and the flags in one byte");
+    static_assert(PICKER_LAST < NAT_REMEMBERS, "the picker and the flags must fit one byte");
     picker += service->allowed.n_subnets > 0 ? NAT_GUARDED : 0;
     return picker << NAT_PICKER_SHIFT | (uint32_t)protocol << 16 | port;
 }
 
-/* Appends the slots of PORT, and returns their pool, which has PROTOCOL. */
+/* Appends the slots of PORT, and returns their slot table, which has PROTOCOL. */
 static uint32_t add_slot_table(const struct service *service, const struct service_port *port,
                                uint8_t protocol, size_t max_slots, struct elements *out)
 {
@@ -86,7 +86,7 @@ static void add_address(const struct service *service, enum set_id set, const st
     elements_add(out, &element);
 }
 
-/* Gives the repeated SYNs of POOL, which is that of PORT, to the targets that aren't silent. */
+/* Gives the repeated SYNs of SLOT_TABLE, which is that of PORT, to the targets that aren't silent. */
 static void add_spare(const struct service *service, const struct service_port *port,
                       uint32_t slot_table, size_t max_slots, struct elements *out)
 {
@@ -165,7 +165,7 @@ static enum service_source get_source(const struct service *service)
     return service->is_direct ? SOURCE_NODE : service->source;
 }
 
-/* The default target becomes a pool with one slot. */
+/* The default target becomes a slot table with one slot. */
 static void add_guarded_default(const struct service *service, struct elements *out)
 {
     struct element element = {.address = service->address,

@@ -1,6 +1,6 @@
 /* nat.h - what the kernel should have for a service: its elements, and its flows. Pure functions.
  *
- * A listen port maps to a pool, and each slot of the pool to a target. A range is split into aligned
+ * A listen port maps to a slot table, and each slot of the table to a target. A range is split into aligned
  * intervals of 256 ports and the single ports at its ends: at most 764 elements. So all sets are hash
  * tables. The kernel's sets of arbitrary intervals take time for each element, at every lookup and
  * every commit. */
@@ -13,17 +13,17 @@
 /* Slots of one service, without those for repeated SYNs. Beyond this, weights become less exact. */
 #define NAT_SLOTS_MAX (4 * SERVICE_TARGETS_MAX)
 
-/* The highest byte of a pool is the number of its picker. */
+/* The highest byte of a slot table is the number of its picker. */
 #define NAT_PICKER_SHIFT 24
 
-/* Added to that number if the service has allowed subnets. Only such pools lead to the rules that look
+/* Added to that number if the service has allowed subnets. Only such slot tables lead to the rules that look
  * at the client, so the connections of other services cost nothing more. */
 #define NAT_GUARDED 0x80U
 
 /* The same for a port with an affinity timeout, and the rules of affinity_rules.h. */
 #define NAT_REMEMBERS 0x40U
 
-/* The other bytes of a pool are the protocol and the first listen port. One for repeated SYNs has this. */
+/* The other bytes of a slot table are the protocol and the first listen port. One for repeated SYNs has this. */
 #define NAT_SPARE_PROTOCOL 0xff
 
 /* An allowed subnet is split into those whose prefix length is a multiple of this: at most 16 elements.
@@ -39,7 +39,7 @@ void nat_add_elements(const struct service *service, bool is_held, struct elemen
 /* The same for only those that depend on IS_HELD. */
 void nat_add_hold_elements(const struct service *service, bool is_held, struct elements *out);
 
-/* These append the elements that lead from the listen ports of PORT to POOL, and those of the allowed
+/* These append the elements that lead from the listen ports of PORT to SLOT_TABLE, and those of the allowed
  * subnets. */
 void nat_add_range(const struct service *service, const struct service_port *port,
                    uint32_t slot_table, bool is_direct, struct elements *out);

@@ -80,7 +80,7 @@ static void ids_and_keys_never_change(void **state)
     }
 }
 
-static void only_an_unusable_target_needs_a_spare_pool(void **state)
+static void only_an_unusable_target_needs_a_spare_table(void **state)
 {
     (void)state;
     assert_int_equal(count(SET_DIRECT_SLOTS), 4);
@@ -155,7 +155,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ids_and_keys_never_change),
-        cmocka_unit_test_setup(only_an_unusable_target_needs_a_spare_pool, make_service),
+        cmocka_unit_test_setup(only_an_unusable_target_needs_a_spare_table, make_service),
         cmocka_unit_test_setup(targets_with_one_id_have_one_host, make_service),
         cmocka_unit_test_setup(only_removed_targets_become_former, make_service),
         cmocka_unit_test(entrances_are_limited),

@@ -77,7 +77,7 @@ static uint32_t count_shares(uint32_t *out_shares)
 static void a_plain_service_has_few_elements(void **state)
 {
     const struct ip own = address(5000);
-    const uint32_t pool = 0x02060050;
+    const uint32_t table = 0x02060050;
     const uint32_t listen_port = htonl(80 << 16); /* As the first two bytes. */
     const struct element expected[] = {
         {own, .set = SET_HELD},
@@ -85,14 +85,14 @@ static void a_plain_service_has_few_elements(void **state)
         {own, .set = SET_CONNECTIONS},
         {own, .set = SET_REFUSED},
         {own, .set = SET_SECOND_TRIES},
-        {own, .set = SET_PORTS, .protocol = IPPROTO_TCP, .port = 80, .classid = pool},
+        {own, .set = SET_PORTS, .protocol = IPPROTO_TCP, .port = 80, .classid = table},
         {own, address(0), .port = 8080, IPPROTO_TCP, SET_SENT_PORTS},
         {own, address(0), 0, listen_port, 8080, .set = SET_USABLE_PORTS},
-        {own, address(0), pool, 0, 8080, .set = SET_TCP_TARGETS},
+        {own, address(0), table, 0, 8080, .set = SET_TCP_TARGETS},
         {own, address(1), .port = 8080, IPPROTO_TCP, SET_SENT_PORTS},
         {own, address(2), .port = 80, IPPROTO_TCP, SET_SENT_PORTS},
         {own, address(2), 0, listen_port, 80, .set = SET_USABLE_PORTS},
-        {own, address(2), pool, 1, .set = SET_HOSTS},
+        {own, address(2), table, 1, .set = SET_HOSTS},
     };
 
     (void)state;
