@@ -331,8 +331,8 @@ static void queue_again(struct lbstate_client *client, struct transfer *transfer
     queue_push(next, &transfer->link);
 }
 
-/* Ends the try of the running TRANSFER, and finishes it or queues it for the next one. */
-static void end_try(struct lbstate_client *client, struct transfer *transfer, CURLcode result)
+/* Ends the attempt of the running TRANSFER, and finishes it or queues it for the next one. */
+static void end_attempt(struct lbstate_client *client, struct transfer *transfer, CURLcode result)
 {
     enum failover_step step = FAILOVER_END;
 
@@ -392,7 +392,7 @@ static void end_probe(struct lbstate_client *client, CURLcode result)
         if (transfer->member == member && is_of_use) {
             transfer->heard_us = clock_monotonic_us();
         } else if (transfer->member == member && failover_is_stuck(transfer)) {
-            end_try(client, transfer, FAILOVER_SILENT);
+            end_attempt(client, transfer, FAILOVER_SILENT);
         }
     }
 }
@@ -418,7 +418,7 @@ static bool collect(struct lbstate_client *client)
             probe_is_done = true;
             probe_result = message->data.result;
         } else {
-            end_try(client, transfer, message->data.result);
+            end_attempt(client, transfer, message->data.result);
         }
     }
     /* This comes last, so that it gives up no transfer that has its answer. */

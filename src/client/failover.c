@@ -40,25 +40,26 @@ bool failover_aim(const struct failover *failover, struct transfer *transfer)
     const struct remote *remote = transfer->settings->remote;
 
     /* A probe can't judge a handshake: behind a proxy, it may reach another member. */
-    transfer_limit_connect(transfer, allow_ms(remote, remote->patience_ms, transfer->tries.n));
-    if (transfer->tries.n > 0) {
+    transfer_limit_connect(transfer, allow_ms(remote, remote->patience_ms, transfer->attempts.n));
+    if (transfer->attempts.n > 0) {
         return transfer_aim(transfer, (transfer->member + 1) % remote->n_addresses);
     }
     if (transfer->writes && transfer->takes_key && !transfer->has_key && !add_key(transfer)) {
         return false;
     }
-    transfer->tries.first_us = clock_monotonic_us();
+    transfer->attempts.first_us = clock_monotonic_us();
     return transfer_aim(transfer, failover->member);
 }
 
-/* Whether another try can do no harm. */
+/* Whether another attempt can do no harm. */
 static bool may_repeat(const struct transfer *transfer)
 {
     if (transfer->has_streamed) {
         return false;
     }
     return !transfer->writes || (!transfer->is_sent && !transfer->was_lost) ||
-           (transfer->has_key && clock_monotonic_us() - transfer->tries.first_us < REPEAT_US_MAX);
+           (transfer->has_key &&
+            clock_monotonic_us() - transfer->attempts.first_us < REPEAT_US_MAX);
 }
 
 static long status_of(const struct transfer *transfer)
@@ -94,7 +95,7 @@ enum failover_step failover_judge(struct failover *failover, struct transfer *tr
 {
     const size_t n_members = transfer->settings->remote->n_addresses;
     const char *fault = find_fault(transfer, result);
-    struct transfer_tries *tries = &transfer->tries;
+    struct transfer_attempts *attempts = &transfer->attempts;
     const bool is_lost = transfer->writes && transfer->is_sent &&
                          (result != CURLE_OK || transfer_is_unknown(transfer));
     bool ends_round;
@@ -114,25 +115,25 @@ enum failover_step failover_judge(struct failover *failover, struct transfer *tr
     if (failover->member == transfer->member) {
         failover->member = (transfer->member + 1) % n_members;
     }
-    ends_round = (tries->n + 1) % n_members == 0;
+    ends_round = (attempts->n + 1) % n_members == 0;
     /* A silent member may only be slow. One that has closed a connection may take the next one, as
      * after a change of the client's rights. */
-    tries->earns_round |=
-        is_silence(result) || (result != CURLE_OK && transfer->is_sent && tries->n < n_members);
+    attempts->earns_round |=
+        is_silence(result) || (result != CURLE_OK && transfer->is_sent && attempts->n < n_members);
     /* The outcome of a lost write is worth waiting for in any case. */
     if (!may_repeat(transfer) ||
-        (ends_round && !tries->earns_round && !is_lost && !transfer->was_lost)) {
+        (ends_round && !attempts->earns_round && !is_lost && !transfer->was_lost)) {
         return FAILOVER_END;
     }
-    tries->n++;
+    attempts->n++;
     transfer->was_lost |= is_lost;
     if (ends_round) {
-        tries->earns_round = false;
-        buffer_reset(&tries->faults);
+        attempts->earns_round = false;
+        buffer_reset(&attempts->faults);
         return FAILOVER_NEXT_ROUND;
     }
-    buffer_printf(&tries->faults, "%s%s (%s)", tries->faults.size > 0 ? ", " : "", transfer->place,
-                  fault);
+    buffer_printf(&attempts->faults, "%s%s (%s)", attempts->faults.size > 0 ? ", " : "",
+                  transfer->place, fault);
     return FAILOVER_NEXT;
 }
 
@@ -152,17 +153,17 @@ int failover_outcome(struct transfer *transfer, CURLcode result,
         client_fail(&last, LBSTATE_REFUSED, "HTTP status %d", response.http_status);
         lbstate_response_close(&response);
     }
-    /* The cluster doesn't remember a refusal, so it could still apply the try that was lost. */
+    /* The cluster doesn't remember a refusal, so it could still apply the attempt that was lost. */
     if (transfer->was_lost && rv != LBSTATE_UNKNOWN_OUTCOME) {
         return client_fail(error, LBSTATE_UNKNOWN_OUTCOME,
                            "Whether the change was made is unknown: a member didn't answer, and "
                            "the last try failed: %s",
                            last.message);
     }
-    if ((rv == LBSTATE_UNREACHABLE || rv == LBSTATE_TIMEOUT) && transfer->tries.faults.size > 0 &&
-        buffer_string(&transfer->tries.faults) != NULL) {
+    if ((rv == LBSTATE_UNREACHABLE || rv == LBSTATE_TIMEOUT) &&
+        transfer->attempts.faults.size > 0 && buffer_string(&transfer->attempts.faults) != NULL) {
         return client_fail(error, last.code, "%s. Also tried: %s", last.message,
-                           transfer->tries.faults.data);
+                           transfer->attempts.faults.data);
     }
     *error = last;
     return rv;

@@ -27,11 +27,11 @@ enum failover_step {
 /* To be called each time after transfer_begin(). Returns false if there is no memory. */
 bool failover_aim(const struct failover *failover, struct transfer *transfer);
 
-/* To be called after each try, with curl's RESULT or FAILOVER_SILENT. */
+/* To be called after each attempt, with curl's RESULT or FAILOVER_SILENT. */
 enum failover_step failover_judge(struct failover *failover, struct transfer *transfer,
                                   CURLcode result);
 
-/* Works as transfer_outcome(), but takes the earlier tries into account. */
+/* Works as transfer_outcome(), but takes the earlier attempts into account. */
 int failover_outcome(struct transfer *transfer, CURLcode result,
                      struct lbstate_response *ret_response, struct lbstate_error *error);
 

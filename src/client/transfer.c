@@ -409,7 +409,7 @@ void transfer_free(struct transfer *transfer)
     curl_slist_free_all(transfer->headers);
     answer_headers_clear(&transfer->answer_headers);
     buffer_close(&transfer->answer);
-    buffer_close(&transfer->tries.faults);
+    buffer_close(&transfer->attempts.faults);
     free(transfer->body);
     free(transfer);
 }

@@ -34,8 +34,8 @@ struct transfer_call {
     struct lbstate_error *error;
 };
 
-/* What failover.c remembers of the tries that have failed. */
-struct transfer_tries {
+/* What failover.c remembers of the attempts that have failed. */
+struct transfer_attempts {
     unsigned n;
     uint64_t first_us;    /* Monotonic. */
     bool earns_round;     /* This round through the members is followed by another one. */
@@ -62,14 +62,14 @@ struct transfer {
     const char *place; /* The socket, or the address of the member. */
 
     /* For a remote. */
-    size_t member;     /* Of this try. */
-    uint64_t heard_us; /* When this try began, or last had a sign of life; monotonic. */
+    size_t member;     /* Of this attempt. */
+    uint64_t heard_us; /* When this attempt began, or last had a sign of life; monotonic. */
     bool takes_key;    /* With a key, the cluster applies this write once, at whichever member. */
     bool has_key;
-    bool is_sent;      /* The member of this try may carry the request out. */
-    bool was_lost;     /* An earlier try of this write may be applied. */
+    bool is_sent;      /* The member of this attempt may carry the request out. */
+    bool was_lost;     /* An earlier attempt of this write may be applied. */
     bool has_streamed; /* TAKE got bytes. */
-    struct transfer_tries tries;
+    struct transfer_attempts attempts;
 
     /* Private. */
     unsigned timeout_ms;
@@ -92,16 +92,16 @@ int transfer_new(const struct transfer_settings *settings, const struct lbstate_
 /* Adds an Idempotency-Key. Returns false if there is no memory. */
 bool transfer_set_key(struct transfer *transfer, const char *key);
 
-/* Directs the transfer of a remote to a member, and forgets the last try's answer. It must be called
- * before curl gets the handle. Returns false if there is no memory. */
+/* Directs the transfer of a remote to a member, and forgets the last attempt's answer. It must be
+ * called before curl gets the handle. Returns false if there is no memory. */
 bool transfer_aim(struct transfer *transfer, size_t member);
 
 /* To be called each time before curl gets the handle. The first call sets the deadline; each call
  * gives curl the time that is left. */
 void transfer_begin(struct transfer *transfer);
 
-/* After transfer_begin(): the try times out unless it has a connection, with its handshake, within
- * LIMIT_MS, which is above 0. */
+/* After transfer_begin(): the attempt times out unless it has a connection, with its handshake,
+ * within LIMIT_MS, which is above 0. */
 void transfer_limit_connect(struct transfer *transfer, unsigned limit_ms);
 
 /* To be called when curl is done, with its RESULT. Returns whether the transfer should begin again:
@@ -112,7 +112,7 @@ bool transfer_may_retry(struct transfer *transfer, CURLcode result);
 /* The curl handle must not be in a multi handle. TRANSFER may be NULL. */
 void transfer_free(struct transfer *transfer);
 
-/* Returns a header of the answer, valid until the next try; NULL if there is none. */
+/* Returns a header of the answer, valid until the next attempt; NULL if there is none. */
 const char *transfer_header(const struct transfer *transfer, enum answer_header name);
 
 /* True: the daemon has answered that it doesn't know the outcome. */

@@ -236,8 +236,8 @@ bool http_channel_is_requested(const struct http_request *request)
 }
 
 /* A member has one channel at a time, so it has given up on the requests of an earlier one. This
- * only frees that channel early: a late try can also come to a leader that got no new channel, or on
- * a connection of its own. api/relay/ticket.h keeps those out. */
+ * only frees that channel early: a late attempt can also come to a leader that got no new channel,
+ * or on a connection of its own. api/relay/ticket.h keeps those out. */
 static void cut_earlier(struct http_server *server, uint64_t member_id)
 {
     for (struct queue *link = server->channels.next; link != &server->channels; link = link->next) {

@@ -50,7 +50,7 @@ struct peer_request {
     const char *body;
     size_t body_size;
     uint64_t deadline_us; /* Monotonic. */
-    /* Set if the caller must know of each try that got no answer. */
+    /* Set if the caller must know of each attempt that got no answer. */
     bool send_once;
     /* The request may share a channel with others, because its response is small. It is then sent
      * only once. Large requests, GET and HEAD still get a connection of their own, as do all

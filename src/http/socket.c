@@ -69,7 +69,7 @@ static int find_group(const char *name, gid_t *ret_gid, struct error *error)
 /* Time between attempts to get the lock, and their number. Another daemon holds the lock only until
  * it listens. */
 #define LOCK_PAUSE_MS 10
-#define LOCK_TRIES    300
+#define LOCK_ATTEMPTS 300
 
 /* Returns false with errno set. */
 static bool take_lock(int fd)
@@ -77,7 +77,7 @@ static bool take_lock(int fd)
     const struct timespec pause = {.tv_nsec = LOCK_PAUSE_MS * 1000000L};
 
     for (unsigned n = 1; flock(fd, LOCK_EX | LOCK_NB) != 0; n++) {
-        if (errno != EWOULDBLOCK || n == LOCK_TRIES) {
+        if (errno != EWOULDBLOCK || n == LOCK_ATTEMPTS) {
             return false;
         }
         nanosleep(&pause, NULL);

@@ -35,7 +35,8 @@ struct store_batch {
 };
 
 /* Commits the transaction and answers its requests. ERROR_NONE: they are answered, or wait to be
- * run again at once. On an error they wait, and the executor should pause before the next try. */
+ * run again at once. On an error they wait, and the executor should pause before the next
+ * attempt. */
 MUST_CHECK int batch_commit(struct store_batch *batch, struct error *error);
 
 /* Puts all requests of the batch back at the front of the queue, in order. IN_DOUBT: their changes

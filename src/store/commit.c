@@ -29,7 +29,7 @@ void batch_requeue(struct store_batch *batch, bool in_doubt)
         request->state = REQUEST_WAITING;
         if (in_doubt && request->changed) {
             request->in_doubt = true;
-            request->id_is_new = false; /* Each further try looks the id up. */
+            request->id_is_new = false; /* Each further attempt looks the id up. */
         }
         worker->n_waiting++;
     }
@@ -38,8 +38,8 @@ void batch_requeue(struct store_batch *batch, bool in_doubt)
     pthread_mutex_unlock(&store->mutex);
 }
 
-/* Answers the requests. ERROR is NULL if the batch is committed, else the reason why no further try
- * is made. */
+/* Answers the requests. ERROR is NULL if the batch is committed, else the reason why no further
+ * attempt is made. */
 static void finish_batch(struct store_batch *batch, const struct error *error)
 {
     struct store *store = batch->worker->store;

@@ -69,9 +69,9 @@ static int look_up(struct store_batch *batch, struct store_request *request)
     return ERROR_NONE;
 }
 
-/* True: REQUEST must wait for the next batch, because an earlier try of it may be in this one. The
- * copy lacks that try's id and its row of the change log until the commit, so look_up() would miss
- * it. An equal hash of another id only delays REQUEST. */
+/* True: REQUEST must wait for the next batch, because an earlier attempt of it may be in this one.
+ * The copy lacks that attempt's id and its row of the change log until the commit, so look_up()
+ * would miss it. An equal hash of another id only delays REQUEST. */
 static bool may_repeat_in_batch(const struct store_batch *batch,
                                 const struct store_request *request)
 {
@@ -289,7 +289,7 @@ static void end_on_copy(struct store_batch *batch)
 
 /* Runs the waiting requests in one batch. ERROR_NONE: they are answered, or wait to be run again at
  * once. On an error they wait, except those whose deadline has passed, and the caller should pause
- * before the next try. */
+ * before the next attempt. */
 static int run_batch(struct store_batch *batch, struct error *error)
 {
     struct worker *worker = batch->worker;

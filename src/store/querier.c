@@ -122,7 +122,7 @@ int store_take_image(struct store_request *request, struct store_tx *tx, struct 
     struct store_image_request *r = (struct store_image_request *)request;
 
     (void)error;
-    db_image_unref(r->image); /* Of an earlier try. */
+    db_image_unref(r->image); /* Of an earlier attempt. */
     r->image = db_image_ref(db_copy_image(tx->db->conn));
     return ERROR_NONE;
 }

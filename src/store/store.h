@@ -192,13 +192,13 @@ struct store_request {
     struct error error;    /* Code ERROR_NONE: success. */
     int64_t revision;      /* Of the change, or of the database that was read; 0 on error. */
     uint64_t image_number; /* Of the image that a read runs on; also valid in RUN. */
-    bool changed;          /* RUN changed something; if replayed, in an earlier try. */
+    bool changed;          /* RUN changed something; if replayed, in an earlier attempt. */
     bool replayed;         /* The id was known: RUN's outputs aren't set, or belong to an earlier
-                         * try and their memory is gone; there is only RESULT. */
+                         * attempt and their memory is gone; there is only RESULT. */
     /* What the write logged, in ARENA. They aren't known if it changed nothing, or was replayed
      * and the log no longer has them. */
     struct changes changes;
-    size_t n_events;    /* That the write logged, also in a try whose answer was lost. */
+    size_t n_events;    /* That the write logged, also in an attempt whose answer was lost. */
     struct arena arena; /* Holds RUN's outputs; the owner closes it after DONE. */
 
     /* RUN sets this text, in the arena, if the answer can't be made from the inputs alone. The

@@ -16,7 +16,8 @@ struct lock {
 MUST_CHECK int lock_take(struct lock *ret_lock, struct error *error);
 void lock_release(struct lock *lock);
 
-/* True: an lbtrafficd is known to run. Unlike a try to take the lock, this can't make a start fail. */
+/* True: an lbtrafficd is known to run. Unlike an attempt to take the lock, this can't make a start
+ * fail. */
 bool lock_is_taken(void);
 
 #endif

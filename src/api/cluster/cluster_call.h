@@ -37,8 +37,8 @@ MUST_CHECK bool cluster_call_handle_failure(struct api_call *call, struct cluste
 struct cluster_call_task {
     struct store_member_request members; /* Private. */
     struct cluster_task task;            /* The caller sets its name, address and force. */
-    /* Set by the caller if success means that the object is gone. If the answer to an earlier try
-     * got lost, a retry that finds no object has succeeded, too. */
+    /* Set by the caller if success means that the object is gone. If the answer to an earlier
+     * attempt got lost, a retry that finds no object has succeeded, too. */
     bool ends_absent;
     struct api_call *call;
     const char *name; /* NULL unless it runs on the leader. */

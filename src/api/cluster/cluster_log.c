@@ -18,7 +18,7 @@
 
 /* Number of attempts to read the log. The running engine may rename or remove a file during an
  * attempt. */
-#define N_TRIES 5
+#define N_ATTEMPTS 5
 
 struct log_call {
     struct api_call *call;
@@ -107,7 +107,7 @@ static void read_log(uv_work_t *work)
         error_set(&l->error, ERROR_IO, "Failed opening the state directory");
         return;
     }
-    for (int i = 0; i < N_TRIES && (rv == ERROR_IO || rv == ERROR_NOT_FOUND); i++) {
+    for (int i = 0; i < N_ATTEMPTS && (rv == ERROR_IO || rv == ERROR_NOT_FOUND); i++) {
         error_clear(&l->error);
         rv = engine_log_read(fd, ENGINE_FOLDER, ENGINE_LOG_POSITION, &l->log, &l->error);
     }

@@ -15,7 +15,8 @@
 /* A write that may have been applied is tried again only while the store certainly has its id. */
 #define RETRY_US_MAX ((STORE_REQUEST_KEPT_S - STORE_SHORT_LIVED_ID_S) * UINT64_C(1000000))
 
-/* A try with a short-lived id arrives within the life of its ticket, and then has RELAY_SHORT_US. */
+/* An attempt with a short-lived id arrives within the life of its ticket, and then has
+ * RELAY_SHORT_US. */
 _Static_assert(TICKET_LIFE_US + RELAY_SHORT_US < STORE_SHORT_LIVED_ID_S * UINT64_C(1000000),
                "a try must end before its id is pruned");
 
@@ -83,7 +84,7 @@ static bool admit(struct relay *r)
     return true;
 }
 
-static void start_try(struct relay *r)
+static void start_attempt(struct relay *r)
 {
     if (!admit(r) || !prepare(r) || !relay_check_schema(r)) {
         return;
@@ -191,7 +192,7 @@ void api_submit(struct api_call *call, struct store_request *request, const char
     }
     r->call = call;
     r->peers = call->fingerprint != NULL ? call->api->remote_peers : call->api->peers;
-    r->try_again = start_try;
+    r->retry = start_attempt;
     r->request = request;
     r->kind =
         kind == STORE_READ && r->terms.is_local && !type->is_of_member ? STORE_READ_LOCAL : kind;
@@ -205,6 +206,6 @@ void api_submit(struct api_call *call, struct store_request *request, const char
         /* Members of older versions relay such a request a second time. */
         relay_end_as_begun(r, "its answer got lost");
     } else {
-        start_try(r);
+        start_attempt(r);
     }
 }

@@ -6,9 +6,9 @@
  * write that changes nothing. Without a cluster (api->leadership is NULL) all requests go to this
  * node's store.
  *
- * Tries can overtake each other. So the leader looks up the id of each relayed write, and refuses a
- * try that its sender may have given up on (ticket.h). If no try finds out whether a write was
- * applied, the client learns that the outcome is unknown. */
+ * Attempts can overtake each other. So the leader looks up the id of each relayed write, and
+ * refuses an attempt that its sender may have given up on (ticket.h). If no attempt finds out
+ * whether a write was applied, the client learns that the outcome is unknown. */
 #ifndef LBSTATE_API_RELAY_H
 #define LBSTATE_API_RELAY_H
 
@@ -69,7 +69,8 @@ struct request_type {
 struct relay_terms {
     uint64_t deadline_us;
     char id[STORE_REQUEST_ID_MAX + 1]; /* "": none was given. */
-    /* No try was sent before. If another member says so, a later try may have come first. */
+    /* No attempt was sent before. If another member says so, a later attempt may have come
+     * first. */
     bool id_is_fresh;
     /* Another member relayed the request: this member carries it out or refuses it. */
     bool is_relayed;
@@ -85,7 +86,7 @@ uint64_t relay_other_leader(const struct api *api);
 /* True: another member relayed HTTP to this one. */
 bool relay_is_relayed(const struct http_request *http);
 
-/* True: another member relayed HTTP, and an earlier try may have been carried out. */
+/* True: another member relayed HTTP, and an earlier attempt may have been carried out. */
 bool relay_is_repeated(const struct http_request *http);
 
 /* Reads the terms from headers and query. ERROR_INVALID: a value isn't allowed. */

@@ -1,4 +1,5 @@
-/* relay_end.c - how a try ends: the call is answered with an error, or waits for the next try. */
+/* relay_end.c - how an attempt ends: the call is answered with an error, or waits for the next
+ * attempt. */
 #include "api/relay/relay_internal.h"
 
 #include "api/response.h"
@@ -120,7 +121,7 @@ static void on_awaited(struct leadership_waiter *waiter)
 
     r->step = STEP_NONE;
     if (waiter->error.code == ERROR_NONE) {
-        r->try_again(r);
+        r->retry(r);
     } else {
         relay_end_with_error(r, &waiter->error);
     }

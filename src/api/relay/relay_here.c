@@ -104,7 +104,7 @@ static void handle_result(struct store_request *request)
         r->reads_copy = false;
         r->copy_lags = true;
         call->api->lags_until_us = clock_monotonic_us() + LAG_US_ASSUMED;
-        r->try_again(r);
+        r->retry(r);
         return;
     }
     if (code == ERROR_UNAVAILABLE && r->needs_update && !r->gone) {
@@ -198,7 +198,7 @@ static int read_and_write(struct relay *r, struct store_request *request, struct
     struct api_call *call = r->call;
     int rv;
 
-    response_discard(&call->response); /* Of an earlier try. */
+    response_discard(&call->response); /* Of an earlier attempt. */
     rv = call->type->run(request, tx, error);
     if (rv == ERROR_NONE) {
         response_begin_call(call);
@@ -361,8 +361,8 @@ static void submit(struct relay *r, enum store_kind kind, struct db_image *image
     }
     if (r->kind == STORE_WRITE) {
         snprintf(request->id, sizeof request->id, "%s", r->terms.id);
-        /* Skips the look-up of an id that this process has made, if no earlier try can have stored
-         * it. No later try begins before this one has ended. */
+        /* Skips the look-up of an id that this process has made, if no earlier attempt can have
+         * stored it. No later attempt begins before this one has ended. */
         request->id_is_fresh = r->terms.id_is_fresh && !r->terms.is_relayed && !r->may_be_applied;
         request->id_is_short_lived = !relay_has_key(r) && relay_time_left_us(r) <= RELAY_SHORT_US;
     }
@@ -488,7 +488,7 @@ static void on_revision(struct read_revision_waiter *waiter)
         relay_run_here(r);
     } else {
         r->copy_lags = true;
-        r->try_again(r);
+        r->retry(r);
     }
 }
 

@@ -1,7 +1,7 @@
 /* relay_internal.h - a call in progress, for the files that implement relay.h.
  *
- * relay.c decides which member makes a try. relay_here.c uses this node's store, relay_leader.c the
- * leader. A try ends with an answer, or with a call of TRY_AGAIN. */
+ * relay.c decides which member makes an attempt. relay_here.c uses this node's store,
+ * relay_leader.c the leader. An attempt ends with an answer, or with a call of RETRY. */
 #ifndef LBSTATE_API_RELAY_INTERNAL_H
 #define LBSTATE_API_RELAY_INTERNAL_H
 
@@ -14,7 +14,7 @@
 #define RELAY_HEADERS_MAX 11
 
 /* A write with no more time than this has a short-lived id, which keeps the table of ids small. No
- * try of it looks the id up after it was pruned: see the assertion in relay.c. */
+ * attempt of it looks the id up after it was pruned: see the assertion in relay.c. */
 #define RELAY_SHORT_US (STORE_SHORT_LIVED_ID_S * UINT64_C(1000000) / 2)
 
 /* What the call waits for. */
@@ -34,26 +34,27 @@ struct relay {
     struct store_request *request;
     enum store_kind kind;
     const char *name;
-    void (*try_again)(struct relay *r); /* Chooses a member anew, and starts the next try there. */
+    void (*retry)(struct relay *r); /* Chooses a member anew, and starts the next attempt there. */
     struct relay_terms terms;
     enum relay_step step;
     bool is_prepared;    /* PREPARE has succeeded. */
     bool gone;           /* The client closed its connection. */
-    bool may_be_applied; /* The answer to an earlier try got lost. */
-    /* A try got no answer, and may still reach its leader. TICKET was issued after that, or is "". */
-    bool has_lost_try;
+    bool may_be_applied; /* The answer to an earlier attempt got lost. */
+    /* An attempt got no answer, and may still reach its leader. TICKET was issued after that, or is
+     * "". */
+    bool has_lost_attempt;
     char ticket[TICKET_SIZE];
     /* The supposed leader refused the request, or was unreachable, at least once. */
     bool has_failed;
-    bool watching;                  /* WATCH is active: it reports another leader. */
-    bool deposed;                   /* Another member leads; PEER is being canceled. */
-    bool has_begun;                 /* This node called RUN. */
-    bool lacks_schema;              /* The last try found a schema that is too old for RUN. */
-    bool needs_update;              /* The last try lacked only the update, and may have it made. */
-    bool has_polled;                /* All members have just reported this program's schema. */
-    bool outlived_term;             /* It waited in the store until a later term. */
-    bool reads_copy;                /* This node reads its own database, once that has REVISION. */
-    bool copy_lags;                 /* This node's database lags: the leader reads. */
+    bool watching;      /* WATCH is active: it reports another leader. */
+    bool deposed;       /* Another member leads; PEER is being canceled. */
+    bool has_begun;     /* This node called RUN. */
+    bool lacks_schema;  /* The last attempt found a schema that is too old for RUN. */
+    bool needs_update;  /* The last attempt lacked only the update, and may have it made. */
+    bool has_polled;    /* All members have just reported this program's schema. */
+    bool outlived_term; /* It waited in the store until a later term. */
+    bool reads_copy;    /* This node reads its own database, once that has REVISION. */
+    bool copy_lags;     /* This node's database lags: the leader reads. */
     struct lifecycle_origin origin; /* Of the event that DESCRIBE gives. */
     const struct rights *rights;    /* Of a client of HTTPS, as the transaction has read them. */
     const struct answer *answer;    /* Of a read, for the cache; a reference. */
@@ -78,16 +79,16 @@ uint64_t relay_time_left_us(const struct relay *r);
 /* True: the leader must be asked, or must carry the request out. */
 bool relay_is_clustered(const struct relay *r);
 
-/* Waits until a member leads, then starts the next try. TRIED: the epoch whose leader didn't accept
- * the request; 0: none. */
+/* Waits until a member leads, then starts the next attempt. TRIED: the epoch whose leader didn't
+ * accept the request; 0: none. */
 void relay_await_leader(struct relay *r, uint64_t tried);
 
-/* Waits for another leader and starts the next try. Must be called if the supposed leader doesn't
- * lead, or can't be reached. */
+/* Waits for another leader and starts the next attempt. Must be called if the supposed leader
+ * doesn't lead, or can't be reached. */
 void relay_look_elsewhere(struct relay *r);
 
 /* True: an answer with STATUS comes from the transaction. The transaction runs after the request's
- * id was looked up, so no earlier try was applied. */
+ * id was looked up, so no earlier attempt was applied. */
 bool relay_is_from_transaction(unsigned status);
 
 /* Stops watching the client's connection. Must be called before the call is answered, which frees
@@ -107,8 +108,8 @@ void relay_end_as_refused(struct relay *r);
 
 /* -- relay_schema.c -- */
 
-/* Checks that a try of R may begin with the cluster's schema. False: R has been answered, or waits
- * for its next try. */
+/* Checks that an attempt of R may begin with the cluster's schema. False: R has been answered, or
+ * waits for its next attempt. */
 bool relay_check_schema(struct relay *r);
 
 /* These three run in the transaction: at its beginning, after the client's rights were read, and
@@ -117,7 +118,7 @@ MUST_CHECK int relay_schema_begin(struct relay *r, struct store_tx *tx, struct e
 MUST_CHECK int relay_schema_admit(struct relay *r, struct store_tx *tx, struct error *error);
 MUST_CHECK int relay_schema_end(struct relay *r, struct store_tx *tx, struct error *error);
 
-/* Has this leader update the schema, and starts the next try. */
+/* Has this leader update the schema, and starts the next attempt. */
 void relay_update_schema(struct relay *r);
 
 /* -- relay_here.c -- */

@@ -64,7 +64,8 @@ static void take_answer(struct relay *r)
     }
 }
 
-/* True: the leader has refused the try's ticket, and has sent another one, which is now in use. */
+/* True: the leader has refused the attempt's ticket, and has sent another one, which is now in
+ * use. */
 static bool take_ticket(struct relay *r)
 {
     const char *ticket = r->peer.error.code == ERROR_NONE && r->peer.status == 421
@@ -95,11 +96,11 @@ static void on_answered(struct peer_request *peer)
     }
     if (!r->gone && take_ticket(r)) {
         arena_close(&peer->arena);
-        r->try_again(r);
+        r->retry(r);
         return;
     }
     if (error->code != ERROR_NONE && peer->sent) {
-        r->has_lost_try = true;
+        r->has_lost_attempt = true;
         r->ticket[0] = '\0';
     }
     if (r->kind == STORE_WRITE && ((error->code != ERROR_NONE && peer->sent) ||
@@ -155,10 +156,11 @@ static void add_header(struct relay *r, const char *name, const char *value)
     }
 }
 
-/* After a lost try the member's ticket won't do: it may be as old as that of the lost try. */
+/* After a lost attempt the member's ticket won't do: it may be as old as that of the lost
+ * attempt. */
 static void add_ticket(struct relay *r)
 {
-    if (r->has_lost_try) {
+    if (r->has_lost_attempt) {
         add_header(r, "Lbstate-Try-Lost", "1");
     } else {
         memcpy(r->ticket, r->call->api->ticket, sizeof r->ticket);

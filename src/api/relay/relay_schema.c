@@ -47,7 +47,7 @@ static void on_task_done(struct cluster_task *task)
         relay_end_as_canceled(r);
     } else if (task->error.code == ERROR_NONE) {
         r->has_polled = true;
-        r->try_again(r);
+        r->retry(r);
     } else if (task->error.code == ERROR_NOT_LEADER) {
         relay_look_elsewhere(r);
     } else {
@@ -74,8 +74,8 @@ static bool can_await_version(const struct relay *r)
            clock_monotonic_us() - r->call->http->received_us < SCHEMA_WAIT_US;
 }
 
-/* This can't be left to the leader: an old one would ignore what it doesn't know. Each try asks the
- * members anew, because the next leader may be one that has stepped back. */
+/* This can't be left to the leader: an old one would ignore what it doesn't know. Each attempt asks
+ * the members anew, because the next leader may be one that has stepped back. */
 bool relay_check_schema(struct relay *r)
 {
     struct api_call *call = r->call;

@@ -1,17 +1,17 @@
 /* ticket.h - keeps a relayed change from being carried out after its sender has given up on it.
  *
- * A try can be delayed for any time, while its sender repeats it and answers the client. The id of a
- * write isn't enough then: the id is pruned, a repetition that was refused or changed nothing stores
- * none, and a change of members has none. So each try carries a ticket that the leader has issued
- * before. The leader refuses a try
+ * An attempt can be delayed for any time, while its sender repeats it and answers the client. The
+ * id of a write isn't enough then: the id is pruned, a repetition that was refused or changed
+ * nothing stores none, and a change of members has none. So each attempt carries a ticket that the
+ * leader has issued before. The leader refuses an attempt
  *
  *   - with the ticket of another leader or term: the repetition may have gone to another leader;
- *   - with a ticket that is older than that of a repetition: it may be the try that was repeated;
- *   - with a ticket that is older than TICKET_LIFE_US: the try's id may have been pruned.
+ *   - with a ticket that is older than that of a repetition: it may be the attempt that was repeated;
+ *   - with a ticket that is older than TICKET_LIFE_US: the attempt's id may have been pruned.
  *
- * The refusal has a new ticket, with which a sender that still waits tries again at once. So a member
- * pays one round trip in TICKET_LIFE_US, and one after each election. Only the leader's clock is
- * used, and only the leader reads a ticket's text. */
+ * The refusal has a new ticket, with which a sender that still waits tries again at once. So a
+ * member pays one round trip in TICKET_LIFE_US, and one after each election. Only the leader's
+ * clock is used, and only the leader reads a ticket's text. */
 #ifndef LBSTATE_API_TICKET_H
 #define LBSTATE_API_TICKET_H
 
@@ -37,9 +37,9 @@ struct tickets {
 void ticket_issue(struct tickets *tickets, const struct ticket_issuer *issuer, uint64_t now_us,
                   char ret_ticket[TICKET_SIZE]);
 
-/* True: a try with TICKET, which may be any text, may be carried out. FOLLOWS_LOSS: its sender got
- * TICKET after an earlier try had remained without an answer. An admitted try then voids all older
- * tickets. */
+/* True: an attempt with TICKET, which may be any text, may be carried out. FOLLOWS_LOSS: its sender
+ * got TICKET after an earlier attempt had remained without an answer. An admitted attempt then
+ * voids all older tickets. */
 bool ticket_admit(struct tickets *tickets, const struct ticket_issuer *issuer, uint64_t now_us,
                   const char *ticket, bool follows_loss);
 

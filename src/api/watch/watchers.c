@@ -35,7 +35,7 @@ struct watchers {
     struct api *api;
     struct watch_limits limits;
     struct queue all;
-    struct queue waiting; /* For room, or for their next try to read a moment. */
+    struct queue waiting; /* For room, or for their next attempt to read a moment. */
     struct watch_metrics metrics;
     struct moments moments;
     unsigned n_reads;
@@ -257,7 +257,7 @@ static void on_moment_page(struct moment_reader *moment)
     } else if (moment->error.code != ERROR_NONE) {
         handle_read_error(watcher, &moment->error);
         buffer_close(&text);
-        return; /* The next try waits for a tick. */
+        return; /* The next attempt waits for a tick. */
     } else {
         if (moment->cursor.kind == RECORD_N_KINDS) {
             watch_lines_mark(&text, moment->revision, "progress");

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The longest pause between two tries. */
+/* The longest pause between two attempts. */
 #define PAUSE_MAX_MS 1000
 
 static const char *const writable_members[] = {"roles",  "failure_domain", "description", "config",
@@ -93,11 +93,11 @@ static int modify_once(struct ctl *ctl, const char *path, record_change change,
     return rv;
 }
 
-/* Waits half to all of the longest pause after N_TRIES tries, so that commands that collided don't
- * collide again. */
-static void back_off(unsigned n_tries)
+/* Waits half to all of the longest pause after N_ATTEMPTS attempts, so that commands that collided
+ * don't collide again. */
+static void back_off(unsigned n_attempts)
 {
-    unsigned longest_ms = n_tries < 6 ? 16U << n_tries : PAUSE_MAX_MS;
+    unsigned longest_ms = n_attempts < 6 ? 16U << n_attempts : PAUSE_MAX_MS;
     uint64_t draw = clock_monotonic_us() + (uint64_t)getpid() * 7919;
 
     (void)poll(NULL, 0, (int)(longest_ms / 2 + draw % (longest_ms / 2)));
@@ -114,9 +114,9 @@ int record_modify(struct ctl *ctl, record_path make_path, record_change change,
         return rv;
     }
     rv = modify_once(ctl, path, change, error);
-    for (unsigned n_tries = 1;
-         is_changed_by_others(rv, error) && clock_monotonic_us() < deadline_us; n_tries++) {
-        back_off(n_tries);
+    for (unsigned n_attempts = 1;
+         is_changed_by_others(rv, error) && clock_monotonic_us() < deadline_us; n_attempts++) {
+        back_off(n_attempts);
         rv = modify_once(ctl, path, change, error);
     }
     free(path);

@@ -1,6 +1,6 @@
 /* served.h - the ports at which real clients have just been served. A TCP client counts once it has
  * acknowledged the SYN-ACK, so an answer that is lost behind this node proves nothing. For UDP an answer
- * that leaves is enough, but only while no answer to a try leaves. Tries (trial_mark.h) and the node's own clients don't count. */
+ * that leaves is enough, but only while no answer to a trial leaves. Trials (trial_mark.h) and the node's own clients don't count. */
 #ifndef LBSTATE_TRAFFIC_SERVED_H
 #define LBSTATE_TRAFFIC_SERVED_H
 
@@ -25,7 +25,7 @@ MUST_CHECK int served_find(struct mnl_socket *socket, bool is_direct, const stru
                            struct error *error);
 
 /* As served_find(), for one way back. If that IS_ROUTED, only TCP clients behind a router count; the rules
- * of replies.h note those. For UDP any answer that leaves counts, also beside the answers to tries. */
+ * of replies.h note those. For UDP any answer that leaves counts, also beside the answers to trials. */
 MUST_CHECK int served_find_way_back(struct mnl_socket *socket, bool is_direct,
                                     const struct ip *address, uint8_t protocol, uint16_t port,
                                     bool is_routed, bool *ret_is_served, struct error *error);

@@ -16,7 +16,7 @@
 /* It tells a barrier from the policies of other programs. */
 #define PRIORITY 27746 /* "lb" */
 
-/* The errno of a kernel without XFRM. Each further try would run modprobe. */
+/* The errno of a kernel without XFRM. Each further attempt would run modprobe. */
 #define UNSUPPORTED EPROTONOSUPPORT
 
 struct barrier {

@@ -30,7 +30,7 @@ struct barriers {
     bool has_strays; /* The kernel may have barriers for other addresses. */
     bool needs_plain_marks;
     bool are_bypassed;
-    int failure; /* The errno of the last try. */
+    int failure; /* The errno of the last attempt. */
 };
 
 /* Why some address lacks a barrier that works. */

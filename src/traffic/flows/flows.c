@@ -40,7 +40,7 @@ static struct flow get_flow(const struct nf_conntrack *entry)
 {
     uint8_t state = nfct_get_attr_u8(entry, ATTR_TCP_STATE);
     uint16_t client_port = ntohs(nfct_get_attr_u16(entry, ATTR_ORIG_PORT_SRC));
-    bool is_try = trial_has_port(client_port) && state < TCP_CONNTRACK_ESTABLISHED;
+    bool is_trial = trial_has_port(client_port) && state < TCP_CONNTRACK_ESTABLISHED;
 
     return (struct flow){
         .protocol = nfct_get_attr_u8(entry, ATTR_L4PROTO),
@@ -50,7 +50,7 @@ static struct flow get_flow(const struct nf_conntrack *entry)
         .is_translated = (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_DST_NAT) != 0,
         .target = get_address(entry, ATTR_REPL_IPV4_SRC, ATTR_REPL_IPV6_SRC),
         .target_port = ntohs(nfct_get_attr_u16(entry, ATTR_REPL_PORT_SRC)),
-        .is_open = !is_try && state != TCP_CONNTRACK_TIME_WAIT && state != TCP_CONNTRACK_CLOSE,
+        .is_open = !is_trial && state != TCP_CONNTRACK_TIME_WAIT && state != TCP_CONNTRACK_CLOSE,
         .is_opening = state == TCP_CONNTRACK_SYN_SENT,
         .is_closed_by_target =
             (nfct_get_attr_u8(entry, ATTR_TCP_FLAGS_REPL) & IP_CT_TCP_FLAG_CLOSE_INIT) != 0,
@@ -60,7 +60,7 @@ static struct flow get_flow(const struct nf_conntrack *entry)
         .awaits_client = state == TCP_CONNTRACK_SYN_RECV,
         .is_unanswered = (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_SEEN_REPLY) == 0,
         .is_assured = (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_ASSURED) != 0,
-        .is_try = is_try,
+        .is_trial = is_trial,
         .is_offloaded = (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_OFFLOAD) != 0,
         .left_s = nfct_get_attr_u32(entry, ATTR_TIMEOUT),
     };

@@ -407,7 +407,7 @@ static bool keeps_flow(void *data, const struct flow *flow)
                                         !nat_supersedes_flow(item->shared->service, flow));
     }
     if (nat_diverts_flow(shared_service_get(item->shared), flow)) {
-        if (!flow->is_try) {
+        if (!flow->is_trial) {
             buffer_append(&sweeper->diverted, flow, sizeof(*flow));
         }
         return false;

@@ -18,8 +18,8 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
-#define CHAIN      "own_forwarding"
-#define READ_TRIES 10
+#define CHAIN         "own_forwarding"
+#define READ_ATTEMPTS 10
 
 static bool is_tagged(const struct interface *interface)
 {
@@ -62,7 +62,7 @@ static int read_interfaces(struct inventory *inventory, struct error *error)
 {
     int code = inventory_read(inventory, error);
 
-    for (int i = 1; code == ERROR_UNAVAILABLE && i < READ_TRIES; i++) {
+    for (int i = 1; code == ERROR_UNAVAILABLE && i < READ_ATTEMPTS; i++) {
         inventory_close(inventory);
         error_clear(error);
         code = inventory_read(inventory, error);

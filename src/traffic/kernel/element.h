@@ -42,7 +42,7 @@ enum set_id {
     SET_SPARED,        /* and the addresses that have such a slot table. */
     SET_PARENTS,       /* No rule uses it. It tells the next run on which interface to answer. */
     SET_FLOATING,      /* Floating addresses, for trace.h. */
-    SET_TRIED,         /* The checked UDP ports, whose answers may be for a try. */
+    SET_TRIAL_PORTS,   /* The checked UDP ports, whose answers may be for a trial. */
     SET_PASSED,        /* Addresses with direct return. */
     SET_IDLE_TIMEOUTS, /* For timeouts.h: to the rounded seconds, in CLASSID. */
     SET_LONG_DNS,      /* The addresses whose UDP on port 53 keeps the host's timeouts. */

@@ -31,7 +31,7 @@ struct forwarding_options {
     void (*on_committed)(void *data, uint64_t number, const char *failure);
 
     /* The kernel has refused this service, and has none of its rules. Called before ON_COMMITTED,
-     * after each try. REASON is NULL when a later try has succeeded. */
+     * after each attempt. REASON is NULL when a later attempt has succeeded. */
     void (*on_refused)(void *data, const struct ip *address, const char *reason);
 
     /* A target of this held service, whose state isn't TARGET_ACTIVE, has no connection left. TAG

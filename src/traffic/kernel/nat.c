@@ -126,7 +126,7 @@ static void add_port(const struct service *service, const struct service_port *p
     if (port->protocol == IPPROTO_UDP && !port->continues &&
         service_port_is_checked(service, port)) {
         elements_add(out, &(struct element){.address = service->address,
-                                            .set = SET_TRIED,
+                                            .set = SET_TRIAL_PORTS,
                                             .protocol = port->protocol,
                                             .port = port->first});
     }
@@ -330,7 +330,7 @@ static void add_floating(const struct service *service, struct elements *out)
     for (size_t i = 0; i < service->n_ports; i++) {
         if (service->ports[i].protocol == IPPROTO_UDP) {
             elements_add(out, &(struct element){.address = service->address,
-                                                .set = SET_TRIED,
+                                                .set = SET_TRIAL_PORTS,
                                                 .protocol = IPPROTO_UDP,
                                                 .port = service->ports[i].first});
         }

@@ -66,7 +66,7 @@ struct flow {
     bool is_translated;
     struct ip target;
     uint16_t target_port;
-    bool is_open;    /* False: a try, or a TCP connection that is closed or in TIME_WAIT. */
+    bool is_open;    /* False: a trial, or a TCP connection that is closed or in TIME_WAIT. */
     bool is_opening; /* A TCP connection whose SYN has no answer. */
     bool is_closed_by_target; /* The target has sent the first FIN. The flow may still be open. */
     uint16_t client_port;
@@ -75,7 +75,7 @@ struct flow {
     bool awaits_client; /* A TCP connection whose client hasn't completed the handshake. */
     bool is_unanswered;
     bool is_assured;   /* The kernel doesn't give its place to a new flow. */
-    bool is_try;       /* It has a port of trial_mark.h, and is no established TCP connection. */
+    bool is_trial;     /* It has a port of trial_mark.h, and is no established TCP connection. */
     uint32_t left_s;   /* Until it expires. */
     bool is_offloaded; /* To a flowtable, so its packets don't change LEFT_S. */
     bool is_admitted;  /* By nat_admits_own_clients(). Only the sweeper knows that. */

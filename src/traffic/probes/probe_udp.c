@@ -328,7 +328,7 @@ static struct probe_result send_datagram(struct udp_prober *prober,
         }
     }
     /* A call may fail with the ICMP error of another target, but an error of this datagram persists. */
-    for (unsigned n_tries = 0; n_tries < 4; n_tries++) {
+    for (unsigned n_attempts = 0; n_attempts < 4; n_attempts++) {
         if (sendto(prober->sockets[is_ipv6]->fd, bytes, size, 0, &address.any, sizeof address) >=
             0) {
             return (struct probe_result){.decision = PROBE_PENDING};

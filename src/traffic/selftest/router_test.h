@@ -26,7 +26,7 @@ struct router_test {
     struct trial *trial;
 };
 
-/* VIPS and TRIES are borrowed. */
+/* VIPS and TRIALS are borrowed. */
 void router_test_start(struct router_test *test, uv_loop_t *loop, const struct vips *vips,
                        struct trials *trials);
 

@@ -228,7 +228,7 @@ static int prepare(struct trial *trial, const struct trial_options *options, str
     int rv = random_bytes(&trial->ends.sequence, sizeof trial->ends.sequence, error);
 
     if (rv == ERROR_NONE && trial->ends.from.port == 0) {
-        rv = error_set(error, ERROR_UNAVAILABLE, "Too many tries are open for that port");
+        rv = error_set(error, ERROR_UNAVAILABLE, "Too many trials are open for that port");
     }
     if (rv == ERROR_NONE && options->protocol == IPPROTO_UDP && options->check != NULL) {
         rv = write_payload(trial, options->check, error);

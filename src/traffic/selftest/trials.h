@@ -51,7 +51,7 @@ struct trial;
 
 struct trials *trials_open(uv_loop_t *loop);
 
-/* All trials must have ended. TRIES may be NULL. The loop must run afterwards. */
+/* All trials must have ended. TRIALS may be NULL. The loop must run afterwards. */
 void trials_close(struct trials *trials);
 
 /* ERROR_UNAVAILABLE: all source ports are in use for that destination. ERROR_INVALID: the check has

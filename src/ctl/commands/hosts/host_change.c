@@ -182,7 +182,7 @@ static int await_revision(struct inventory *inventory, int64_t revision,
     return rv;
 }
 
-/* Returns LBSTATE_OK if another try can succeed. */
+/* Returns LBSTATE_OK if another attempt can succeed. */
 static int handle_refusal(struct change *change, const struct batch *batch,
                           const struct lbstate_problem *problem, uint64_t deadline_us,
                           struct lbstate_error *error)

@@ -14,9 +14,9 @@
 
 #define ANSWER_WAIT_MS (RPC_ANSWER_MS + 1500) /* Longer than lbstated waits. */
 
-/* lbtrafficd repeats a reading that was expensive. So a rate may need several tries. */
+/* lbtrafficd repeats a reading that was expensive. So a rate may need several attempts. */
 #define RATE_PAUSE_MS 1000
-#define RATE_TRIES    5
+#define RATE_ATTEMPTS 5
 
 /* What one member has counted at one time. */
 struct sample {
@@ -267,7 +267,7 @@ static int measure_rates(struct survey *survey, struct member *members, size_t n
 {
     int rv = LBSTATE_OK;
 
-    for (int n_tries = 0; n_tries < RATE_TRIES; n_tries++) {
+    for (int n_attempts = 0; n_attempts < RATE_ATTEMPTS; n_attempts++) {
         bool has_paused = false;
 
         for (size_t i = 0; rv == LBSTATE_OK && i < n_members; i++) {

@@ -225,7 +225,8 @@ static int take_event(struct printer *printer, const struct lbstate_watch_event 
         }
         return print_event(printer, event, error);
     }
-    /* A wrong socket must fail at once, as with other commands. Each member of a remote gets a try. */
+    /* A wrong socket must fail at once, as with other commands. Each member of a remote gets an
+     * attempt. */
     if (printer->history[0] == '\0' &&
         ++printer->n_failures >=
             json_array_size(json_object_get(printer->ctl->saved, "addresses"))) {

@@ -16,7 +16,7 @@
 #define LINES_MAX 6 /* Of each list. */
 
 /* An lbstated expects its first report for two seconds. */
-#define START_TRIES    20
+#define START_ATTEMPTS 20
 #define START_PAUSE_NS 100000000
 
 /* An lbtrafficd that has just started needs some time to find the faults of its host. */
@@ -272,7 +272,7 @@ static int read_status(struct ctl *ctl, json_t **ret_status, struct lbstate_erro
     json_t *status = NULL;
     int rv = traffic_read_status(ctl, &status, error);
 
-    for (int i = 0; i < START_TRIES && rv == LBSTATE_OK && awaits_first_report(status); i++) {
+    for (int i = 0; i < START_ATTEMPTS && rv == LBSTATE_OK && awaits_first_report(status); i++) {
         json_decref(status);
         status = NULL;
         nanosleep(&(struct timespec){.tv_nsec = START_PAUSE_NS}, NULL);
@@ -321,16 +321,16 @@ static int await_status(const struct ctl *ctl, json_t **ret_status, struct lbsta
 {
     const uint64_t deadline_us = arguments_deadline_us(ctl->arguments);
     struct arguments arguments = *ctl->arguments;
-    struct ctl each_try = *ctl;
+    struct ctl each_attempt = *ctl;
     uint64_t failed_us = clock_monotonic_us();
 
     arguments.timeout_ms = 0; /* It limits the whole wait, not that for the leader's answer. */
-    each_try.arguments = &arguments;
+    each_attempt.arguments = &arguments;
     for (;;) {
         json_t *status = NULL;
-        int rv = traffic_read_status(&each_try, &status, error);
+        int rv = traffic_read_status(&each_attempt, &status, error);
         bool is_denied = rv == LBSTATE_REFUSED && error->http_status / 100 == 4;
-        bool passes = rv == LBSTATE_OK && judge(&each_try, status, error) == LBSTATE_OK;
+        bool passes = rv == LBSTATE_OK && judge(&each_attempt, status, error) == LBSTATE_OK;
         uint64_t now_us = clock_monotonic_us();
 
         if (passes ? now_us - failed_us >= STEADY_US : is_denied || now_us >= deadline_us) {
