@@ -4,8 +4,8 @@
 
 #include "lbstate/watch.h"
 
-/* To be called at most once, before the first lbstate_watch_next(). That fails with the status 400 if a
- * member is of release 0.4.0 or older. LBSTATE_NO_MEMORY: WATCH must be closed. */
+/* To be called at most once, before the first lbstate_watch_next(). LBSTATE_NO_MEMORY: WATCH must
+ * be closed. */
 int client_watch_set_target(struct lbstate_watch *watch, const char *address,
                             struct lbstate_error *error);
 

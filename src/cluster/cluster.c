@@ -167,7 +167,6 @@ static void change_leader(struct cluster *c, uint64_t leader_id)
         member->missed_survey = member->missed_survey && leader_id == 0;
         member->replication = (struct member_replication){0};
     }
-    versions_hold_vacuum(c);
     store_set_leads(c->options.store, leads);
     leadership_set_leader(c->leadership, leader_id);
     timing_set_heartbeat(c);
@@ -340,7 +339,6 @@ static void on_tick(uv_timer_t *timer)
     timing_check(c);
     versions_check(c);
     if (cluster_leads(c)) {
-        versions_hold_vacuum(c);
         replication_check(c);
         heartbeat_send_all(c);
         reconcile(c);

@@ -282,8 +282,7 @@ static int write_answer(const struct answering *a, const struct copy_findings *f
     json_write_integer_member(&w, "misfit_index", (int64_t)a->report.misfit_index);
     write_digest(&w, &a->report);
     json_write_integer_member(&w, "source", (int64_t)a->source_id);
-    /* A member with 0.4.0 doesn't know "unchecked", and would read an empty "damage" as intact. Without
-     * that field it counts this member as silent. A plain comparison needs no check, and goes on. */
+    /* An empty "damage" would mean intact. A plain comparison needs no check, and goes on. */
     if (a->check != 0 && findings->unchecked[0] != '\0') {
         json_write_member(&w, "unchecked", findings->unchecked);
     } else {

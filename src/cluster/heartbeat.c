@@ -165,7 +165,6 @@ static void on_answer(struct peer_request *request)
         record_failure(member, &error);
     }
     if (cluster_leads(c)) {
-        versions_hold_vacuum(c);
         reconcile(c);
         tasks_advance(c);
     }

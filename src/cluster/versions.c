@@ -24,6 +24,7 @@
 
 #define SCHEMA_OF_0_2 4
 #define SCHEMA_OF_0_3 5
+#define SCHEMA_OF_0_4 6
 
 /* -- When the schema is updated --------------------------------------------- */
 
@@ -56,9 +57,10 @@ static struct verdict judge_answer(const struct peer_request *question)
         verdict = (struct verdict){
             .obstacle = program == SCHEMA_OF_0_2              ? "version 0.2.0"
                         : program == SCHEMA_OF_0_3            ? "version 0.3.0"
+                        : program == SCHEMA_OF_0_4            ? "version 0.4.0"
                         : program < schema_of_program.version ? "older version"
                                                               : NULL,
-            .is_too_old = program <= SCHEMA_OF_0_3,
+            .is_too_old = program <= SCHEMA_OF_0_4,
             .database = database,
             .age_s = age_s > 0 ? (uint64_t)age_s : 0,
         };
@@ -113,7 +115,7 @@ static void judge_round(struct cluster *c)
     directory_free(directory);
     if (has_too_old && !round->has_too_old) {
         log_event(LOG_LEVEL_WARNING, "cluster",
-                  "This version can't serve beside versions before 0.4.0: stop the members that "
+                  "This version can't serve beside versions before 0.5.0: stop the members that "
                   "run them, upgrade them, and start them again",
                   LOG_TEXT("members", reports.awaited));
     }
@@ -292,20 +294,6 @@ bool versions_is_outdated(struct cluster *c, const struct member_state *member)
 {
     return member->schema_version > 0 &&
            member->schema_version < store_schema_version(c->options.store);
-}
-
-void versions_hold_vacuum(struct cluster *c)
-{
-    bool holds = false;
-
-    for (struct queue *link = c->members.next; link != &c->members; link = link->next) {
-        const struct member_state *member = queue_object(link, struct member_state, queue);
-        const bool is_asked = member->heard_us > 0 || member->failure[0] != '\0';
-
-        holds |= member->id != c->options.own_id && !member->gone &&
-                 (!is_asked || versions_is_outdated(c, member));
-    }
-    store_hold_vacuum(c->options.store, holds);
 }
 
 bool versions_forbid_vote(struct cluster *c, const struct member_state *member)

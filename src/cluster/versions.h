@@ -28,7 +28,7 @@ struct versions {
 
     /* The last round that has ended. */
     uint64_t n_rounds; /* Its number. */
-    bool has_too_old;  /* It found a member with a version before 0.4.0. */
+    bool has_too_old;  /* It found a member with a version before 0.5.0. */
     bool is_held_back; /* It found a member without this program's schema, or a silent one. */
     struct update_permit permit; /* What it allows otherwise. */
 };
@@ -38,10 +38,6 @@ void versions_check(struct cluster *cluster);
 
 /* True: according to the last heartbeat, MEMBER's program is older than the schema. */
 bool versions_is_outdated(struct cluster *cluster, const struct member_state *member);
-
-/* Keeps this leader from giving free pages back while a member is outdated, or hasn't been asked. Such a
- * member may have been downgraded after the update, and would exit at the first step. */
-void versions_hold_vacuum(struct cluster *cluster);
 
 /* True: MEMBER must not vote, because as the leader it would neither serve nor hand over. MEMBER may
  * be NULL. */

@@ -89,7 +89,7 @@ struct traffic_target {
     const char *cause;              //db: omitempty=yes max=32
     struct traffic_choice *choices; //db: omitempty=yes
     size_t n_choices;
-    /* It is online, although its answers miss the default timeout. Never before schema 7. */
+    /* It is online, although its answers miss the default timeout. */
     bool late; //db: omitempty=yes
 };
 

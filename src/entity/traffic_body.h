@@ -29,10 +29,10 @@
 //generate-database:mapper json -e lease_offer *
 //generate-database:mapper json -e lease_body *
 
-/* What an lbtrafficd understands. Release 0.4.0 has the level 2, and lacks rules/keys/additions.h. A
+/* What an lbtrafficd understands. Release 0.5.0 has the level 3, and lacks rules/keys/additions.h. A
  * daemon below LEASE_LEVEL_MIN may misread any record. */
-#define LEASE_LEVEL     3
-#define LEASE_LEVEL_MIN 2
+#define LEASE_LEVEL     4
+#define LEASE_LEVEL_MIN 3
 
 enum lease_phase {
     LEASE_STARTING, /* It keeps its addresses, but takes no others. Also while it has no watch. */

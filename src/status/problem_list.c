@@ -12,7 +12,6 @@ bool problem_list_add(struct problem_list *list, struct problem_text text, struc
         problem = list->listed[i];
         if (strcmp(problem->text.cause, text.cause) == 0 &&
             strcmp(problem->text.remedy, text.remedy) == 0) {
-            problem->text.code = problem->text.code[0] != '\0' ? problem->text.code : text.code;
             *ret_problem = problem;
             return true;
         }

@@ -393,8 +393,7 @@ static int work(struct worker *worker, struct store_batch *batch, struct error *
         worker->cleanup_us = clock_monotonic_us() + CLEANING_PAUSE_US;
     } else if (clock_monotonic_us() >= worker->cleanup_us) {
         rv = clean(worker, batch, error);
-    } else if (clock_monotonic_us() >= worker->vacuum_us &&
-               !atomic_load(&worker->store->holds_vacuum)) {
+    } else if (clock_monotonic_us() >= worker->vacuum_us) {
         rv = vacuum_step(&batch->vacuum, worker, error);
     } else {
         uint64_t due_before_us = retention_due_us(&batch->retention);

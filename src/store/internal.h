@@ -119,8 +119,6 @@ struct store {
     uint64_t id_prefix; /* Random, never changes: begins the ids that the store makes. */
     uint64_t n_ids;
 
-    atomic_bool holds_vacuum; /* Changes under the mutex. */
-
     pthread_mutex_t mutex;
     bool told;      /* store_set_leads() was called: other members may serve refused requests. */
     bool leads;     /* This node leads. True until store_set_leads() is called. */

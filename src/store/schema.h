@@ -24,7 +24,6 @@
 #define SCHEMA_WITH_FORMERS          5 /* store_changes.formers and others; projects_starts */
 
 #define SCHEMA_WITH_QUOTAS 6 /* The columns project and project_position of store_changes */
-#define SCHEMA_WITH_LEASES 6 /* No table: every leader reads whole leases and reports of health. */
 
 /* No table: every member knows rules/keys/additions.h. */
 #define SCHEMA_WITH_ADDITIONS (schema_of_program.version)
@@ -32,6 +31,7 @@
 /* No table: every member can apply the steps of vacuum.h, and none returns to a release that can't. */
 #define SCHEMA_WITH_VACUUM 7
 
+#define SCHEMA_WITH_LEASES           7 /* No table: every leader reads leases with codes. */
 #define SCHEMA_WITH_SOURCE_ADDRESSES 7 /* networks_source_addresses */
 
 /* Returns the oldest version that a program with schema VERSION serves in full. On still older ones

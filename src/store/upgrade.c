@@ -95,15 +95,6 @@ void store_update_schema(struct store *store, const struct update_permit *permit
     pthread_mutex_unlock(&store->mutex);
 }
 
-void store_hold_vacuum(struct store *store, bool holds)
-{
-    pthread_mutex_lock(&store->mutex);
-    if (atomic_exchange(&store->holds_vacuum, holds) && !holds) {
-        pthread_cond_signal(&store->workers[EXECUTOR].wake_up);
-    }
-    pthread_mutex_unlock(&store->mutex);
-}
-
 bool store_update_has_failed(struct store *store)
 {
     uint64_t retry_us;

@@ -46,9 +46,6 @@ struct update_permit {
 /* Copies PERMIT. Failures are logged. */
 void store_update_schema(struct store *store, const struct update_permit *permit);
 
-/* While HOLDS, this leader gives no free pages back (store/vacuum.h). At first it does. */
-void store_hold_vacuum(struct store *store, bool holds);
-
 /* True: an attempt has failed just now, and permits have no effect for some seconds. */
 bool store_update_has_failed(struct store *store);
 

@@ -55,9 +55,7 @@ static bool has_work_locked(const struct worker *worker)
 
 static uint64_t upkeep_due_us(const struct worker *worker)
 {
-    return worker->vacuum_us < worker->cleanup_us && !atomic_load(&worker->store->holds_vacuum)
-               ? worker->vacuum_us
-               : worker->cleanup_us;
+    return worker->vacuum_us < worker->cleanup_us ? worker->vacuum_us : worker->cleanup_us;
 }
 
 bool worker_await_work(struct worker *worker, bool *ret_leads)

@@ -71,7 +71,7 @@ def holding(server, routes=tuple(ROUTES.values())):
     def renew():
         while not end.wait(0.2):
             server.call("POST", "/internal/traffic/lease",
-                        {"phase": "serving", "level": 3, "routes": routes})
+                        {"phase": "serving", "level": 4, "routes": routes})
 
     end = threading.Event()
     thread = threading.Thread(target=renew)

@@ -13,7 +13,7 @@ test_power_lbstated_without_removal_SOURCES = $(lbstated_SOURCES) test/power/wit
 test_power_lbstated_without_removal_LDADD = $(lbstated_LDADD)
 
 if ENGINE_CORRECTED
-TESTS += test/power/finds.py test/power/older_schema.py test/power/previous_release.py \
+TESTS += test/power/finds.py test/power/older_schema.py test/power/older_log.py \
 	test/power/sample.py
 endif
 

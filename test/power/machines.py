@@ -58,11 +58,12 @@ class Machine(Member):
         self.ask("GET", "/internal/ready")
 
     def create_database(self, release):
+        usual = self.release
         self.install(release)
         self.boot()
         self.await_ready()
         self.daemon.stop()
-        self.install(CURRENT)
+        self.install(usual)
 
     def run(self, command):
         result = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
@@ -107,9 +108,10 @@ class Machine(Member):
 
 
 class Site:
-    """The machines n1, n2 and n3."""
+    """The machines n1, n2 and n3. They have RELEASE, unless a test installs another."""
 
-    def __init__(self, folder, port):
+    def __init__(self, folder, port, release):
+        self.release = release
         self.folder = folder
         self.machines = [Machine(f"n{k}", folder, f"127.{port >> 8}.{port & 255}.{k}:{port}")
                          for k in (1, 2, 3)]
@@ -119,10 +121,10 @@ class Site:
         return [machine for machine in self.machines if machine.process]
 
     def reset(self):
-        """Ends all daemons, and gives each machine this tree's programs, a journal and no log."""
+        """Ends all daemons, and gives each machine the site's release, a journal and no log."""
         for machine in self.machines:
             machine.daemon.kill()
-            machine.install(CURRENT)
+            machine.install(self.release)
             machine.journal = self.folder / f"{machine.name}.journal"
             machine.journal.write_bytes(b"")
             machine.log.write_bytes(b"")
@@ -136,10 +138,10 @@ class Site:
 
 
 @contextlib.contextmanager
-def new_site():
+def new_site(release=CURRENT):
     with tempfile.TemporaryDirectory("", "lbstate-power-", "/tmp") as folder, \
             reserved_port() as port:
-        site = Site(pathlib.Path(folder).resolve(), port)
+        site = Site(pathlib.Path(folder).resolve(), port, release)
         try:
             yield site
         finally:

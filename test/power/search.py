@@ -102,10 +102,10 @@ class Search:
 
 
 @contextlib.contextmanager
-def search_in(name, schema_of=None):
-    """With SCHEMA_OF, that release creates the database."""
+def search_in(name, schema_of=None, release=CURRENT):
+    """The procedure runs with RELEASE. With SCHEMA_OF, that release creates the database."""
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # Only that ends all of pytest.
-    with new_site() as site:
+    with new_site(release) as site:
         if schema_of:
             site.machines[0].create_database(schema_of)
         yield Search(site, name)

@@ -7,9 +7,9 @@ import takeovers
 from cluster import Release, step
 from fixture import CHECKED, FAMILIES, Site, await_text, backend, running_site
 from lab import Failure, running_lab, wait_for
-from peers import TCP, UDP, Connections, LateServer
+from leases import LEVEL
+from peers import Connections, LateServer
 from releases import build_release, restart
-from timeouts import gets_timeout, serve as serve_dns
 
 
 @pytest.fixture(scope="module")
@@ -25,7 +25,7 @@ def shared_site(released, keep):
 
 
 def test_a_node_returns_with_both_daemons(keep_for_test, released):
-    """The previous release reads what this lbtrafficd has reported. This test and the next three
+    """The previous release reads what this lbtrafficd has reported. This test and the next two
     come first, so that the shared site doesn't run beside theirs."""
     def install(folder):
         restart(node, folder, lambda: node.member.restart(Release.in_folder(folder)))
@@ -45,23 +45,8 @@ def test_a_node_returns_with_both_daemons(keep_for_test, released):
     site.serve([b2], config=CHECKED)
 
 
-def test_port_53_gets_its_short_timeout_with_the_schema(keep_for_test, released):
-    """Until then no record can have the key that restores the longer one."""
-    site = Site(keep_for_test(running_lab(released)), 1)
-    node, current = site.node, pathlib.Path.cwd()
-    site.add_network()
-    restart(node, current, lambda: node.member.restart(Release.in_folder(current)))
-    addresses = [serve_dns(site, family) for family in FAMILIES]
-    for address in addresses:
-        assert gets_timeout(site, address, 53, UDP, 30)
-        assert gets_timeout(site, address, 80, TCP, 63, closes=True)
-    node.member.lbctl("cluster", "update-schema")
-    for address in addresses:
-        wait_for("the short timeout", lambda: gets_timeout(site, address, 53, UDP, 6), pause_s=0.2)
-
-
 def test_a_late_target_keeps_its_connections(keep_for_test, released):
-    """The health of the previous release doesn't tell it from a quick one."""
+    """The stored health tells it from a quick one."""
     def await_health(text):
         await_text("the health", lambda: str(
             [(each["status"], each.get("late")) for each in
@@ -78,24 +63,22 @@ def test_a_late_target_keeps_its_connections(keep_for_test, released):
                    "traffic.close_offline": "true"},
         "backends": [backend(b1), backend(b2, backup=True)],
         "ports": [{"protocol": "tcp", "listen_port": "80", "target_backend": ["b1", "b2"]}]})
-    await_health("('online', None), ('online', None)")
+    await_health("('online', True), ('online', None)")
     with Connections(site.client, [address], 80, 1) as connections:
         restart(node, current, lambda: node.member.restart(Release.in_folder(current)))
         wait_for("an answer of each target", lambda: node.member.lbctl(
             "lb", "info", "lan", address, "--format", "json").count('"passed"') == 2, pause_s=0.5)
         connections.check()
-    await_health("('online', None), ('online', None)")
-    node.member.lbctl("cluster", "update-schema")
     await_health("('online', True), ('online', None)")
 
 
 def test_findings_pass_between_the_releases(keep_for_test, released):
-    """The previous release refuses a lease with codes. It reads those of other members, too."""
+    """Each release takes the leases of the other, and reads them at other members."""
     def install(node, folder):
         node.member.restart(Release.in_folder(folder))
 
-    def await_codes(asked, query, level, *codes):
-        """Each node has a finding, and sends leases of LEVEL. It serves once a leader takes one."""
+    def await_codes(asked, query, *levels):
+        """Each node has a finding, and leases of its level. It serves once a leader takes one."""
         def attempt():
             status = asked.request("GET", f"/internal/traffic/status{query}")
             leases = [member.get("lease") or {}
@@ -103,13 +86,13 @@ def test_findings_pass_between_the_releases(keep_for_test, released):
             found = [(lease.get("fresh") and lease["phase"] == "serving", lease.get("level"),
                       [each.get("code", "") for each in lease.get("findings", [])])
                      for lease in leases]
-            if found != [(True, level, [code]) for code in codes] or not any(
+            if found != [(True, level, [code]) for level in levels] or not any(
                     problem["cause"] == "The last call of the program of --notify has failed" and
-                    problem.get("code", "") == max(codes) and len(problem["members"]) == 2
+                    problem.get("code", "") == code and len(problem["members"]) == 2
                     for problem in status["problems"]):
                 raise Failure(str(status))
             return True
-        wait_for(f"the codes {codes} on {asked.name}", attempt)
+        wait_for(f"the codes on {asked.name}", attempt)
 
     code, current, local = "notify_failed", pathlib.Path.cwd(), "?consistency=local"
     site = Site(keep_for_test(running_lab(released)), 2)
@@ -120,35 +103,21 @@ def test_findings_pass_between_the_releases(keep_for_test, released):
         node.traffic.command = [*node.traffic.command, f"--notify={site.lab.folder / 'missing'}"]
         restart(node, released)
 
-    step("a new leader shows the sentences of old nodes")
+    step("a new leader takes the leases of old nodes")
     install(n1, current)
     n1.member.take_lead()
-    await_codes(n1, "", 2, "", "")
+    await_codes(n1, "", LEVEL - 1, LEVEL - 1)
 
-    step("a new lbtrafficd sends codes only through a new lbstated")
+    step("a new lbtrafficd sends through an old lbstated")
+    restart(n2, current)
+    await_codes(n1, "", LEVEL - 1, LEVEL)
     for node in site.nodes:
-        restart(node, current)
-    await_codes(n1, "", 3, code, "")
-    await_codes(n2, local, 3, "", "")
+        await_codes(node, local, LEVEL - 1, LEVEL)
 
     step("an old leader takes the leases of new nodes")
     n2.member.take_lead()
-    await_codes(n1, "", 3, "", "")
     restart(n1, current)
-    await_codes(n1, "", 3, "", "")
-
-    step("the codes come with the last upgrade")
-    install(n2, current)
-    await_codes(n1, "", 3, code, code)
-
-    step("an lbstated that has returned takes the leases, as a follower and as the leader")
-    n1.member.take_lead()
-    install(n2, released)
-    n1.member.take_lead()
-    await_codes(n1, "", 3, code, "")
-    await_codes(n2, local, 3, "", "")
-    install(n1, released)
-    await_codes(n1, "", 3, "", "")
+    await_codes(n1, "", LEVEL, LEVEL)
     site.serve(site.backends)
 
 

@@ -32,12 +32,6 @@ void store_set_leads(struct store *store, bool leads)
     world->store_leads = leads;
 }
 
-void store_hold_vacuum(struct store *store, bool holds)
-{
-    (void)store;
-    (void)holds;
-}
-
 int64_t store_schema_version(struct store *store)
 {
     (void)store;

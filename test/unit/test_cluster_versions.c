@@ -9,7 +9,7 @@
 
 #define NEW           "{\"schema\":1000,\"database_schema\":1}"
 #define AGED(SECONDS) "{\"schema\":1000,\"database_schema\":1,\"upgrade_age_s\":" #SECONDS "}"
-#define OLD           "{\"schema\":6,\"database_schema\":1}"
+#define OLD           "{\"schema\":7,\"database_schema\":1}"
 #define TOO_OLD       "{\"schema\":4,\"database_schema\":1}"
 #define HEARTBEAT(VERSION, SCHEMA)                                                                 \
     "{\"time_ms\":1,\"directory_revision\":1000,\"engine_runs\":true,\"engine\":\"e\","            \
@@ -41,6 +41,8 @@ static void update_needs_all_answers_of_one_round(void **state)
     assert_held_back(&w, "n3 (version 0.1.0)");
     answer_with(&w, 3, 200, TOO_OLD);
     assert_held_back(&w, "n3 (version 0.2.0)");
+    answer_with(&w, 3, 200, "{\"schema\":6,\"database_schema\":1}");
+    assert_held_back(&w, "n3 (version 0.4.0)");
     answer_with(&w, 2, 200, OLD);
     answer_with(&w, 3, 200, NEW);
     assert_held_back(&w, "n2 (older version)");
@@ -215,7 +217,7 @@ static void last_old_member_gets_a_vote_and_leads(void **state)
     world_open(&w, 4);
     answer_with(&w, 2, 200, HEARTBEAT("9.0.0", 1000));
     answer_with(&w, 3, 200, HEARTBEAT("9.0.0", 1000));
-    answer_with(&w, 4, 200, HEARTBEAT("0.3.0", 5));
+    answer_with(&w, 4, 200, HEARTBEAT("0.4.0", 6));
     w.n_updates_due = 1;
     world_pass(&w, CLUSTER_HEARTBEAT_MS);
     w.orders[0] = '\0';

@@ -17,7 +17,8 @@ LAST_0_1_0 = "7c8247d"
 LAST_0_2_0 = "91ce0af9"
 LAST_0_3_0 = "7136f579"
 LAST_0_4_0 = "4be8da33"
-PREVIOUS_SCHEMA = 6  # That of the commit which build-release names.
+LAST_0_5_0 = "5f4f4c23"
+PREVIOUS_SCHEMA = 7  # That of the commit which build-release names.
 
 
 def build(*arguments):

@@ -110,7 +110,7 @@ static void end_question(struct gathering *gathering)
     gathering->done(gathering->call);
 }
 
-/* ANSWER may be NULL. An lbtrafficd or lbstated of release 0.3.0 gives one without reports. */
+/* ANSWER may be NULL. One for which lbtrafficd gave no answer has no reports. */
 static void take_answer(struct question *question, json_t *answer)
 {
     struct error error;

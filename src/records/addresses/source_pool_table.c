@@ -52,6 +52,7 @@ static const struct db_stmt insert = {
     .n_params = 2,
 };
 
+/* Reads and changes of members also run on older schemas. */
 static bool has_table(const struct store_tx *tx)
 {
     return tx->schema >= SCHEMA_WITH_SOURCE_ADDRESSES;
@@ -120,17 +121,16 @@ int source_pool_table_of_all(struct store_tx *tx, struct source_address_list *re
     return query(tx, &select_all, NULL, ret_list, error);
 }
 
-/* Without the table, the write is undone, and runs again after the schema's update. */
 int source_pool_table_clear(struct store_tx *tx, int64_t id, struct error *error)
 {
     const struct db_value param = db_integer(id);
 
-    return has_table(tx) ? db_exec(tx->db, &delete_of_record, &param, NULL, error) : ERROR_NONE;
+    return db_exec(tx->db, &delete_of_record, &param, NULL, error);
 }
 
 int source_pool_table_add(struct store_tx *tx, int64_t id, const char *address, struct error *error)
 {
     const struct db_value params[] = {db_text(address), db_integer(id)};
 
-    return has_table(tx) ? db_exec(tx->db, &insert, params, NULL, error) : ERROR_NONE;
+    return db_exec(tx->db, &insert, params, NULL, error);
 }

@@ -516,7 +516,6 @@ static struct entry *add_entry(struct catalog *catalog, struct network *network,
     entry->record.has_gateway_failover = network->has_gateway_failover;
     entry->record.is_bgp = network->is_bgp;
     entry->record.is_whole = network->is_whole;
-    entry->record.stores_late = !catalog->lacks_additions;
     entry->network = network;
     entry->listing = listing;
     queue_push(&network->entries, &entry->in_network);

@@ -59,7 +59,6 @@ struct catalog_record {
     bool is_bgp;                  /* The network has traffic.announce=bgp-routes or bgp. */
     bool withdraws;               /* A load balancer or its network has traffic.withdraw=true. */
     bool has_gateway_failover;    /* By the key of its network. */
-    bool stores_late;             /* The schema lets HEALTH mark the late targets. */
     uint16_t failover_ms;         /* Of its network. */
     struct stored_health *health; /* NULL: none is stored. */
     uint64_t n_reports;           /* Counts the changes of HEALTH. */

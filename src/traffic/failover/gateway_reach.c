@@ -132,12 +132,10 @@ static bool has_fault(const struct gateway *gateway, bool is_direct)
            (gateway->state == GATEWAY_UNROUTED && gateway->peers != PEERS_NO_BETTER && !is_direct);
 }
 
-/* Before schema 7, every record reads as if GATEWAY_FAILOVER_KEY were false. */
 static const char *advise_on_key(const struct gateway *gateway, const struct catalog_record *record)
 {
     if (!record->has_gateway_failover) {
-        return ". No address moves for this while its network has " GATEWAY_FAILOVER_KEY
-               "=false, or before schema 7";
+        return ". No address moves for this while its network has " GATEWAY_FAILOVER_KEY "=false";
     }
     return gateway->state == GATEWAY_SILENT ? ""
                                             : ". If the node needs none, set " GATEWAY_FAILOVER_KEY

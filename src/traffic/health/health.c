@@ -215,7 +215,7 @@ bool health_follow_store(struct health *health, const struct catalog_record *rec
             health->targets[index].since = stored->since;
             health->targets[index].is_slow = stored->check.is_too_slow;
             health->targets[index].is_late = stored->is_late;
-            health->targets[index].was_quick = record->stores_late && !stored->is_late &&
+            health->targets[index].was_quick = !stored->is_late &&
                                                stored->check.status == CHECK_ONLINE &&
                                                !stored->check.is_too_slow;
             set_reason(health, index,

@@ -28,21 +28,15 @@ static bool is_reported(const struct service *service, const struct service_chec
             (service->n_checks <= HEALTH_REPORTED_MAX || check->is_chosen));
 }
 
-static bool is_late(const struct health *health, const struct catalog_record *record, size_t index)
-{
-    return record->stores_late && health_is_late(health, index);
-}
-
-static bool target_differs(const struct health *health, const struct catalog_record *record,
-                           size_t index, const struct stored_target *stored)
+static bool target_differs(const struct health *health, size_t index,
+                           const struct stored_target *stored)
 {
     const struct service_check *check = &health->service->checks[index];
 
     if (check->is_too_slow || stored->check.is_too_slow) {
         return check->is_too_slow != stored->check.is_too_slow;
     }
-    if (check->status != stored->check.status ||
-        is_late(health, record, index) != stored->is_late) {
+    if (check->status != stored->check.status || health_is_late(health, index) != stored->is_late) {
         return true;
     }
     return check->status == CHECK_OFFLINE &&
@@ -69,15 +63,14 @@ bool health_report_differs(const struct health *health, const struct catalog_rec
         const struct service_check *check = service_find_check(service, &stored->check);
 
         if (check == NULL || single_target_report_differs(service, check, record->health, stored) ||
-            target_differs(health, record, (size_t)(check - service->checks), stored)) {
+            target_differs(health, (size_t)(check - service->checks), stored)) {
             return true;
         }
     }
     return drained_differs(health, record);
 }
 
-static void write_target(const struct health *health, const struct catalog_record *record,
-                         size_t index, struct json_writer *w)
+static void write_target(const struct health *health, size_t index, struct json_writer *w)
 {
     const struct service_check *check = &health->service->checks[index];
     bool is_slow = check->is_too_slow;
@@ -103,7 +96,7 @@ static void write_target(const struct health *health, const struct catalog_recor
     if (cause != CAUSE_NONE) {
         json_write_member(w, "cause", probe_cause_name(cause));
     }
-    if (is_late(health, record, index)) {
+    if (health_is_late(health, index)) {
         json_write_bool_member(w, "late", true);
     }
     single_target_report_write(health->service, check, w);
@@ -122,7 +115,7 @@ void health_report_write(const struct health *health, const struct catalog_recor
     json_write_array_begin(w);
     for (size_t i = 0; i < service->n_checks && n < HEALTH_REPORTED_MAX; i++) {
         if (is_reported(service, &service->checks[i])) {
-            write_target(health, record, i, w);
+            write_target(health, i, w);
             n++;
         }
     }

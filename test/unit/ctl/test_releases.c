@@ -9,14 +9,17 @@
 #include "ctl/args.h"
 #include "test/lib/cmocka_all.h"
 
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define LINE_SIZE 400
 #define WORDS_MAX 32
 
-static const char *const releases[] = {"6851fe7", "7c8247d", "91ce0af9", "7136f579", "4be8da33"};
+static const char *const releases[] = {"6851fe7",  "7c8247d",  "91ce0af9",
+                                       "7136f579", "4be8da33", "5f4f4c23"};
 
 struct released_option {
     char name[32];
@@ -29,7 +32,7 @@ struct released_command {
     char *path[ARGS_DEPTH_MAX]; /* Each is a name and its aliases, with commas. */
     size_t n_path;
     size_t n_words_min;
-    size_t n_words_max; /* Of an open range: a few more than the least. */
+    size_t n_words_max; /* Of a wide range: a few more than the least. */
     struct released_option options[OPTION_MAX];
     size_t n_options;
 };
@@ -212,8 +215,8 @@ static void check_command(const char *release, char *line, const char *everywher
     command.n_words_min = strtoul(rest + 1, &rest, 10);
     assert_int_equal(*rest, '-');
     rest++;
-    command.n_words_max =
-        *rest == ' ' || *rest == '\n' ? command.n_words_min + 9 : strtoul(rest, &rest, 10);
+    command.n_words_max = *rest == ' ' || *rest == '\n' ? SIZE_MAX : strtoul(rest, &rest, 10);
+    command.n_words_max = MIN(command.n_words_max, command.n_words_min + 9);
     add_options(&command, rest);
     snprintf(common, sizeof common, "%s", everywhere);
     add_options(&command, common + strlen("*:"));

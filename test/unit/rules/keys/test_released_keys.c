@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-/* Those of release 0.4.0. */
+/* Those of release 0.5.0. */
 static const char *const released[] = {
     "backups.compression_algorithm bgp.ipv4.instances bgp.ipv4.nexthop bgp.ipv6.instances",
     "bgp.ipv6.nexthop bgp.peers.NAME.address bgp.peers.NAME.asn bgp.peers.NAME.holdtime",
@@ -46,12 +46,14 @@ static const char *const released[] = {
     "restricted.virtual-machines.nesting scheduler.instance security.acls",
     "security.acls.default.egress.action security.acls.default.egress.logged",
     "security.acls.default.ingress.action security.acls.default.ingress.logged target_address",
-    "traffic.affinity traffic.allow traffic.announce traffic.close_offline traffic.failover_ms",
-    "traffic.mode traffic.prefer traffic.preserve_source traffic.self_test traffic.serve",
-    "traffic.source traffic.targets traffic.with traffic.withdraw tunnel.NAME.group",
-    "tunnel.NAME.id tunnel.NAME.interface tunnel.NAME.local tunnel.NAME.port tunnel.NAME.protocol",
-    "tunnel.NAME.remote tunnel.NAME.ttl vlan vlan.tagged volatile.last_state.created",
-    "volatile.network.ipv4.address volatile.network.ipv6.address",
+    "traffic.affinity traffic.affinity_timeout traffic.allow traffic.announce traffic.balance",
+    "traffic.close_offline traffic.failover_ms traffic.gateway_failover traffic.idle_timeout",
+    "traffic.mode traffic.ports traffic.prefer traffic.preserve_source traffic.self_test",
+    "traffic.serve traffic.slow_start traffic.source traffic.source_pool traffic.targets",
+    "traffic.with traffic.withdraw tunnel.NAME.group tunnel.NAME.id tunnel.NAME.interface",
+    "tunnel.NAME.local tunnel.NAME.port tunnel.NAME.protocol tunnel.NAME.remote tunnel.NAME.ttl",
+    "vlan vlan.tagged volatile.last_state.created volatile.network.ipv4.address",
+    "volatile.network.ipv6.address",
 };
 
 static bool is_released(const char *key)

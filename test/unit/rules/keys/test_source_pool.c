@@ -1,8 +1,6 @@
 /* The key traffic.source_pool. */
 #include "rules/keys/source_pool.h"
 
-#include "rules/keys/additions.h"
-
 #include <setjmp.h>
 #include <stdarg.h>
 
@@ -90,25 +88,12 @@ static void a_pool_needs_snat(void **state)
     }
 }
 
-static void an_older_lbtrafficd_would_misread_a_pool(void **state)
-{
-    struct string_pair pair = {SOURCE_POOL_KEY, "192.0.2.81"};
-    const struct network_frontend record = {.config = {.pairs = &pair, .n_pairs = 1}};
-
-    (void)state;
-    assert_true(additions_in_config(&record.config));
-    assert_string_equal(
-        additions_find_misread(RECORD_LOAD_BALANCER, &record, &(struct string_map){0}),
-        SOURCE_POOL_KEY);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(addresses_are_ordered_in_any_spelling),
         cmocka_unit_test(invalid_lists_are_refused),
         cmocka_unit_test(a_pool_needs_snat),
-        cmocka_unit_test(an_older_lbtrafficd_would_misread_a_pool),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

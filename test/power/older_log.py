@@ -1,10 +1,12 @@
-"""Release 0.4.0 starts beside a log that the leader's snapshot has replaced."""
+"""Release 0.4.0 starts beside a log that the leader's snapshot has replaced.
+
+The other members run 0.5.0, because this tree can't lead with the schema of 0.4.0."""
 import pytest
 
 import segments
 from cluster import CURRENT
 from finds import has_replaced_log
-from programs import LAST_0_4_0, build_release
+from programs import LAST_0_4_0, LAST_0_5_0, build_release
 from search import Finding, search_in
 
 
@@ -15,7 +17,7 @@ def released():
 
 @pytest.fixture(scope="module")
 def search(released, keep):
-    return keep(search_in("installation", schema_of=released))
+    return keep(search_in("installation", schema_of=released, release=build_release(LAST_0_5_0)))
 
 
 @pytest.fixture(scope="module")
