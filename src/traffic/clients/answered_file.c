@@ -34,7 +34,7 @@ static void read_file(const struct answered_file *file)
     json_decref(root);
 }
 
-/* Returns 0 or an errno. A crash leaves the former file. */
+/* Replaces the file in FOLDER atomically. Returns 0 or an errno. */
 static int replace(const char *folder, const struct buffer *text)
 {
     char path[PATH_MAX];

@@ -74,8 +74,6 @@ bool answered_ports_are_full(const struct answered_ports *ports)
     return ports->table.n_entries >= ANSWERED_PORTS_MAX;
 }
 
-/* -- Targets --------------------------------------------------------------- */
-
 static uint32_t get_id(const struct target *target, uint16_t listen_port)
 {
     const uint16_t port = htons(target->port != 0 ? target->port : listen_port);
@@ -85,7 +83,7 @@ static uint32_t get_id(const struct target *target, uint16_t listen_port)
     return MAX(id, FLOATING_TARGET + 1);
 }
 
-/* The result may point to DEFAULT_TARGET, which this sets. */
+/* Finds the TCP port NUMBER. The result may point to DEFAULT_TARGET, which this function sets. */
 static struct service_port find_port(const struct service *service, uint16_t number,
                                      struct target *default_target)
 {
@@ -161,9 +159,7 @@ bool answered_port_fits(const struct answered_port *port, const struct catalog_r
     return is_any_active(record, (uint16_t)port->key.number, port->targets);
 }
 
-/* -- Telling --------------------------------------------------------------- */
-
-/* The nodes have different clocks, so a time is told as the milliseconds that are left until then. */
+/* The nodes' clocks differ, so a deadline is sent as the milliseconds that remain. */
 static int64_t get_left_ms(uint64_t until_us, uint64_t now_us)
 {
     return until_us > now_us ? (int64_t)((until_us - now_us) / 1000) : 0;

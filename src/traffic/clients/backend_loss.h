@@ -1,5 +1,5 @@
-/* backend_loss.h - when one backend certainly fails the clients that it has served, while other backends of
- * the port serve. Pure functions. Times are of clock_monotonic_us(). */
+/* backend_loss.h - decides when one backend certainly fails clients that it has served before,
+ * while the port's other backends work. Pure functions. Times are from clock_monotonic_us(). */
 #ifndef LBSTATE_TRAFFIC_BACKEND_LOSS_H
 #define LBSTATE_TRAFFIC_BACKEND_LOSS_H
 
@@ -8,33 +8,33 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A loss takes so many failed attempts in a row, over at least so much time. A restart is shorter, and so is
- * the memory of served.h: a port that still counts as served has another backend that works. */
+/* A loss is certain after this many failed attempts in a row, over at least this time. A backend's
+ * restart is shorter. So is SERVED_MEMORY_MS: if the port still counts as served after this time,
+ * another backend works. */
 #define BACKEND_LOSS_ATTEMPTS 6U
 #define BACKEND_LOSS_SPAN_US  UINT64_C(10000000)
 
-/* So many clients must fail, because a backend may ban some. Two suffice if the port has no more. */
+/* This many clients must fail, as a backend may ban some. Two suffice if the port has no more. */
 #define BACKEND_LOSS_CLIENTS 3U
 
-/* The recent failures of a port that were no loss, as of a server that ignores some requests. Each makes a
- * loss take two more attempts. A zeroed one has none. */
+/* Counts a port's recent failures that ended without a certain loss, as when a server ignores some
+ * requests. Each raises the attempts that a loss needs by two. Starts zeroed. */
 struct usual_failures {
     unsigned n;
     uint64_t halved_us;
 };
 
-/* Halves the number every two minutes. */
+/* Halves the count of USUAL every two minutes. */
 void usual_failures_age(struct usual_failures *usual, uint64_t now_us);
 
-/* The failed attempts at one backend since it has last served a client with one way back. A zeroed one has
- * none. */
+/* The failed attempts at a backend since it last served a client. Starts zeroed. */
 struct backend_loss {
     bool is_certain;
-    uint64_t first_us; /* When the first failed attempt began; 0: there is none. */
+    uint64_t first_us; /* When the first failed attempt began, or 0 without one. */
     uint64_t last_us;
-    unsigned n_own; /* Those that no other loss has as its own. */
+    unsigned n_own; /* The number of failures with IS_OWN. */
 
-    /* Only of clients that the backend has served. */
+    /* The rest counts only clients that the backend has served before. */
     unsigned n_attempts;
     uint64_t first_known_us;
     uint64_t last_known_us;
@@ -44,26 +44,26 @@ struct backend_loss {
 
 struct backend_failure {
     struct ip client;
-    bool is_known; /* This backend has served it. */
-    bool is_own;   /* A failure may be in two losses, and must become usual only once. */
+    bool is_known; /* The backend has served this client before. */
+    bool is_own;   /* A failure may be added to two losses. Only one may count it as usual. */
     uint64_t begun_us;
 };
 
 void backend_loss_add(struct backend_loss *loss, const struct backend_failure *failure);
 
-/* All of it is about clients with the loss's way back. */
+/* The present state of the clients that a loss covers: all clients, or only the routed ones. */
 struct backend_sample {
     uint64_t now_us;
-    uint64_t served_us;  /* When the backend has last served one. 0: that is unknown. */
-    bool is_port_served; /* Any backend has, within SERVED_MEMORY_MS. */
-    unsigned n_served;   /* The port has served at least so many within an hour. */
+    uint64_t served_us;  /* When the backend last served such a client, or 0 if unknown. */
+    bool is_port_served; /* Any backend has served such a client within SERVED_MEMORY_MS. */
+    unsigned n_served;   /* The port has served at least this many clients within an hour. */
 };
 
-/* Ends LOSS, or makes it certain, or leaves it. USUAL is of its port. */
+/* Ends LOSS, makes it certain, or leaves it unchanged. USUAL belongs to the backend's port. */
 void backend_loss_advance(struct backend_loss *loss, struct usual_failures *usual,
                           const struct backend_sample *sample);
 
-/* False: backend_loss_advance() won't use the sample's N_SERVED. */
+/* True if backend_loss_advance() will need the sample's N_SERVED, which is costly to read. */
 bool backend_loss_needs_count(const struct backend_loss *loss);
 
 #endif

@@ -17,19 +17,19 @@
 /* These limit the requests to the kernel in a large outage. */
 #define PORTS_MAX         64
 #define LOSSES_PER_PORT   8
-#define ATTEMPTS_PER_PORT 8  /* In one reading. */
-#define REFUSERS_MAX      16 /* The targets that are searched for the refusal of one attempt. */
+#define ATTEMPTS_PER_PORT 8  /* Per reading of the kernel's sets. */
+#define REFUSERS_MAX      16 /* The most targets searched for the one that refused an attempt. */
 
-/* A routed client's failure is in both losses of its backend. */
+/* A backend has one entry for all clients and one for routed clients, who count in both. */
 struct failing_backend {
     struct ip backend;
     bool is_routed;
-    struct backend_loss loss; /* The way is unused while this has no failure. */
+    struct backend_loss loss; /* The entry is free while LOSS has no failure. */
 };
 
 struct port {
-    struct port_backend key; /* Without a backend. */
-    int64_t version;         /* Of the record. An edit may be the repair. */
+    struct port_backend key; /* Its backend is unset. */
+    int64_t version;         /* The record's version. An edit may repair the fault. */
     struct open_attempt attempts[ATTEMPTS_PER_PORT];
     unsigned n_attempts;
     struct usual_failures usual;
@@ -39,7 +39,7 @@ struct port {
 struct backend_reply_check {
     const struct vips *vips;
     const struct answered_ports *answered_ports;
-    uint64_t read_us; /* The time of the last reading. */
+    uint64_t read_us; /* When the attempts were last read. */
     struct port *ports[PORTS_MAX];
     unsigned n_ports;
 };
@@ -67,7 +67,7 @@ bool backend_reply_check_is_idle(const struct backend_reply_check *check)
     return check->n_ports == 0;
 }
 
-/* A port of a record that is judged now. */
+/* A port that this check covers at present, with its service and VIP. */
 struct judged_port {
     const struct service *service;
     const struct service_port *port;
@@ -106,7 +106,7 @@ static bool has_failed_probe(const struct judged_port *judged, const struct targ
     return outcome == PROBE_DOWN || outcome == PROBE_NO_WAY_BACK;
 }
 
-/* False also while the checks or the second try are about to take BACKEND out. */
+/* True if BACKEND gets clients, and neither a probe nor the second try is about to remove it. */
 static bool is_trusted(const struct judged_port *judged, const struct ip *backend)
 {
     const struct service_port in_use = service_port_in_use(judged->service, judged->port);
@@ -122,8 +122,6 @@ static bool is_trusted(const struct judged_port *judged, const struct ip *backen
     return false;
 }
 
-/* -- Reading --------------------------------------------------------------- */
-
 static bool has_loss(const struct port *port)
 {
     for (const struct failing_backend *way = port->ways; way < port->ways + LOSSES_PER_PORT;
@@ -135,8 +133,8 @@ static bool has_loss(const struct port *port)
     return false;
 }
 
-/* Ports that only remember their usual failures mustn't keep a failing one out. The one with the fewest goes.
- * False: all have failures now. */
+/* Frees the port with the fewest usual failures among those that don't fail now, so that a failing
+ * port can be tracked. Returns false if all ports fail now. */
 static bool make_room(struct backend_reply_check *check)
 {
     struct port **least = NULL;
@@ -154,7 +152,7 @@ static bool make_room(struct backend_reply_check *check)
     return least != NULL;
 }
 
-/* NULL: there is no room for a further port. */
+/* Finds or adds the port of KEY. Returns NULL if there is no room. */
 static struct port *get_port(struct backend_reply_check *check, const struct port_backend *key,
                              const struct judged_port *judged)
 {
@@ -185,7 +183,7 @@ void backend_reply_check_take(struct backend_reply_check *check, const struct op
     struct judged_port judged;
     struct port *port;
 
-    /* Only the first reading after an attempt's failure takes it. */
+    /* Count each attempt once: in the first reading after it has timed out. */
     if (attempt->age_ms < REPLY_LOSS_WAIT_MS ||
         attempt->age_ms - REPLY_LOSS_WAIT_MS >= (now_us - check->read_us) / 1000 ||
         !find_judged(check->vips, &key, &judged)) {
@@ -217,7 +215,7 @@ static int find_refuser(struct mnl_socket *socket, const struct judged_port *jud
     return rv;
 }
 
-/* RET_BACKEND stays as it is if the attempt has gone to no backend. */
+/* Finds the backend that got ATTEMPT. Leaves RET_BACKEND unchanged if no backend did. */
 static int find_backend(struct mnl_socket *socket, const struct judged_port *judged,
                         const struct open_attempt *attempt, struct ip *ret_backend,
                         struct error *error)
@@ -293,9 +291,7 @@ static int assign_attempt(struct mnl_socket *socket, const struct judged_port *j
     return ERROR_NONE;
 }
 
-/* -- Judging --------------------------------------------------------------- */
-
-/* The kernel's groups count two clients as one if their hashes agree. */
+/* Counts the port's served clients exactly. served_count_groups() misses some if hashes collide. */
 static unsigned count_answered(const struct backend_reply_check *check, const struct port *port,
                                bool only_routed, uint64_t now_us)
 {
@@ -364,9 +360,7 @@ static int advance(const struct backend_reply_check *check, struct mnl_socket *s
     return rv;
 }
 
-/* -- Findings -------------------------------------------------------------- */
-
-/* A loss of all clients comes before one of the routed ones. NULL: none is certain. */
+/* Returns a certain loss, or NULL. Prefers a loss of all clients to one of routed clients. */
 static const struct failing_backend *find_lost(const struct port *port)
 {
     const struct failing_backend *found = NULL;

@@ -1,5 +1,5 @@
-/* backend_reply_check.h - the part of reply_check.h that finds a backend whose clients fail, while the
- * other backends of its port serve. All functions run on the loop. */
+/* backend_reply_check.h - the part of reply_check.h that finds a backend whose clients fail, while
+ * the other backends of its port serve. All functions run on the loop. */
 #ifndef LBSTATE_TRAFFIC_BACKEND_REPLY_CHECK_H
 #define LBSTATE_TRAFFIC_BACKEND_REPLY_CHECK_H
 
@@ -14,16 +14,16 @@ struct backend_reply_check *backend_reply_check_new(const struct vips *vips,
                                                     const struct answered_ports *answered_ports);
 void backend_reply_check_free(struct backend_reply_check *check);
 
-/* Takes an open attempt of the reading at NOW_US. It makes no request, so a dump may call it. */
+/* Notes an open ATTEMPT that was read at NOW_US. Safe during a netlink dump: sends no request. */
 void backend_reply_check_take(struct backend_reply_check *check, const struct open_attempt *attempt,
                               uint64_t now_us);
 
-/* Ends that reading, and sets or clears the findings. Errors of nfnetlink.h. */
+/* Judges the noted attempts, and sets or clears the findings. Returns errors of nfnetlink.h. */
 MUST_CHECK int backend_reply_check_judge(struct backend_reply_check *check,
                                          struct mnl_socket *socket, uint64_t now_us,
                                          struct error *error);
 
-/* True: it needs no reading while the node gets no clients. */
+/* True if CHECK tracks no failures, and so needn't run while the node gets no clients. */
 bool backend_reply_check_is_idle(const struct backend_reply_check *check);
 
 #endif

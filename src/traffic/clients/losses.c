@@ -5,7 +5,7 @@
 
 #define NEAR_PERCENT 95
 
-/* One sample may have the answer to another client, who has arrived in the previous one. */
+/* One sample isn't proof: its answer may be for a client that arrived in the previous sample. */
 #define UNROUTED_REFUTATIONS 2
 
 #define BACKOFF_US        UINT64_C(600000000)
@@ -39,19 +39,19 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
         *loss = (struct loss){.has_served = true};
         return true;
     }
-    /* Arrivals are noted before the client is looked at, so these may all have been denied. */
+    /* Arrivals are traced before the allowed subnets are checked, so all may have been denied. */
     if (has(stages, TRACE_DENIED) && !has(stages, TRACE_ADMITTED) && !has(stages, TRACE_PASSED)) {
         return false;
     }
     if (!has(stages, TRACE_ARRIVED)) {
-        /* UDP may need no way back. Forged sources must not hide what real clients meet. */
+        /* UDP may need no return route. Forged sources must not replace a loss of real clients. */
         if (!has(stages, TRACE_UNROUTED) || kind == LOSS_NONE ||
             (loss->kind > LOSS_UNROUTED && now_us - loss->last_us <= LOSS_MEMORY_US)) {
             return false;
         }
         kind = LOSS_UNROUTED;
     }
-    /* Hosts limit their ICMP errors, so one sample without any proves little. */
+    /* Hosts rate-limit ICMP errors, so one UDP sample without an error proves little. */
     if (kind == LOSS_NONE) {
         if (loss->kind > LOSS_REQUESTS && ++loss->n_quiet < LOSS_SAMPLES) {
             return false;
@@ -59,7 +59,7 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
         *loss = (struct loss){.has_served = true};
         return true;
     }
-    /* An unreachable target causes an error only every few seconds. */
+    /* An unreachable target causes an error only every few seconds, and is silent in between. */
     if (kind >= LOSS_SILENCE && loss->kind >= LOSS_SILENCE) {
         kind = kind > loss->kind ? kind : loss->kind;
     } else if (kind != loss->kind) {
@@ -88,7 +88,7 @@ void unrouted_clients_add_sample(struct unrouted_clients *unrouted, unsigned sta
         now_us == unrouted->last_us) {
         return;
     }
-    /* If only such clients have come and are served, policy routing has a way to them. */
+    /* If only unrouted clients came and were served, policy routing reaches them. */
     if (has(stages, TRACE_DELIVERED) && !has(stages, TRACE_ARRIVED)) {
         *unrouted =
             (struct unrouted_clients){.n_served = unrouted->n_served + 1, .last_us = now_us};
@@ -110,7 +110,7 @@ static bool is_same_port(const struct known_port *a, const struct known_port *b)
     return a->protocol == b->protocol && a->number == b->number;
 }
 
-/* Returns the entry of PORT, or else a free one, or else the oldest. */
+/* Returns the entry of PORT, or else a free entry, or else the oldest entry. */
 static struct known_port *find_entry(struct known_ports *known, const struct known_port *port)
 {
     struct known_port *oldest = known->ports;

@@ -1,54 +1,55 @@
-/* losses.h - what the samples of traces say about one port, and what those of connection tracking
- * say about its table. Pure functions. */
+/* losses.h - decides from samples of trace.h whether a port loses its clients, and from samples of
+ * conntrack's counters whether its table is full. Pure functions. */
 #ifndef LBSTATE_TRAFFIC_LOSSES_H
 #define LBSTATE_TRAFFIC_LOSSES_H
 
 #include "traffic/clients/trace.h"
 
-/* After so many samples in a row in which all clients have failed, a loss is certain. */
+/* A loss is certain after this many samples in a row in which all clients have failed. */
 #define LOSS_SAMPLES 3
 
-/* So long after its last failure a port is believed to work again. */
+/* A port counts as working again this long after its last failure. */
 #define LOSS_MEMORY_US UINT64_C(30000000)
 
 enum loss_kind {
     LOSS_NONE,
     LOSS_UNROUTED, /* The node has no route to the clients. Their sources may be forged. */
-    LOSS_REQUESTS, /* They arrive, and don't get to a target. */
-    LOSS_ANSWERS,  /* They arrive, and don't leave. */
+    LOSS_REQUESTS, /* Requests arrive, but don't reach a target. */
+    LOSS_ANSWERS,  /* The target's answers arrive, but don't leave for the client. */
     LOSS_SILENCE,  /* No target answers. Only for TCP, because UDP needs no answer. */
     LOSS_REFUSAL,  /* The targets refuse, or can't be reached. */
 };
 
-/* A zeroed one has seen nothing. */
+/* How the new connections of one port or target fail, and for how long. Starts zeroed. */
 struct loss {
     enum loss_kind kind;
-    unsigned n_samples; /* That have shown KIND, since a client was served. */
-    unsigned n_quiet;   /* Samples of UDP without any answer, since the last of those. */
+    unsigned n_samples; /* The samples that have shown KIND since a client was last served. */
+    unsigned n_quiet;   /* UDP samples with neither answer nor error since the last failure. */
     uint64_t last_us;
-    bool is_astray;  /* Clients have arrived on an interface that doesn't lead back to them. */
-    bool has_served; /* A client was served. The owner clears it when the host changes. */
+    bool is_astray;  /* Clients have arrived on another interface than their route takes. */
+    bool has_served; /* A client was served. The caller clears this when the host changes. */
 };
 
-/* STAGES has a bit for each enum trace_stage that was reached since the last sample. Returns true if
- * the sample shows that the port works. */
+/* STAGES has a bit for each enum trace_stage that was reached since the last sample. Returns true
+ * if the sample shows that the port works. */
 bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint64_t now_us);
 
-/* True: enough samples have shown LOSS, and the last one is recent. */
+/* True if LOSS has lasted for LOSS_SAMPLES samples, and its last sample is recent. */
 bool loss_is_certain(const struct loss *loss, uint64_t now_us);
 
 /* A client repeats its SYN within this time. */
 #define UNROUTED_MEMORY_US UINT64_C(10000000)
 
-/* The TCP clients of an address to which the node has no route. Unlike a loss, they count while other
- * clients are served. A zeroed one has seen none. */
+/* Tracks an address's TCP clients to which the node has no route. Unlike in struct loss, their
+ * failures count even while other clients are served. Starts zeroed. */
 struct unrouted_clients {
     unsigned n_samples;
-    unsigned n_served; /* Samples in a row that show a way to them. Enough of those are final. */
+    /* Samples in a row that served such clients. Two end the tracking for good. */
+    unsigned n_served;
     uint64_t last_us;
 };
 
-/* STAGES are those of one TCP port. */
+/* STAGES has a bit for each enum trace_stage that one TCP port has reached. */
 void unrouted_clients_add_sample(struct unrouted_clients *unrouted, unsigned stages,
                                  uint64_t now_us);
 
@@ -56,40 +57,40 @@ bool unrouted_clients_is_certain(const struct unrouted_clients *unrouted, uint64
 
 #define SUSPECTS_MAX 8
 
-/* A target that fails its clients, while others of the port may serve theirs. */
+/* A target that fails its clients, while the port's other targets may work. */
 struct suspect {
-    struct ip target; /* Family 0: the entry is free. */
+    struct ip target; /* Its family is 0 if the entry is free. */
     uint8_t protocol;
     uint16_t port; /* The listen port. */
     struct loss loss;
 };
 
-/* Adds a sample of the stages from TRACE_PASSED on, for the port and target of KEY. It is ignored
- * while SUSPECTS are all in use. Returns true if the target's loss is certain, or was. */
+/* Adds a sample of the stages from TRACE_PASSED on, for KEY's port and target. Ignores a new target
+ * while SUSPECTS is full. Returns true if the loss was certain before or is certain now. */
 bool suspects_add_sample(struct suspect suspects[SUSPECTS_MAX], const struct trace *key,
                          unsigned stages, uint64_t now_us);
 
 #define KNOWN_PORTS_MAX 8
 
-/* A port counts as closed once the target has served only other ports for so long. */
+/* A port counts as closed once the target has served only other ports for this long. */
 #define KNOWN_PORT_MEMORY_S (24 * 3600)
 
-/* Another node's time for a port is news only if it is so much later. That exceeds any delay between
- * the nodes, so a time that comes back never renews itself. */
+/* Another node's time for a port replaces this node's only if it is this much later. That exceeds
+ * any delay between nodes, so a time that is echoed back never renews itself. */
 #define KNOWN_PORT_NEWS_S 60
 
 struct known_port {
-    uint8_t protocol; /* 0: the entry is free. */
+    uint8_t protocol; /* 0 if the entry is free. */
     uint16_t number;
-    int32_t served_s; /* When it has last served a client, by this node's monotonic clock. */
+    int32_t served_s; /* When the port last served a client, by this node's monotonic clock. */
 };
 
-/* The ports at which a range or a default target has last served clients, through any node. Any other
- * may rightly be closed. A zeroed one is empty. */
+/* The ports at which a port range or a default target last served clients, through any node. Any
+ * other port may be closed on purpose. Starts zeroed. */
 struct known_ports {
-    struct known_port ports[KNOWN_PORTS_MAX]; /* The free ones come last. */
+    struct known_port ports[KNOWN_PORTS_MAX]; /* Free entries come last. */
     bool was_edited;
-    int32_t edited_s; /* Only if WAS_EDITED. */
+    int32_t edited_s; /* When the record was last edited, if WAS_EDITED. */
 };
 
 static inline bool known_ports_are_empty(const struct known_ports *known)
@@ -97,30 +98,30 @@ static inline bool known_ports_are_empty(const struct known_ports *known)
     return known->ports[0].protocol == 0;
 }
 
-/* Learns the port of KEY if STAGES show a served client. Returns true if it is known, or if none
- * is: then nothing speaks for the target. */
+/* Adds KEY's port if STAGES shows a served client. Returns true if failures of that port count: the
+ * port is known to be open, or no port is, so that nothing shows that the target works. */
 bool known_ports_update(struct known_ports *known, const struct trace *key, unsigned stages,
                         int32_t now_s);
 
-/* True: that port has served a client, and doesn't count as closed since. */
+/* True if the port has served a client, and doesn't count as closed since then. */
 bool known_ports_have(const struct known_ports *known, uint8_t protocol, uint16_t number);
 
-/* Takes what another node knows of PORT. */
+/* Merges PORT, which another node has reported, into KNOWN. */
 void known_ports_merge(struct known_ports *known, struct known_port port);
 
-/* The record was edited, which may go with the end of a service. Each port that has served until now
- * counts as closed once another port serves, until it serves again itself. */
+/* Notes an edit of the record, which may mean that a service has ended. Each port in KNOWN counts
+ * as closed once another port serves a client, until it serves one again itself. */
 void known_ports_note_edit(struct known_ports *known, int32_t now_s);
 
-/* The kernel's table of flows. The counters wrap. */
+/* A sample of the conntrack table. The counters wrap. */
 struct tracking_sample {
     long n_flows;
     long max_flows;
     uint32_t n_dropped; /* New flows that found no room. */
-    uint32_t n_evicted; /* Unanswered flows that made room. */
+    uint32_t n_evicted; /* Unanswered flows that were evicted to make room. */
 };
 
-/* A zeroed one has room. */
+/* Whether the conntrack table is full. Starts zeroed. */
 struct conntrack_pressure {
     bool is_full;
 
@@ -129,11 +130,11 @@ struct conntrack_pressure {
     unsigned n_samples;
 };
 
-/* True: the counters of SAMPLE matter. */
+/* True if the table is nearly full. Only then are the counters of SAMPLE used. */
 bool conntrack_pressure_is_near(const struct tracking_sample *sample);
 
-/* The table is full when most new flows are dropped. During a flood of SYNs they replace each other
- * instead. It stays full until it has room again. */
+/* Sets IS_FULL when more flows are dropped than evicted; a SYN flood only evicts. Clears IS_FULL
+ * when the table has room again. */
 void conntrack_pressure_add_sample(struct conntrack_pressure *conntrack_pressure,
                                    const struct tracking_sample *sample);
 
@@ -145,9 +146,9 @@ struct backoff {
 
 void backoff_add_fault(struct backoff *backoff, uint64_t now_us);
 
-/* Says whether a node may try again without a sign that the fault is gone. That takes ten minutes
- * after the first fault, and twice as long after each further one. HAS_CHANGED: something has
- * changed that may have ended the fault. That is enough after the first few faults. */
+/* True if a node may hold the address again without proof that its fault is gone: ten minutes after
+ * the first fault, and twice as long after each further one. HAS_CHANGED says that a change may
+ * have ended the fault, which suffices after each of the first three faults. */
 bool backoff_has_ended(const struct backoff *backoff, bool has_changed, uint64_t now_us);
 
 #endif

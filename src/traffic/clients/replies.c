@@ -10,7 +10,8 @@ struct reader {
     void *data;
 };
 
-/* Reads a key of the form $client or $flow. Each field is padded to four bytes. False: it has neither form. */
+/* Parses a key of the form $client or $flow (replies.nft), whose fields are padded to four bytes.
+ * Returns false for any other key. */
 static bool read_key(const struct raw_element *element, struct open_attempt *ret_attempt)
 {
     const size_t size = element->family == 4 ? 4 : 16;

@@ -1,12 +1,14 @@
-/* replies.h - the new connections of real clients that haven't been completed.
+/* replies.h - reads the kernel's sets of real clients' unfinished connection attempts.
  *
- * A TCP client is *known* at a port for an hour after it has finished a handshake there. Each further attempt
- * renews that. UDP needs no answer, so its client is known only after four answered flows in a row, and for five
- * minutes after the last one. Scans and forged sources finish nothing, so the rules don't follow them. Of a
- * known client they follow about one connection a second. So a reading costs little while all is well.
+ * A TCP client is *known* at a port for an hour after it has finished a handshake there. Each
+ * further attempt renews that hour. UDP needs no answer, so a UDP client is known only after four
+ * answered flows in a row, and for five minutes after the last one. The rules follow about one
+ * connection a second of each known client, so reading is cheap while all is well. Scans and forged
+ * sources finish nothing, and never become known.
  *
- * Any other TCP client is followed once it repeats its SYN, while the port serves nobody with the same way back.
- * Except under direct return, a SYN-ACK must have left for it. */
+ * An unknown TCP client is followed once it repeats its SYN, if the port serves nobody, or if the
+ * client is routed and the port serves no routed client. With NAT, a SYN-ACK must have left,
+ * too. */
 #ifndef LBSTATE_TRAFFIC_REPLIES_H
 #define LBSTATE_TRAFFIC_REPLIES_H
 
@@ -15,16 +17,16 @@
 
 struct mnl_socket;
 
-/* For so long an attempt that isn't completed can be read. */
+/* An unfinished attempt stays in the kernel's sets for this long. */
 #define REPLIES_MEMORY_MS 3000
 
-/* For so long after its last answer a UDP client is known. */
+/* A UDP client stays known for this long after its last answer. */
 #define REPLIES_UDP_MEMORY_MS 300000
 
 enum attempt_stage {
     ATTEMPT_ARRIVED,   /* No reply has left this node. */
-    ATTEMPT_REPLIED,   /* A SYN-ACK has, and the client has neither acknowledged nor reset it. */
-    ATTEMPT_PASSED_ON, /* Direct return: the SYN has gone to a backend, and the same holds. */
+    ATTEMPT_REPLIED,   /* A SYN-ACK has left, but the client has sent neither ACK nor reset. */
+    ATTEMPT_PASSED_ON, /* Direct return: a backend has got the SYN; no ACK or reset has followed. */
 };
 
 struct open_attempt {
@@ -44,25 +46,25 @@ struct known_udp_client {
     uint32_t left_ms;
 };
 
-/* Calls VISIT for each open attempt of both tables; a table may be missing. There are at most a few
- * thousand, so this may run on the loop. It has the errors of nfnetlink.h. */
+/* Calls VISIT for each open attempt in the tables inet and netdev; a table may be missing. There
+ * are at most a few thousand, so this may run on the loop. Returns errors of nfnetlink.h. */
 MUST_CHECK int replies_read(struct mnl_socket *socket,
                             void (*visit)(void *data, const struct open_attempt *attempt),
                             void *data, struct error *error);
 
-/* The same for the unanswered UDP flows of all clients that have had any answer within five minutes. */
+/* As replies_read(), for the unanswered UDP flows of clients answered within five minutes. */
 MUST_CHECK int replies_read_questions(struct mnl_socket *socket,
                                       void (*visit)(void *data, const struct open_attempt *attempt),
                                       void *data, struct error *error);
 
-/* The same for one flow of each UDP client whose port has sent no answer for SERVED_MEMORY_MS. Such a client
- * may be unknown here. The attempts have no client port. */
+/* As replies_read(), for one flow of each UDP client whose port has sent no answer for
+ * SERVED_MEMORY_MS. The client may be unknown to this node. The attempts have no client port. */
 MUST_CHECK int replies_read_silent_ports(struct mnl_socket *socket,
                                          void (*visit)(void *data,
                                                        const struct open_attempt *attempt),
                                          void *data, struct error *error);
 
-/* Calls VISIT for each known client of UDP, of which each family has up to 16,384. Errors as above. */
+/* Calls VISIT for each known UDP client, up to 16,384 a family. Returns errors of nfnetlink.h. */
 MUST_CHECK int replies_read_udp_clients(struct mnl_socket *socket,
                                         void (*visit)(void *data,
                                                       const struct known_udp_client *known),

@@ -17,23 +17,23 @@
 
 #define PAUSE_MS 1000
 
-/* The other nodes ask about as often for the known clients of UDP. */
+/* How often the known UDP clients are read. Other nodes ask for them about as often. */
 #define SAMPLE_PAUSE_US UINT64_C(4000000)
 
 /* These limit the requests to the kernel in a large outage. */
 #define PORTS_MAX        FINDINGS_SENT_MAX
-#define CLIENTS_PER_PORT 4 /* In one reading. */
+#define CLIENTS_PER_PORT 4 /* Per reading of the kernel's sets. */
 
-/* A port that has served so many groups of clients (served.h) is open to the public. */
+/* A port counts as public once it has served this many hash groups of clients (served.h). */
 #define PUBLIC_GROUPS 6
 
 _Static_assert(REPLY_LOSS_CLIENTS >= SERVED_GROUPS, "As many clients can fail as were served");
 
-/* Replies to the link of the address may arrive while those through a router don't. So only a routed
- * client speaks for BACK_ROUTED, and each served client for BACK_ANY. */
+/* Replies may reach clients on the link, but not those behind a router. So failures are counted
+ * twice: for all clients (BACK_ANY), and for routed clients alone (BACK_ROUTED). */
 enum way_back { BACK_ANY, BACK_ROUTED, N_WAYS_BACK };
 
-/* It has no padding. */
+/* A hash key, so it has no padding. */
 struct port_key {
     struct ip address;
     uint16_t protocol;
@@ -42,9 +42,9 @@ struct port_key {
 
 struct failing_way {
     struct reply_loss loss;
-    uint64_t failed_us; /* As in struct reply_sample. */
-    /* The attempt that the finding names. During a loss only a known client replaces a
-     * stranger, so that the text stays. */
+    uint64_t failed_us; /* When the newest failed attempt began, or 0 without one. */
+    /* The attempt that the finding names. To keep the text stable during a loss, the example
+     * changes only from an unknown client to a known one. */
     struct open_attempt example;
     bool is_example_known;
     struct failing_clients clients;
@@ -54,13 +54,14 @@ struct failing_port {
     struct hash_entry entry;
     struct queue link;
     struct port_key key;
-    int64_t version;                                /* Of the record. An edit may be the repair. */
-    struct open_attempt attempts[CLIENTS_PER_PORT]; /* The failed ones of this reading. */
+    int64_t version; /* The record's version. An edit may repair the fault. */
+    struct open_attempt attempts[CLIENTS_PER_PORT]; /* The failed attempts of this reading. */
     unsigned n_attempts;
     struct failing_way ways[N_WAYS_BACK];
-    bool node_may_ban; /* As in struct reply_extent, at the last attempt without a reply. */
+    /* The firewall may ban single clients; checked at each unanswered attempt. */
+    bool node_may_ban;
     bool has_groups;
-    struct served_groups groups; /* Read once, when they are first needed. */
+    struct served_groups groups; /* Read once, when first needed. */
 };
 
 static struct failing_port *next_port(const struct reply_check *check,
@@ -78,7 +79,7 @@ static void end_port(struct reply_check *check, struct failing_port *port)
     free(port);
 }
 
-/* NULL: this node gets no clients of ADDRESS, or the operator has switched the judgement off. */
+/* Returns NULL if this node gets no clients of ADDRESS, or traffic.self_test is false. */
 static const struct vip *find_vip(const struct reply_check *check, const struct ip *address,
                                   const struct catalog_record **ret_record)
 {
@@ -90,10 +91,8 @@ static const struct vip *find_vip(const struct reply_check *check, const struct 
                : NULL;
 }
 
-/* -- Reading --------------------------------------------------------------- */
-
-/* A port of a range may be closed on purpose, and the clients of a tenant over its limit are refused on
- * purpose. */
+/* A port of a range may be closed on purpose, and the clients of a tenant over its limit are
+ * refused on purpose. */
 static bool should_be_answered(const struct service *service, const struct open_attempt *attempt)
 {
     size_t index;
@@ -119,7 +118,7 @@ static struct hop find_route(const struct vip *vip, const struct ip *client)
     return route_lookup_find(host_path_get_routes(vip->vips->host_path), client);
 }
 
-/* A wrong route or netmask may put a routed client on the link, but it doesn't answer there. */
+/* Checks the neighbour table, too: a wrong route or netmask may put a routed client on the link. */
 static bool is_on_link(const struct vip *vip, const struct ip *client)
 {
     const struct interface *front = host_path_get_front(vip);
@@ -130,7 +129,7 @@ static bool is_on_link(const struct vip *vip, const struct ip *client)
            !route_lookup_lacks_neighbour(host_path_get_routes(vip->vips->host_path), client);
 }
 
-/* NULL: there is no room for a further port. */
+/* Finds or adds the port of ATTEMPT. Returns NULL if there is no room. */
 static struct failing_port *get_port(struct reply_check *check, const struct open_attempt *attempt,
                                      int64_t version)
 {
@@ -148,7 +147,7 @@ static struct failing_port *get_port(struct reply_check *check, const struct ope
     return port;
 }
 
-/* Keeps the newest attempt of each client, so that a busy client hides no other. */
+/* Keeps only the newest attempt of each client, so that a busy client can't crowd out others. */
 static void add_attempt(struct failing_port *port, const struct open_attempt *attempt)
 {
     for (struct open_attempt *i = port->attempts; i < port->attempts + port->n_attempts; i++) {
@@ -169,7 +168,7 @@ static void take_attempt(void *data, const struct open_attempt *attempt)
     const struct vip *vip = find_vip(check, &attempt->address, &record);
     struct failing_port *port;
 
-    /* A backend whose SYN-ACK has left this node has done its part. */
+    /* A backend whose SYN-ACK has left this node isn't to blame. */
     if (attempt->protocol == IPPROTO_TCP && attempt->stage != ATTEMPT_REPLIED) {
         backend_reply_check_take(check->backends, attempt, check->now_us);
     }
@@ -182,7 +181,7 @@ static void take_attempt(void *data, const struct open_attempt *attempt)
     }
 }
 
-/* A backend that fails breaks its clients' series of answers, so they are no longer known. */
+/* Notes an unanswered UDP flow of any client, since a failing backend makes its clients unknown. */
 static void take_question(void *data, const struct open_attempt *attempt)
 {
     struct reply_check *check = data;
@@ -190,7 +189,7 @@ static void take_question(void *data, const struct open_attempt *attempt)
     backend_reply_check_take(check->backends, attempt, check->now_us);
 }
 
-/* Another node may have passed on the answers that make this client a known one. */
+/* Counts ATTEMPT if another node, which passed on the earlier answers, knows the client. */
 static void take_attempt_at_silent_port(void *data, const struct open_attempt *attempt)
 {
     const struct reply_check *check = data;
@@ -220,7 +219,8 @@ static int sample_udp_clients(struct reply_check *check, struct error *error)
     return rv;
 }
 
-/* NULL: no node has seen PORT answer. The kernel knows more clients, but only those of this node. */
+/* Returns the clients that any node has served at PORT, or NULL if no node has seen it answer. The
+ * kernel's sets have more clients, but only those of this node. */
 static const struct transfer_history *find_history(const struct reply_check *check,
                                                    const struct failing_port *port)
 {
@@ -287,8 +287,8 @@ static bool is_unanswered_syn(const struct vip *vip, const struct open_attempt *
            attempt->stage == ATTEMPT_ARRIVED;
 }
 
-/* A failure counts as routed only if the client's success would. The route can't tell that: a second link, a
- * tunnel or a firewall may keep the TTL. */
+/* Adds a failed ATTEMPT to PORT. The client counts as routed by its TTL, as it would if it were
+ * served. Its route can't show that: a second link, a tunnel or a firewall may keep the TTL. */
 static int assign_attempt(struct reply_check *check, const struct vip *vip,
                           struct failing_port *port, const struct open_attempt *attempt,
                           struct error *error)
@@ -309,11 +309,11 @@ static int assign_attempt(struct reply_check *check, const struct vip *vip,
         history != NULL && transfer_history_knows_client(history, &attempt->client, check->now_us);
     back = client.is_routed && !is_on_link(vip, &attempt->client) ? BACK_ROUTED : BACK_ANY;
     if (is_unanswered_syn(vip, attempt) && !port->node_may_ban) {
-        /* The traces know more about it, unless a served client or a list of bans hides it from them. */
+        /* host_path.h diagnoses this better, unless a served client or a ban list misleads it. */
         rv = served_find_way_back(check->socket, false, &attempt->address, attempt->protocol,
                                   attempt->port, false, &is_counted, error);
     } else if (attempt->stage == ATTEMPT_PASSED_ON && !client.is_known) {
-        /* No SYN-ACK shows that the backends admit it. */
+        /* No SYN-ACK shows that the backends admit this client, so the port must be public. */
         rv = read_groups(check, vip, port, error);
         is_counted =
             (back == BACK_ROUTED ? port->groups.n_routed : port->groups.n_all) >= PUBLIC_GROUPS;
@@ -327,9 +327,7 @@ static int assign_attempt(struct reply_check *check, const struct vip *vip,
     return rv;
 }
 
-/* -- Judging --------------------------------------------------------------- */
-
-/* This judges the whole firewall, so it runs once for a reading. */
+/* Evaluating the firewall is costly, so this does it at most once per port and reading. */
 static void note_bans(const struct vip *vip, struct failing_port *port)
 {
     for (const struct open_attempt *i = port->attempts; i < port->attempts + port->n_attempts;
@@ -377,8 +375,6 @@ static int advance(struct reply_check *check, struct failing_port *port, struct 
     port->n_attempts = 0;
     return rv;
 }
-
-/* -- Findings -------------------------------------------------------------- */
 
 static enum reply_verdict judge(const struct reply_check *check, const struct vip *vip,
                                 const struct failing_port *port, enum way_back back)
@@ -486,7 +482,7 @@ static int read_and_judge(struct reply_check *check, struct error *error)
         rv = advance(check, port, error);
     }
     if (rv != ERROR_NONE) {
-        nfnetlink_close(check->socket); /* It may have the rest of a dump. */
+        nfnetlink_close(check->socket); /* The socket may hold the rest of a dump. */
         check->socket = NULL;
     }
     return rv;

@@ -2,10 +2,10 @@
 
 #include <sys/param.h>
 
-/* Two readings of one attempt differ a little in its time. Attempts at once count as one, too. */
+/* Attempts closer than this count as one, since each reading gives a slightly different time. */
 #define SAME_ATTEMPT_US UINT64_C(500000)
 
-/* So many banned clients, or scanners, may come at once to a port with few clients. */
+/* This many banned clients, or scanners, may come at once to a healthy port with few clients. */
 #define USUAL_BANNED_MAX   2U
 #define USUAL_SCANNERS_MAX 3U
 
@@ -39,7 +39,7 @@ static bool is_current(const struct failing_client *client, uint64_t now_us)
     return client->n_ports > 0 && now_us <= client->last.begun_us + REPLY_LOSS_MEMORY_US;
 }
 
-/* Returns the entry of ADDRESS, or else the oldest one. */
+/* Returns the entry of ADDRESS, or else the oldest entry. */
 static struct failing_client *find_entry(struct failing_clients *clients, const struct ip *address)
 {
     struct failing_client *oldest = clients->all;
@@ -102,7 +102,7 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     unsigned n_known = failing->n_known + failing->n_ignored - n_banned;
     unsigned n_all = n_known + n_banned + failing->n_persistent + failing->n_strangers;
 
-    /* Some clients are banned as by fail2ban, but hardly as many as the port has served. */
+    /* A tool like fail2ban bans some clients, but hardly as many as the port has served. */
     if (n_all >= REPLY_LOSS_CLIENTS ||
         n_known + n_banned >= MAX(extent->n_served, USUAL_BANNED_MAX + 1)) {
         return REPLY_CLIENTS_FAIL;
@@ -110,7 +110,7 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     if (n_all == n_banned) {
         return REPLY_NO_FAULT;
     }
-    /* One client may have a fault of its own. Any other that was served speaks for that, unless it fails, too. */
+    /* A single failing client may be at fault itself, unless no other known client works. */
     if (n_known == 1 &&
         (extent->n_served_any <= 1 || (extent->n_served <= 1 && extent->n_known_any > 1))) {
         return REPLY_CLIENTS_FAIL;
@@ -118,7 +118,7 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     if (n_known > 1 && (n_known >= extent->n_served || !extent->is_direct)) {
         return REPLY_CLIENTS_FAIL;
     }
-    /* A port may have had its fault from the start, and then each client is a stranger. */
+    /* If a port has never worked, all of its clients are unknown. */
     return n_known + failing->n_persistent > MAX(extent->n_served, USUAL_SCANNERS_MAX)
                ? REPLY_CLIENTS_FAIL
                : REPLY_FEW_CLIENTS_FAIL;

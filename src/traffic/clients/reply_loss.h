@@ -1,5 +1,5 @@
-/* reply_loss.h - when the real clients of one port (clients/replies.h) certainly get no more replies. Pure
- * functions. Times are of clock_monotonic_us(). */
+/* reply_loss.h - decides when the real clients of one port (replies.h) certainly get no more
+ * replies. Pure functions. Times are from clock_monotonic_us(). */
 #ifndef LBSTATE_TRAFFIC_REPLY_LOSS_H
 #define LBSTATE_TRAFFIC_REPLY_LOSS_H
 
@@ -8,48 +8,48 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* An attempt has failed once it has been open for so long. */
+/* An attempt has failed once it has been open for this long. */
 #define REPLY_LOSS_WAIT_MS 1000
 
-/* A loss takes so many failed attempts, over at least so much time. One client that vanishes, or a short
- * gap as in a failover, causes fewer. */
+/* A loss needs this many failed attempts, over at least this time. One client that vanishes, or a
+ * short gap as in a failover, causes fewer. */
 #define REPLY_LOSS_ATTEMPTS 3
 #define REPLY_LOSS_SPAN_US  UINT64_C(4000000)
 
-/* So long after the last failed attempt, nothing speaks against the port any more. */
+/* A port counts as working again this long after its last failed attempt. */
 #define REPLY_LOSS_MEMORY_US UINT64_C(30000000)
 
-/* So many failing clients are told apart. */
+/* The most failing clients that are tracked for one port. */
 #define REPLY_LOSS_CLIENTS 8
 
-/* A scanner opens fewer connections to one port. */
+/* A client with this many connections to one port is taken for no scanner. */
 #define REPLY_LOSS_CONNECTIONS 4
 
 enum reply_state {
     REPLIES_ARRIVE,  /* Clients are served, or none comes. */
     REPLIES_MISSING, /* Attempts have failed, and no client is served. */
-    REPLIES_LOST,    /* That has lasted. */
+    REPLIES_LOST,    /* The failures have lasted long enough to be certain. */
 };
 
-/* A zeroed one has seen nothing. */
+/* Starts zeroed. */
 struct reply_loss {
     enum reply_state state;
     unsigned n_attempts;
-    uint64_t first_us; /* When the first failed attempt began, */
-    uint64_t last_us;  /* and the last one. */
+    uint64_t first_us; /* When the first failed attempt began. */
+    uint64_t last_us;  /* When the last failed attempt began. */
 };
 
 struct reply_sample {
     uint64_t now_us;
-    bool is_served;     /* A client with the same way back has been, within SERVED_MEMORY_MS. */
-    uint64_t failed_us; /* When the newest failed attempt began. 0: there is none. */
+    bool is_served;     /* A client that this loss covers was served within SERVED_MEMORY_MS. */
+    uint64_t failed_us; /* When the newest failed attempt began, or 0 without one. */
 };
 
-/* Returns what follows from SAMPLE. Several samples may have the same attempt. */
+/* Returns the state of LOSS after SAMPLE. An attempt that several samples show counts once. */
 struct reply_loss reply_loss_advance(struct reply_loss loss, const struct reply_sample *sample);
 
 enum failure_kind {
-    FAILURE_OF_STRANGER, /* The port hasn't served that client, so it may be a scanner. */
+    FAILURE_OF_STRANGER, /* The port has never served the client, which may be a scanner. */
     FAILURE_OF_KNOWN,
     FAILURE_OF_IGNORED, /* The client is known, and no reply has left this node. */
 };
@@ -61,7 +61,7 @@ struct client_failure {
     uint64_t begun_us;
 };
 
-/* The last different clients whose attempts have failed. A zeroed one has none. Private. */
+/* The most recent distinct clients with failed attempts. Starts zeroed. Members are private. */
 struct failing_clients {
     struct failing_client {
         struct client_failure last;
@@ -72,34 +72,34 @@ struct failing_clients {
 
 void failing_clients_add(struct failing_clients *clients, const struct client_failure *failure);
 
-/* No client is in two of these. */
+/* Numbers of failing clients. Each client is in exactly one count. */
 struct failing_counts {
     unsigned n_strangers;
-    unsigned n_persistent; /* Strangers that have opened REPLY_LOSS_CONNECTIONS. */
+    unsigned n_persistent; /* Unknown clients with REPLY_LOSS_CONNECTIONS failed connections. */
     unsigned n_known;
     unsigned n_ignored;
 };
 
-/* Counts those that have failed within REPLY_LOSS_MEMORY_US. */
+/* Counts the clients that have failed within REPLY_LOSS_MEMORY_US. */
 struct failing_counts failing_clients_count(const struct failing_clients *clients, uint64_t now_us);
 
-/* Whom a loss concerns. */
+/* The clients that a loss affects. A loss covers all clients of a port, or its routed ones. */
 struct reply_extent {
     struct failing_counts failing;
-    unsigned n_served; /* At least so many clients with that way back were served within an hour. */
-    unsigned n_served_any; /* The same with any way back. */
-    unsigned n_known_any;  /* Known clients with any way back that fail, while none is served. */
-    bool node_may_ban;     /* Its firewall treats the port's clients differently. */
-    bool is_direct;        /* A ban on the backends looks like a lost reply. */
+    unsigned n_served;     /* A lower bound of the covered clients served within an hour. */
+    unsigned n_served_any; /* As N_SERVED, but of all clients, routed or not. */
+    unsigned n_known_any;  /* The known clients, routed or not, that fail while none is served. */
+    bool node_may_ban;     /* The node's firewall treats some of the port's clients differently. */
+    bool is_direct;        /* Direct return, where a ban on the backends looks like a lost reply. */
 };
 
 enum reply_verdict {
     REPLY_NO_FAULT,
-    REPLY_FEW_CLIENTS_FAIL, /* They may be banned or scanners, and the others are idle or served. */
+    REPLY_FEW_CLIENTS_FAIL, /* The few may be banned or scanners; the rest is idle or served. */
     REPLY_CLIENTS_FAIL,
 };
 
-/* For a loss in the state REPLIES_LOST. */
+/* Decides whether a loss in the state REPLIES_LOST affects enough clients to be a fault. */
 enum reply_verdict reply_loss_judge(const struct reply_extent *extent);
 
 #endif

@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The key ends with REST, which has up to 16 bytes. It is NULL for a set of ports. */
+/* Looks up a key in SET. The key ends with up to 16 bytes of REST, or with the port if NULL. */
 static int find_in(struct mnl_socket *socket, bool is_direct, const char *set,
                    const struct ip *address, uint8_t protocol, uint16_t port, const void *rest,
                    size_t rest_size, struct error *error)
@@ -98,7 +98,7 @@ int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,
     return ERROR_NONE;
 }
 
-/* RV is a result of find_in(). */
+/* Turns RV, a result of find_in(), into a flag, so that a missing element is no error. */
 static int take_presence(int rv, bool *ret_is_present, struct error *error)
 {
     *ret_is_present = rv == ERROR_NONE;

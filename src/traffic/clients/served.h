@@ -1,6 +1,8 @@
-/* served.h - the ports at which real clients have just been served. A TCP client counts once it has
- * acknowledged the SYN-ACK, so an answer that is lost behind this node proves nothing. For UDP an answer
- * that leaves is enough, but only while no answer to a trial leaves. Trials (trial_mark.h) and the node's own clients don't count. */
+/* served.h - reads from the kernel at which ports real clients have just been served.
+ *
+ * A TCP client is *served* once it has acknowledged the SYN-ACK, so an answer that is lost beyond
+ * this node doesn't count. For UDP any answer that leaves counts, except while the port also
+ * answers trials. Trials (trial_mark.h) and the node's own clients never count. */
 #ifndef LBSTATE_TRAFFIC_SERVED_H
 #define LBSTATE_TRAFFIC_SERVED_H
 
@@ -11,53 +13,53 @@ struct mnl_socket;
 
 #define SERVED_MEMORY_MS 8000
 
-/* What real clients have met at a port. */
+/* The recent experience of a port's real clients. */
 enum clients {
     CLIENTS_UNKNOWN,
     CLIENTS_SERVED,
-    CLIENTS_FAILING, /* Only under direct return: a target has left them waiting. */
+    CLIENTS_FAILING, /* Only with direct return: a target has left clients waiting. */
 };
 
-/* Looks for one port in the table inet, or in that for direct return. This waits for no transaction, so it
- * may run on the loop. Errors of nfnetlink.h, but not ERROR_NOT_FOUND. */
+/* Looks up one port, in the table for direct return if IS_DIRECT. Waits for no nftables
+ * transaction, so it may run on the loop. Returns errors of nfnetlink.h, except ERROR_NOT_FOUND. */
 MUST_CHECK int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *address,
                            uint8_t protocol, uint16_t port, enum clients *ret_clients,
                            struct error *error);
 
-/* As served_find(), for one way back. If that IS_ROUTED, only TCP clients behind a router count; the rules
- * of replies.h note those. For UDP any answer that leaves counts, also beside the answers to trials. */
+/* As served_find(), but with IS_ROUTED only TCP clients behind a router count (replies.nft). For
+ * UDP any answer that leaves counts, even while the port answers trials. */
 MUST_CHECK int served_find_way_back(struct mnl_socket *socket, bool is_direct,
                                     const struct ip *address, uint8_t protocol, uint16_t port,
                                     bool is_routed, bool *ret_is_served, struct error *error);
 
 struct served_client {
-    bool is_known; /* See replies.h. */
-    bool
-        is_routed; /* By its last handshake within an hour, or by a SYN that it has just repeated. */
+    bool is_known;  /* The port has served the client within an hour (replies.h). */
+    bool is_routed; /* Judged by the TTL of its last handshake, or of a SYN just repeated. */
 };
 
-/* Looks for CLIENT at a TCP port. Otherwise as served_find(). */
+/* Looks up CLIENT at a TCP port. Thread and errors are as for served_find(). */
 MUST_CHECK int served_find_client(struct mnl_socket *socket, bool is_direct,
                                   const struct ip *address, uint16_t port, const struct ip *client,
                                   struct served_client *ret_client, struct error *error);
 
 #define SERVED_GROUPS 8
 
-/* The kernel can't count a port's clients. So a hash of its address puts each into one of SERVED_GROUPS
- * groups. These are the numbers of groups with a served client in the last hour; there were at least as many
- * clients. No client of UDP counts as routed. */
+/* The kernel can't count a port's clients, so it hashes their addresses into SERVED_GROUPS groups.
+ * These are the numbers of groups with a client served in the last hour: lower bounds of the
+ * numbers of clients. UDP clients never count as routed. */
 struct served_groups {
     unsigned n_all;
     unsigned n_routed;
 };
 
-/* As served_find(), but it takes two requests for each group. */
+/* Sends two requests for each group. Thread and errors are as for served_find(). */
 MUST_CHECK int served_count_groups(struct mnl_socket *socket, bool is_direct,
                                    const struct ip *address, uint8_t protocol, uint16_t port,
                                    struct served_groups *ret_groups, struct error *error);
 
-/* Calls VISIT for each port of FAMILY at which a client was served within AGE_MS, in both tables. This may
- * run on the loop, too, but takes longer with each such port. Errors of nfnetlink.h; a table may be missing. */
+/* Calls VISIT for each port of FAMILY that has served a client within AGE_MS, with NAT or direct
+ * return. May run on the loop, but takes longer with each such port. Returns errors of nfnetlink.h;
+ * a missing table is no error. */
 MUST_CHECK int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,
                             void (*visit)(void *data, const struct ip *address), void *data,
                             struct error *error);

@@ -14,7 +14,7 @@
 
 #define KEY_SIZE_MAX (16 + 8 + 16 + 16)
 
-/* KEY is zeroed, because each field is padded to four bytes. CLIENT may be NULL. Returns the size. */
+/* Returns the key's size. KEY must be zeroed, for the fields' padding. CLIENT may be NULL. */
 static size_t write_key(const struct port_backend *of, const struct ip *client,
                         uint8_t key[KEY_SIZE_MAX])
 {

@@ -1,9 +1,7 @@
-/* served_backends.h - which real clients each backend of a port has served within an hour, and when it has last
- * done so. "Served" is as in served.h. A UDP client is remembered only while replies.h knows it, and never
- * counts as routed.
- *
- * The functions wait for no transaction, so they may run on the loop. They have the errors of nfnetlink.h,
- * but not ERROR_NOT_FOUND. */
+/* served_backends.h - reads which real clients each backend has served (served.h) within an hour,
+ * and when. A UDP client is remembered only while it is known (replies.h), and never counts as
+ * routed. The functions wait for no nftables transaction, so they may run on the loop. They return
+ * errors of nfnetlink.h, except ERROR_NOT_FOUND. */
 #ifndef LBSTATE_TRAFFIC_SERVED_BACKENDS_H
 #define LBSTATE_TRAFFIC_SERVED_BACKENDS_H
 
@@ -24,7 +22,8 @@ struct port_backend {
 
 #define SERVED_BACKENDS_NEVER UINT64_MAX
 
-/* Gets the time since the backend has served a client, or a routed one. */
+/* Gets the time since the backend last served a client, a routed one if IS_ROUTED. The time is
+ * SERVED_BACKENDS_NEVER if the kernel remembers none. */
 MUST_CHECK int served_backends_get_age(struct mnl_socket *socket, const struct port_backend *of,
                                        bool is_routed, uint64_t *ret_age_ms, struct error *error);
 
@@ -32,7 +31,7 @@ MUST_CHECK int served_backends_find_client(struct mnl_socket *socket, const stru
                                            const struct ip *client, bool *ret_is_known,
                                            struct error *error);
 
-/* Whether the backend has refused CLIENT within 3 s. The kernel may have forgotten that flow. Only for NAT. */
+/* NAT only: tells if the backend has refused CLIENT within 3 s, even if that flow is gone. */
 MUST_CHECK int served_backends_find_refusal(struct mnl_socket *socket,
                                             const struct port_backend *of, const struct ip *client,
                                             bool *ret_is_refused, struct error *error);

@@ -6,10 +6,10 @@
 #include <netinet/in.h>
 #include <sys/param.h>
 
-/* Another node is told the ports of so many addresses at a time. */
+/* The most addresses in one message to another node. */
 #define TOLD_ADDRESSES_MAX 128
 
-/* A greater age of a port is cut, so that the age fits the time of struct known_port. */
+/* A received age is capped at this, so that it fits SERVED_S of struct known_port. */
 #define AGE_MAX_S (365 * 24 * 3600)
 
 static int32_t get_seconds(uint64_t time_us)

@@ -28,7 +28,7 @@ static const struct family {
 struct reader {
     uint64_t since_us;
     struct buffer *traces;
-    struct trace pattern; /* With the family and the stage. */
+    struct trace pattern; /* Has the family and the stage of the set being read. */
     size_t n_elements;
 };
 
@@ -88,8 +88,9 @@ static int read_set(struct mnl_socket *socket, struct reader *reader, const stru
     return nfnetlink_request(socket, request, read_elements, reader, error);
 }
 
-/* The stages are read in a packet's order. So a packet that was noted for one is in time for the
- * next. Expired elements take room for a while, and aren't listed: hence half of the size. */
+/* Reads the stages in the order in which a packet passes them, so that no packet seems to stop
+ * halfway. A set counts as full at half its size, because expired elements take room for a
+ * while. */
 static int read_family(struct mnl_socket *socket, struct reader *reader,
                        const struct family *family, struct error *error)
 {

@@ -17,10 +17,10 @@
 
 #define CONNECTIONS_MAX (TRANSFERS_RATE * TRANSFERS_FOLLOW_MS / 1000)
 
-/* While there is no room, a port is forgotten after so long without a served connection. */
+/* While the table is full, a port is forgotten after this long without a served connection. */
 #define SHORT_HISTORY_US UINT64_C(300000000)
 
-/* After a loss, the socket still has older segments of connections that now have gaps. */
+/* No connection is followed for this long after an overflow: the queued segments have gaps. */
 #define LOSS_PAUSE_US UINT64_C(1000000)
 
 struct connection {
@@ -28,10 +28,10 @@ struct connection {
     struct transfer_key key;
     struct transfer_progress transfer;
     struct ip backend;
-    uint32_t target; /* Of answered_target_find(). */
-    int64_t version; /* Of the record, at its beginning. */
+    uint32_t target; /* An id from answered_target_find(). */
+    int64_t version; /* The record's version when the connection began. */
     bool is_routed;
-    bool is_late; /* As in struct transfer_result. */
+    bool is_late; /* The connection has already been counted as waiting or silent. */
 };
 
 static struct connection *next_connection(const struct transfer_check *check,
@@ -56,7 +56,7 @@ static void end_connections(struct transfer_check *check)
     }
 }
 
-/* NULL: the port isn't judged now. */
+/* Returns the record of ADDRESS, or NULL if this check doesn't cover PORT at present. */
 static const struct catalog_record *find_record(const struct transfer_check *check,
                                                 const struct ip *address, uint16_t port)
 {
@@ -70,8 +70,6 @@ static const struct catalog_record *find_record(const struct transfer_check *che
                ? record
                : NULL;
 }
-
-/* -- Connections ----------------------------------------------------------- */
 
 static struct ip find_direct_target(const struct service *service, uint16_t port, uint32_t id)
 {
@@ -87,7 +85,7 @@ static struct ip find_direct_target(const struct service *service, uint16_t port
     return (struct ip){0};
 }
 
-/* Without its backend, a connection still counts for its port. */
+/* Returns a zeroed address if the backend is unknown. The connection still counts for its port. */
 static struct ip find_backend(struct transfer_check *check, const struct followed_segment *first)
 {
     const struct vip *vip = vips_find(check->vips, &first->key.address);
@@ -192,8 +190,9 @@ static void add_result(struct transfer_check *check, const struct connection *co
     }
 }
 
-/* A connection that waits stays, because its end shows whether the wait was a fault. The rules' end
- * must not look like a loss. The answer of a former target says nothing about the present ones. */
+/* Keeps a waiting connection, because its end shows whether the wait was a fault. Discards a
+ * connection that the rules no longer log, which would look like a loss, and one to a former
+ * target, which says nothing about the present targets. */
 static void judge_connection(struct transfer_check *check, struct connection *connection)
 {
     const struct catalog_record *record =
@@ -216,8 +215,6 @@ static void judge_connection(struct transfer_check *check, struct connection *co
         end_connection(check, connection);
     }
 }
-
-/* -- Findings -------------------------------------------------------------- */
 
 static enum finding_code choose_code(const struct transfer_fault *fault)
 {
@@ -257,7 +254,7 @@ static void report(const struct vip *vip, const struct answered_port *port,
                         .details = fault->is_routed ? ". That concerns routed clients" : ""));
 }
 
-/* RECORD may be NULL. */
+/* True if PORT should be forgotten. RECORD is NULL if it has been deleted. */
 static bool is_obsolete(const struct transfer_check *check, const struct answered_port *port,
                         const struct catalog_record *record)
 {
@@ -269,7 +266,7 @@ static bool is_obsolete(const struct transfer_check *check, const struct answere
                (lacks_room ? SHORT_HISTORY_US : TRANSFER_HISTORY_US);
 }
 
-/* Also ends the port's finding, and the port itself. */
+/* Resets PORT's failures after an edit, clears its ended finding, and removes PORT if obsolete. */
 static void age_port(struct transfer_check *check, struct answered_port *port)
 {
     const struct ip *address = &port->key.address;
@@ -304,7 +301,7 @@ static void take_finding(struct transfer_check *check, struct answered_port *por
     port->has_finding = true;
 }
 
-/* An address has one finding. It stays with the port that has failed first, but a warning hides no error. */
+/* An address has one finding, about the port that failed first. But an error replaces a warning. */
 static void publish(struct transfer_check *check, struct answered_port *port)
 {
     struct transfer_fault fault;
@@ -328,7 +325,7 @@ static void on_timer(uv_timer_t *timer)
 {
     struct transfer_check *check = timer->data;
 
-    receive(check); /* After a stall of the loop, waiting acknowledgements must count. */
+    receive(check); /* Read queued ACKs first, or a stall of the loop would look like a loss. */
     for (struct connection *each = next_connection(check, NULL), *next; each != NULL; each = next) {
         next = next_connection(check, each);
         judge_connection(check, each);
@@ -350,7 +347,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 
     (void)events;
     receive(check);
-    if (status < 0) { /* libuv has stopped the handle for the overflow that receive() has taken. */
+    if (status < 0) { /* libuv stops polling at an overflow, which receive() has handled. */
         uv_poll_start(poll, UV_READABLE, on_readable);
     }
 }

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The failing clients of a fault weigh so much together. One client may be rejected on purpose. */
+/* The weights of a fault's clients must add up to this: one may be rejected on purpose. */
 #define WEIGHT_NEEDED   4
 #define WEIGHT_SERVED   2
 #define WEIGHT_STRANGER 1
@@ -15,20 +15,19 @@
 /* A port is public while it has served TRANSFER_CLIENTS_MAX new clients within this time. */
 #define PUBLIC_US UINT64_C(60000000)
 
-/* A group's counts are halved at this sum. */
+/* A group's N_SERVED and N_FAILED are halved when their sum reaches this. */
 #define COUNTS_MAX 128
 
-/* A short outage adds only so many usual failures, so that it doesn't hide the next one. */
+/* A short outage adds at most this many to N_FAILED, so that it doesn't hide the next outage. */
 #define USUAL_IN_A_ROW_MAX 3
 
-/* A pool of idle connections looks like clients whose requests vanish, so that takes more of them. */
+/* Silent connections need a longer series, because an idle connection pool looks the same. */
 #define SILENT_FAILURES_MIN 12
 
-/* A summary seems newer by its time on the way, so one that comes back mustn't count as news. */
+/* A summary seems newer by its transmission delay. This margin keeps an echo from counting. */
 #define TRANSIT_US UINT64_C(1000000)
 
-/* Behind BGP several nodes serve a port at once. Each keeps its own clients, unless it has served nobody for
- * so long. */
+/* Behind BGP several nodes serve a port. Each keeps its own clients, unless idle for this long. */
 #define IDLE_US UINT64_C(60000000)
 
 static_assert(TRANSFER_MANY_CLIENTS * WEIGHT_STRANGER >= WEIGHT_NEEDED, "Strangers can be enough");
@@ -38,9 +37,7 @@ static bool is_wait(enum transfer_outcome outcome)
     return outcome == TRANSFER_WAITING || outcome == TRANSFER_SILENT;
 }
 
-/* -- Clients --------------------------------------------------------------- */
-
-/* Returns N_CLIENTS if CLIENT isn't there. */
+/* Returns the index of CLIENT, or N_CLIENTS if it is missing. */
 static unsigned find_client(const struct transfer_history *history, const struct ip *client)
 {
     unsigned i = 0;
@@ -67,7 +64,7 @@ static void add_client(struct transfer_history *history, const struct transfer_r
     history->clients[place].recent_until_us = result->begun_us + TRANSFER_HISTORY_US;
 }
 
-/* Nobody loses large replies on purpose, so clients on the link don't excuse that. */
+/* Ignores on-link clients if a routed client loses large replies, which is never on purpose. */
 static bool is_only_client(const struct transfer_history *history,
                            const struct transfer_result *result)
 {
@@ -80,7 +77,8 @@ static bool is_only_client(const struct transfer_history *history,
     return n == 1 && result->outcome != TRANSFER_SILENT;
 }
 
-/* 0: the failure doesn't count. A stranger may be a scanner, unless most clients are strangers. */
+/* Returns how much the failure of RESULT's client counts, or 0. An unknown client may be a scanner,
+ * so it counts only where most clients are new, or for lost large replies. */
 static unsigned weigh(const struct transfer_history *history, const struct transfer_group *group,
                       const struct transfer_result *result)
 {
@@ -104,8 +102,6 @@ static unsigned weigh(const struct transfer_history *history, const struct trans
                ? WEIGHT_STRANGER
                : 0;
 }
-
-/* -- One group ------------------------------------------------------------- */
 
 static void add_counts(struct transfer_group *group, unsigned n_served, unsigned n_failed)
 {
@@ -133,7 +129,7 @@ static bool are_current(const struct transfer_failures *failures, uint64_t now_u
     return now_us - failures->noted_us < TRANSFER_FAILURE_MEMORY_US;
 }
 
-/* Failures that end without a fault are usual. */
+/* Ends GROUP's series of failures. A series that was no fault counts as normal for the group. */
 static void end_failures(struct transfer_group *group, uint64_t now_us)
 {
     const struct transfer_failures *failures = &group->failures;
@@ -166,7 +162,8 @@ static void add_success(struct transfer_group *group, const struct transfer_resu
     add_counts(group, 1, 0);
 }
 
-/* Where failures are usual, chance gives longer rows of them. At a share of one half it takes 37. */
+/* Returns how many failures in a row make a fault. Where failures are normal, chance gives longer
+ * series: if half of all connections fail, the result is 37. */
 static unsigned count_needed(const struct transfer_group *group)
 {
     unsigned n =
@@ -179,7 +176,7 @@ static unsigned count_needed(const struct transfer_group *group)
            (group->n_failed == 0 ? 0 : 64 * group->n_failed / (group->n_served + group->n_failed));
 }
 
-/* A new backend is expected to serve if the others do meanwhile. */
+/* True if GROUP is expected to work. A new backend is, if other backends serve while it fails. */
 static bool should_serve(const struct transfer_history *history, const struct transfer_group *group,
                          uint64_t now_us)
 {
@@ -224,7 +221,7 @@ static void note_failure(struct transfer_failures *failures, const struct transf
     failures->state = TRANSFERS_FAILING;
 }
 
-/* Silent connections never suffice, because a connection pool has any number of them. */
+/* Silent connections never make a fault certain: an idle connection pool has any number of them. */
 static bool are_certain(const struct transfer_failures *failures, uint64_t now_us)
 {
     unsigned n_waiting = failures->counts[TRANSFER_WAITING];
@@ -255,7 +252,7 @@ static void judge_failures(const struct transfer_history *history, struct transf
     }
 }
 
-/* The connection has counted already, unless its wait was usual. */
+/* Notes the end of a connection that was already counted as waiting, unless waits were normal. */
 static void add_end_of_wait(const struct transfer_history *history, struct transfer_group *group,
                             const struct transfer_result *result, uint64_t now_us)
 {
@@ -298,15 +295,13 @@ static void add_failure(const struct transfer_history *history, struct transfer_
     }
 }
 
-/* -- The port -------------------------------------------------------------- */
-
 static uint64_t get_last_use_us(const struct transfer_group *group)
 {
     return group->served_us > group->failures.noted_us ? group->served_us
                                                        : group->failures.noted_us;
 }
 
-/* Without room, BACKEND takes the place of the one that has been unused longest. */
+/* Finds or adds BACKEND's group. Without room, it replaces the least recently used backend. */
 static struct transfer_group *get_backend(struct transfer_history *history,
                                           const struct ip *backend)
 {
@@ -337,7 +332,7 @@ static void forgive_backends(struct transfer_history *history, uint64_t now_us)
     }
 }
 
-/* The failures of a port aren't those of the backends that wait for their next client. */
+/* When a port recovers, backends that haven't had a client since must not keep the blame. */
 static void end_failures_of_backends(struct transfer_history *history,
                                      enum transfer_state port_state, uint64_t now_us)
 {
@@ -351,7 +346,7 @@ static void end_failures_of_backends(struct transfer_history *history,
     }
 }
 
-/* Where the server speaks first, a silent client waits for it. Elsewhere one that leaves is a monitor. */
+/* If the server speaks first, a silent client waits. Otherwise one that leaves is a monitor. */
 static enum transfer_outcome interpret(const struct transfer_history *history,
                                        enum transfer_outcome outcome)
 {
@@ -472,8 +467,6 @@ unsigned transfer_history_count_clients(const struct transfer_history *history, 
     }
     return n;
 }
-
-/* -- Other nodes ----------------------------------------------------------- */
 
 struct transfer_summary transfer_history_summarize(const struct transfer_history *history)
 {

@@ -2,20 +2,18 @@
 
 #include <netinet/tcp.h>
 
-/* A side that ends the connection sooner hasn't waited for the other one. */
+/* A side that ends the connection within this time hasn't waited for the other side. */
 #define PAUSE_US UINT64_C(500000)
 
-/* So long after the handshake, a large reply has usually followed a small greeting or header. */
+/* By this time after the handshake, a large reply has usually followed any small greeting. */
 #define SETTLED_US UINT64_C(2000000)
 
-/* Any path of IPv6, and any usual one of IPv4, carries so many bytes in one packet. */
+/* Any IPv6 path, and any usual IPv4 path, carries this many bytes in one packet. */
 #define SMALL_SIZE 1200
 
 #define USUAL_MTU 1500
 
-/* -- One side's data ------------------------------------------------------- */
-
-/* A number before the start, as in a probe or a repeated SYN-ACK, gives 0. */
+/* Returns 0 for a sequence NUMBER before the start, as in a keepalive or a repeated SYN-ACK. */
 static uint32_t get_offset(const struct transfer_stream *stream, uint32_t number)
 {
     return number - stream->start < UINT32_C(1) << 30 ? number - stream->start : 0;
@@ -31,7 +29,7 @@ static bool has_stalled(const struct transfer_stream *stream, uint64_t for_us, u
     return is_pending(stream) && now_us - stream->progress_us >= for_us;
 }
 
-/* Returns true if the stream has grown. Segments after a FIN count that as a byte. */
+/* Returns true if the stream has grown. Ignores segments after a FIN, which counts as a byte. */
 static bool note_sent(struct transfer_stream *stream, uint32_t end, uint64_t now_us)
 {
     if (stream->has_ended || get_offset(stream, end) <= stream->n_sent) {
@@ -58,16 +56,14 @@ static void note_acknowledged(struct transfer_stream *stream,
     }
 }
 
-/* -- Outcomes -------------------------------------------------------------- */
-
-/* Without the server's segments, one acknowledged byte may be its FIN. */
+/* If the server's segments aren't seen, a single acknowledged byte may only be the server's FIN. */
 static bool is_answered(const struct transfer_progress *transfer)
 {
     return transfer->sees_server ? transfer->reply.n_sent > 0 && transfer->reply.n_acknowledged > 0
                                  : transfer->reply.n_acknowledged > 1;
 }
 
-/* TRANSFER_OPEN: no data has waited FOR_US. */
+/* Returns TRANSFER_OPEN unless data has been unacknowledged for FOR_US. */
 static enum transfer_outcome find_loss(const struct transfer_progress *transfer, uint64_t for_us,
                                        uint64_t now_us)
 {
@@ -82,8 +78,8 @@ static enum transfer_outcome find_loss(const struct transfer_progress *transfer,
                : TRANSFER_OPEN;
 }
 
-/* HAS_GAP: the client has sent data that hasn't come by. A FIN right after the request may only end the
- * client's half. */
+/* Judges the client's FIN or RST. HAS_GAP: the client has sent data that this node hasn't seen. A
+ * FIN right after the request may only be a half-close. */
 static enum transfer_outcome judge_client_end(const struct transfer_progress *transfer,
                                               bool is_reset, bool has_gap, uint64_t now_us)
 {
@@ -107,8 +103,8 @@ static enum transfer_outcome judge_client_end(const struct transfer_progress *tr
     return !has_asked ? TRANSFER_UNCLEAR : is_reset ? TRANSFER_RESET : TRANSFER_OPEN;
 }
 
-/* A reset right after the data leaves the client no time for an acknowledgement. A server may end a
- * connection that has been idle, or that the client has ended. */
+/* Judges the server's FIN or RST. A reset right after the data leaves the client no time for an
+ * ACK. A server may rightly end a connection that is idle, or that the client has ended. */
 static enum transfer_outcome judge_server_end(const struct transfer_progress *transfer,
                                               bool is_reset, uint64_t now_us)
 {
@@ -123,7 +119,7 @@ static enum transfer_outcome judge_server_end(const struct transfer_progress *tr
                : TRANSFER_CLOSED;
 }
 
-/* The data has taken another way, as through a flowtable, which shows only the handshake and the end. */
+/* True if data has bypassed the rules, as in a flowtable, which shows only handshake and end. */
 static bool acknowledges_unseen_data(const struct transfer_progress *transfer,
                                      const struct transfer_segment *segment)
 {
@@ -142,7 +138,7 @@ static enum transfer_outcome add_from_client(struct transfer_progress *transfer,
     bool has_gap = get_offset(request, segment->sequence) > request->n_sent;
     enum transfer_outcome outcome;
 
-    if ((segment->flags & TH_SYN) != 0) { /* The client uses its port again. */
+    if ((segment->flags & TH_SYN) != 0) { /* The client reuses its port. */
         return is_answered(transfer) ? TRANSFER_SERVED : TRANSFER_UNCLEAR;
     }
     if ((segment->flags & TH_ACK) != 0) {
@@ -226,7 +222,7 @@ enum transfer_outcome transfer_progress_judge(const struct transfer_progress *tr
     if (loss != TRANSFER_OPEN) {
         return loss;
     }
-    /* A download always has data on its way, so only its progress tells. */
+    /* A download always has unacknowledged data, so only its progress shows that it works. */
     if (is_answered(transfer)) {
         bool is_moving = !is_pending(&transfer->reply) ||
                          transfer->reply.progress_us - transfer->begun_us >= SETTLED_US;
@@ -239,7 +235,7 @@ enum transfer_outcome transfer_progress_judge(const struct transfer_progress *tr
     if (!transfer->sees_server && transfer->reply.n_acknowledged == 1) {
         return age_us >= SETTLED_US ? TRANSFER_UNCLEAR : TRANSFER_OPEN;
     }
-    /* An upload may take any time. */
+    /* The wait counts from the client's last data, because an upload may take any time. */
     if (now_us - transfer->asked_us < TRANSFER_WAIT_US) {
         return TRANSFER_OPEN;
     }

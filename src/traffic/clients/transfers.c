@@ -18,8 +18,6 @@
 
 static_assert(TRANSFER_SEGMENTS_MAX < TRANSFERS_LOGGED_MAX, "The rules must log enough");
 
-/* -- Segments -------------------------------------------------------------- */
-
 int transfers_listen(struct mnl_socket **ret_socket, struct error *error)
 {
     return nflog_listen(TRANSFERS_GROUP, ret_socket, error);
@@ -58,8 +56,6 @@ bool transfers_parse(const struct nlmsghdr *message, struct followed_segment *re
         .segment = segment};
     return true;
 }
-
-/* -- Backends -------------------------------------------------------------- */
 
 static void read_backend(void *data, const struct nlmsghdr *message)
 {
@@ -111,7 +107,7 @@ static void read_target_id(void *data, const struct nlmsghdr *message)
     }
 }
 
-/* MAP is one of the maps of flows in netdev.nft. */
+/* Looks up a connection in MAP, one of the direct return maps from flows to target ids. */
 static int find_in_map(struct mnl_socket *socket, const char *map, const struct transfer_key *key,
                        uint32_t *ret_id, struct error *error)
 {
@@ -137,7 +133,7 @@ static int find_in_map(struct mnl_socket *socket, const char *map, const struct 
     return nfnetlink_request(socket, request, read_target_id, ret_id, error);
 }
 
-/* An entry moves from the first map to the second. */
+/* A flow moves from the map `flows` to `closing`, so this order of lookups can't miss it. */
 int transfers_find_target_id(struct mnl_socket *socket, const struct transfer_key *key,
                              uint32_t *ret_id, struct error *error)
 {

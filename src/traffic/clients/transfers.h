@@ -1,9 +1,10 @@
-/* transfers.h - the headers of the first segments of a sample of real TCP connections, which the rules
- * send to the daemon by NFLOG.
+/* transfers.h - receives by NFLOG the headers of the first segments of sampled TCP connections.
  *
- * Connection tracking can't replace that: it doesn't tell whether a side has sent data, and direct return
- * has none. The rules choose a connection when its handshake ends. Any other connection costs one lookup
- * for each packet, unless trace.h skips it. The functions don't block, and have the errors of nfnetlink.h. */
+ * Conntrack can't replace this: it doesn't tell whether a side has sent data, and direct return
+ * doesn't use it. The rules choose a connection when its handshake ends. Any other connection costs
+ * one lookup a packet, unless trace.nft skips it.
+ *
+ * The functions don't block, and return errors of nfnetlink.h. */
 #ifndef LBSTATE_TRAFFIC_TRANSFERS_H
 #define LBSTATE_TRAFFIC_TRANSFERS_H
 
@@ -14,15 +15,15 @@
 struct mnl_socket;
 struct nlmsghdr;
 
-/* The rules follow so many new connections a second, each for so long. */
+/* The rules follow this many new connections a second, each for this long. */
 #define TRANSFERS_RATE      200
 #define TRANSFERS_FOLLOW_MS 40000
 
-/* They log so many segments of each connection, to this group of NFLOG. */
+/* The rules log this many segments of each connection, to this NFLOG group. */
 #define TRANSFERS_LOGGED_MAX 50
-#define TRANSFERS_GROUP      27746 /* "lb" */
+#define TRANSFERS_GROUP      27746 /* "lb" in ASCII. */
 
-/* It has no padding. */
+/* A hash key, so it has no padding. */
 struct transfer_key {
     struct ip address;
     struct ip client;
@@ -32,28 +33,29 @@ struct transfer_key {
 
 struct followed_segment {
     struct transfer_key key;
-    bool is_first;  /* It ends the handshake. */
+    bool is_first;  /* The segment ends the handshake. */
     bool is_direct; /* The server's segments don't pass this node. */
-    bool is_routed; /* A router has lowered its TTL. */
+    bool is_routed; /* A router has lowered the segment's TTL. */
     struct transfer_segment segment;
 };
 
-/* Opens the socket that gets the segments. ERROR_FORBIDDEN also means that another program has the group. */
+/* Opens the socket for the segments. ERROR_FORBIDDEN may mean that another program has the
+ * group. */
 MUST_CHECK int transfers_listen(struct mnl_socket **ret_socket, struct error *error);
 
-/* Takes a MESSAGE that nflog_receive() has got from that socket. False: it has no segment. */
+/* Parses a MESSAGE from the socket of transfers_listen(). Returns false if it has no segment. */
 bool transfers_parse(const struct nlmsghdr *message, struct followed_segment *ret_followed);
 
-/* Gets the address to which the kernel translates a connection. ERROR_NOT_FOUND: it has no such flow. */
+/* Gets the backend to which the kernel translates a flow. ERROR_NOT_FOUND: there is no flow. */
 MUST_CHECK int transfers_find_backend(struct mnl_socket *socket, uint8_t protocol,
                                       const struct transfer_key *key, struct ip *ret_backend,
                                       struct error *error);
 
-/* The same under direct return, for the result of direct_target_id(). */
+/* As transfers_find_backend(), for direct return. Gets the backend's direct_target_id(). */
 MUST_CHECK int transfers_find_target_id(struct mnl_socket *socket, const struct transfer_key *key,
                                         uint32_t *ret_id, struct error *error);
 
-/* The same for a connection whose handshake hasn't ended. */
+/* As transfers_find_target_id(), for a connection whose handshake hasn't ended. */
 MUST_CHECK int transfers_find_opening_id(struct mnl_socket *socket, const struct transfer_key *key,
                                          uint32_t *ret_id, struct error *error);
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* It has no padding. */
+/* A hash key, so it has no padding. */
 struct udp_port_key {
     struct ip address;
     uint32_t number;
@@ -136,7 +136,7 @@ unsigned udp_clients_count(const struct udp_clients *clients, const struct ip *a
     return port == NULL ? 0 : count_current(port, now_us);
 }
 
-/* The nodes have different clocks, so the time is told as the milliseconds that are left. */
+/* The nodes' clocks differ, so the expiry is sent as the milliseconds that remain. */
 static void write_client(const struct udp_port_key *key, const struct udp_client *client,
                          uint64_t now_us, struct json_writer *w)
 {
