@@ -9,19 +9,17 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* An unconfirmed node's records count as stale after this, which outlasts an election or
- * restart. */
+/* An unconfirmed node is stale after this, which outlasts an election or a restart of lbstated. */
 #define STALE_AFTER_US UINT64_C(10000000)
 
-/* The holder reports a change at most one interval plus this time after another node has seen
- * it. */
+/* The holder reports a change at most an interval plus this time after another node sees it. */
 #define REPORT_MS    1000
 #define GRACE_MAX_MS 11000
 
 enum fitness {
     FITNESS_DOWN, /* This node reaches no backend, although another node or the store does. */
     FITNESS_NONE,
-    FITNESS_PARTIAL, /* Some ports work. */
+    FITNESS_PARTIAL, /* Some ports work here, but one is down only on this node. */
     FITNESS_FULL,    /* No node is known to serve the address better. */
 };
 
@@ -219,8 +217,7 @@ static enum fitness judge(const struct vip *vip, const struct catalog_record *re
 {
     const struct vips *vips = vip->vips;
 
-    /* Withhold the offer: as a standby, a holder that no leader replaces would keep some
-     * clients. */
+    /* No offer at all: as a standby, a holder that no leader replaces would keep some clients. */
     if ((vip->reach.is_cut_from_all && is_stale(vips)) || vip->advertisement.outage.gives_way) {
         return FITNESS_DOWN;
     }
@@ -235,8 +232,7 @@ static enum fitness judge(const struct vip *vip, const struct catalog_record *re
     return has_online_target(vip->health->service) ? FITNESS_PARTIAL : FITNESS_DOWN;
 }
 
-/* True: lo has the address, too. FRR prefers that route to a bridge's, and FRR 8 confuses the
- * two. */
+/* True: lo has the address, too. FRR prefers that route to a bridge's; FRR 8 confuses the two. */
 static bool is_hidden(const struct vip *vip, const struct catalog_record *record)
 {
     const struct vips *vips = vip->vips;
@@ -246,8 +242,7 @@ static bool is_hidden(const struct vip *vip, const struct catalog_record *record
            link_is_on_loopback(vips->link, &vip->address);
 }
 
-/* IS_CUT_OFF lasts until the node is confirmed, because the evidence ends when the clients
- * leave. */
+/* IS_CUT_OFF lasts until the node is confirmed, since the evidence ends when clients leave. */
 static void update_cut_off(struct vip *vip)
 {
     const struct advertisements *all = &vip->vips->advertisements;
@@ -408,8 +403,7 @@ static enum drain find_drain(const struct vip *vip, const struct catalog_record 
 }
 
 /* A withdrawal stays done, although a drained backend counts as draining for a moment after each
- * change: an offer would attract another site's clients. RECORD is NULL unless the node serves
- * it. */
+ * change: an offer would attract another site's clients. RECORD is NULL unless it is served. */
 static void update_withdrawal(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *own = &vip->advertisement;
@@ -450,8 +444,7 @@ static const struct ip *find_covered_target(const struct vips *vips, const struc
                : NULL;
 }
 
-/* Only a warning: a narrower route may lead to the backend, and a refusal would end the whole
- * route. */
+/* Only warns: a narrower route may reach the backend, and a refusal would end the whole route. */
 static bool report_covered_target(struct vip *vip, const struct catalog_record *record,
                                   const struct route *route)
 {
@@ -494,8 +487,7 @@ static void note_holder(struct vip *vip, const struct catalog_record *record)
     advertisement->knows_holder = record != NULL;
 }
 
-/* Marks the VIP that offers the route of AGGREGATE, unless that VIP is UPDATED. AGGREGATE may be
- * NULL. */
+/* Marks the VIP that offers the route of AGGREGATE, which may be NULL, unless it is UPDATED. */
 static void mark_anchor(const struct aggregate *aggregate, const struct vip *updated)
 {
     struct aggregate_member *anchor = aggregate_get_anchor(aggregate);
@@ -505,8 +497,7 @@ static void mark_anchor(const struct aggregate *aggregate, const struct vip *upd
     }
 }
 
-/* Stale records alone don't weaken an address: each change of a route's rank moves NAT
- * connections. */
+/* Stale records alone keep SERVING_FULL: each change of a route's rank moves NAT connections. */
 static enum serving judge_serving(const struct vip *vip, const struct catalog_record *record,
                                   enum offer_state state)
 {
@@ -617,8 +608,7 @@ void advertisement_forget(struct vip *vip)
     missing_backends_forget(vip);
 }
 
-/* Counts the isolated links to backends. A stale node can't learn from the leader that one is
- * dead. */
+/* Counts the isolated links to backends, since no leader tells a stale node that one is dead. */
 static size_t count_dead_links(struct vips *vips, const struct link_survey *survey)
 {
     return survey->n_isolated > 0 && (survey->has_confirmed ||

@@ -36,7 +36,7 @@ struct outage {
     struct queue link;
 };
 
-/* Embedded in struct vip. */
+/* The offer of one address. Embedded in struct vip. */
 struct advertisement {
     bool is_bgp;          /* The address is behind BGP, so the node doesn't claim it on a link. */
     enum offer_rank rank; /* The rank of the address alone, whether or not its route is offered. */
@@ -57,14 +57,14 @@ struct advertisement {
     struct outage outage;
 };
 
-/* Embedded in struct vips. */
+/* The offers of the whole node. Embedded in struct vips. */
 struct advertisements {
     struct offers *offers;
     struct uplinks *uplinks; /* NULL: no network has BGP. */
     uint64_t started_us;     /* When the daemon started. */
     size_t n_offered;
     struct aggregates aggregates;
-    struct queue missing_backends; /* The VIPs that are weak, or have an uncertain target. */
+    struct queue missing_backends; /* The VIPs whose counts other nodes must learn. */
 
     /* Private. */
     size_t n_logged; /* N_OFFERED at the last log message. */

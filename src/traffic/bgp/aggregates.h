@@ -56,8 +56,7 @@ struct aggregates {
 /* Frees the table. All members must have left. */
 void aggregates_close(struct aggregates *aggregates);
 
-/* Puts MEMBER into the aggregate of ROUTE, or changes its SERVING there. MEMBER must be in no other
- * aggregate. */
+/* Puts MEMBER into the aggregate of ROUTE, or changes its SERVING there. It must be in no other. */
 void aggregates_join(struct aggregates *aggregates, struct aggregate_member *member,
                      const struct ip_subnet *route, enum serving serving);
 

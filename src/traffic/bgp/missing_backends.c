@@ -8,19 +8,16 @@
 #define ADDRESSES_MAX   1024
 #define WEAK_ROUTES_MAX 16
 
-/* Sent instead of a count, for an address or a whole route that the router shouldn't prefer
- * here. */
+/* Sent instead of a count, for an address or a whole route that this node serves badly. */
 #define WEAK (-1)
 
-/* Another node notices a death up to an interval later, and its result takes this long to
- * arrive. */
+/* Another node notices a death up to an interval later, and its result takes this long. */
 #define DELAY_MS 1000
 
 /* After this time without a better node, the wait for CONFIRM_MS starts again. */
 #define GAP_US UINT64_C(1500000)
 
-/* After this time without a better node, IS_BEHIND ends. It outlasts one lost probe of that
- * node. */
+/* After this time without a better node, IS_BEHIND ends. It outlasts that node's lost probe. */
 #define HOLD_US UINT64_C(6000000)
 
 static void count_target(struct vip *vip, const struct target *target)

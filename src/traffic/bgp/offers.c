@@ -187,8 +187,7 @@ static uint64_t get_renewal_us(const struct offers *offers)
     return oldest == NULL ? CLOCK_NEVER_US : oldest->renewed_us + SECOND_US;
 }
 
-/* Deletes the local routes of new IPv6 offers once the kernel has made them. A renewal does,
- * too. */
+/* Deletes the local routes that the kernel makes late for new IPv6 offers. A renewal does, too. */
 static void disown_new(struct offers *offers)
 {
     for (unsigned n = 0; n < 2 * TURN_MAX && !queue_empty(&offers->new); n++) {

@@ -28,8 +28,7 @@ void offers_set(struct offers *offers, const struct exported_address *wanted);
 /* Lowers the offer of each whole route to a standby, and applies the change. */
 void offers_lower_routes(struct offers *offers);
 
-/* Applies the changes of offers_set(): the first ones at once, the others soon. Cheap without
- * any. */
+/* Applies the changes of offers_set(): the first at once, the others soon. Cheap without any. */
 void offers_apply(struct offers *offers);
 
 /* Returns why the kernel refuses the offers of FAMILY, which is 4 or 6, or NULL. The text is valid

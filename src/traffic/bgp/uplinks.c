@@ -17,8 +17,7 @@
 /* A session may be missing so long, so that a restart of the routing daemon moves no address. */
 #define RESTART_US (FAILOVER_STOPPING_MS * UINT64_C(1000))
 
-/* A peer is remembered for longer than routing daemons wait to reconnect: BIRD up to five
- * minutes. */
+/* A peer is remembered for longer than a routing daemon waits to reconnect: BIRD up to 5 min. */
 #define PEER_MEMORY_US (600 * UINT64_C(1000000))
 
 /* A router may keep the routes of a lost session so long, as FRR does in a graceful restart.
@@ -309,8 +308,7 @@ void uplinks_close(struct uplinks *uplinks)
     }
 }
 
-/* False: the peer may be a route reflector on or behind a management link; uplinks.h has the
- * rule. */
+/* False: the peer may be a route reflector on or behind a management link; see uplinks.h. */
 static bool brings_clients(const struct uplinks *uplinks, const struct router *router, int family,
                            const char *parent)
 {

@@ -65,16 +65,14 @@ const char *uplinks_find_lost(const struct uplinks *uplinks);
  * the other family may do so, too. The start and end of SESSIONS_PROVEN cause no ON_CHANGED. */
 enum offer_sessions uplinks_get_sessions(const struct uplinks *uplinks, int family);
 
-/* True: only a packet from a router can prove that a session carries FAMILY, and none has for
- * good. */
+/* True: only a router's packet can prove that a session carries FAMILY, and none has for good. */
 bool uplinks_await_delivery(const struct uplinks *uplinks, int family);
 
 /* Call it when a router has just delivered a packet for a listen address of FAMILY. */
 void uplinks_note_delivery(struct uplinks *uplinks, int family);
 
 /* Returns a router or a peer whose address is in SUBNET, or NULL. A peer also counts for ten
- * minutes after its session or an attempt to connect. The result is valid until the loop goes
- * on. */
+ * minutes after its session or an attempt to connect. Valid until the loop goes on. */
 const struct ip *uplinks_find_neighbour(const struct uplinks *uplinks,
                                         const struct ip_subnet *subnet);
 

@@ -44,8 +44,7 @@ struct client_search {
     bool is_found;
 };
 
-/* The key is an address, a protocol and a port. Only TCP counts: UDP includes clients on the
- * link. */
+/* The key is an address, a protocol and a port. Only TCP counts: UDP includes local clients. */
 static void note_port(void *data, const struct raw_element *element)
 {
     struct client_search *search = data;
@@ -109,8 +108,7 @@ static bool loses_clients(const struct gateway *gateway, bool is_direct)
            (gateway->state == GATEWAY_SILENT && gateway->peers != PEERS_NO_BETTER);
 }
 
-/* The node that has the address becomes unfit last, so that no equally bad node gets the
- * address. */
+/* The node that has the address becomes unfit last, so that no equally bad node takes it. */
 static enum finding_severity judge(const struct vip *vip, const struct catalog_record *record)
 {
     enum gateway_peers needed = vip_is_wanted(vip) ? PEERS_BETTER_FOR_LONG : PEERS_BETTER;

@@ -26,8 +26,7 @@ void gateway_reach_update(struct vip *vip, const struct catalog_record *record,
 /* Releases the gateway of VIP. Call it before VIP is freed. */
 void gateway_reach_forget(struct vip *vip);
 
-/* True: this node would serve only the clients on VIP's own link, so another node should hold
- * VIP. */
+/* True: this node would serve only the clients on VIP's own link, so another should hold VIP. */
 bool gateway_reach_is_worse(const struct vip *vip);
 
 /* Sets or clears the node's warning about a silent gateway that no VIP uses. */

@@ -28,7 +28,7 @@ enum handover_need {
     NEED_ANY,
 };
 
-/* Embedded in struct vip, whose owner initializes LINK. */
+/* The hand-over of one address. Embedded in struct vip, whose owner initializes LINK. */
 struct handover {
     enum handover_state state; /* Read-only. */
     struct mac requester;      /* The sender of the last received request. Read-only. */
@@ -41,7 +41,7 @@ struct handover {
     struct queue link;
 };
 
-/* Embedded in struct vips. All members are private. */
+/* All running hand-overs. Embedded in struct vips. All members are private. */
 struct handovers {
     struct queue own; /* Both queues are ordered by DUE_US. */
     struct queue asked;

@@ -96,8 +96,7 @@ static void count(struct liveness_address *entry, struct liveness_group *group)
     group->n_served += entry->facts.is_served;
 }
 
-/* A new address goes last. The holder has usually had the first one longest, so it surely answers
- * for that one. */
+/* The first address stays the pinged one: the holder has usually had it longest, so it knows it. */
 void liveness_set(struct liveness *liveness, struct liveness_address *entry,
                   const struct liveness_facts *facts, bool has_spoken)
 {
@@ -155,8 +154,7 @@ static void unite(struct liveness *liveness, struct liveness_group *group)
     }
 }
 
-/* GROUP keeps its pinged address, because a change would restart the test of the holder's
- * kernel. */
+/* GROUP keeps its pinged address: a change would restart the test of the holder's kernel. */
 void liveness_regroup(struct liveness *liveness, struct liveness_group *group,
                       const struct silence *silence)
 {
@@ -316,8 +314,7 @@ static uint64_t write_heard(const struct liveness *liveness, const struct link *
             write_silence(w, "kernel_silent_ms", silence->kernel_ms, liveness->extra_failover_ms,
                           &left_ms);
         }
-        /* A daemon without records checks no backend, so it can't say that its clients are
-         * served. */
+        /* A daemon without records checks no backend, so "failing" is omitted unless it is true. */
         if (silence->is_private &&
             (silence->speaker.revision != 0 || silence->speaker.is_failing)) {
             json_write_integer_member(w, "failing", silence->speaker.is_failing);

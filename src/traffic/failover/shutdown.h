@@ -1,5 +1,4 @@
-/* shutdown.h - lets short connections finish before the node gives its addresses up. On the
- * loop. */
+/* shutdown.h - lets short connections finish before the node's addresses move. On the loop. */
 #ifndef LBSTATE_TRAFFIC_SHUTDOWN_H
 #define LBSTATE_TRAFFIC_SHUTDOWN_H
 
@@ -15,7 +14,7 @@ struct shutdown {
     uv_timer_t timer; /* Only with DRAIN_BEFORE_LEAVING. */
     struct paused_address *addresses;
     size_t n_addresses;
-    struct syn_relay *relay; /* May be NULL. */
+    struct syn_relay *relay; /* NULL: no relay of SYNs was started. */
 };
 
 /* Begins the drain, and calls session_leave() now or after the drain. Call it at most once. */

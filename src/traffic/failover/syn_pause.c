@@ -11,8 +11,8 @@
 
 #define DISCARD_PORT 9
 
-/* The node may have no route to ADDRESS, so only the header names it. The rules drop the datagram, which its
- * sender sees as EPERM. */
+/* The datagram is sent to loopback, because the node may have no route to ADDRESS; only its header
+ * names ADDRESS. The rules drop it, so EPERM means success. */
 static bool send_datagram(int fd, const struct ip *address)
 {
     const struct sockaddr_in ipv4 = {.sin_family = AF_INET,

@@ -35,14 +35,13 @@ struct vip_tie {
     struct ip with; /* The address in traffic.with. The family 0: none. */
     struct tie_facts facts;
     struct vip_tie *parent;
-    struct hash_entry by_with; /* Only during ties_gather(). */
+    struct hash_entry by_with; /* Used only during ties_gather(). */
 };
 
 /* Ties VIP to WITH, the address in its record's traffic.with, or unties it for NULL. */
 void ties_set(struct vip *vip, const struct ip *with);
 
-/* Finds the groups, and sums up what DESCRIBE says of their VIPs. The time grows with the number of
- * all VIPs. */
+/* Finds the groups, and sums up what DESCRIBE says of their VIPs. It visits all VIPs. */
 void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vip *vip));
 
 /* Returns the facts of VIP's group. Valid after ties_gather(), until a VIP changes. */

@@ -84,8 +84,7 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
     uint64_t holder = record == NULL ? 0 : record->holder;
     bool stands_in = vip_stands_in(vip) && !is_assigned && holder != 0;
 
-    /* A new holder resets the state. The first known holder doesn't, so a yielded address stays
-     * so. */
+    /* A new holder resets the state. The first known one doesn't, so a yield stays in force. */
     if (holder != s->holder && s->holder != 0) {
         if (stands_in) {
             stop_standing_in(vip, "The leader has given it to another member");
@@ -100,8 +99,7 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
         vip->is_adopted = false;
         stands_in = vip_is_answered(vip) && !is_assigned && holder != 0;
     }
-    /* A successor without a known id may be the holder. One with this node's id is a clone, and
-     * stays. */
+    /* A successor without a known id may be the holder. One with this node's id is a clone. */
     if ((s->successor == holder && holder != vip->vips->member_id) ||
         (!is_assigned && !liveness_is_member(s->successor))) {
         s->successor = 0;
@@ -192,8 +190,7 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
         frame->priority < PRIORITY_PULLED) {
         return false;
     }
-    /* A stored holder that is about to answer yields only to a stand-in that has answered its
-     * probe. */
+    /* A stored holder that is about to answer yields only to a stand-in that answers its probe. */
     if (vip_is_wanted(vip)) {
         if (vip->is_assigned && !(is_stand_in && !vip->is_held)) {
             return false;
@@ -274,8 +271,7 @@ static struct tie_facts describe(const struct vip *vip)
                       link_get_silence(vip->vips->link, group->pinged, &silence) &&
                       silence.daemon_ms >= FAILOVER_PULL_MS && !silence.line.is_isolated;
     } else if (vip->failover.successor != 0) {
-        /* Tied addresses are never pulled from a stand-in, so the stand-in must hand each one
-         * over. */
+        /* Nobody pulls tied addresses from a stand-in, so it must hand each one over. */
         facts.would_stay = !is_asked_and_passes(vip);
         facts.is_apart =
             get_silence(vip->vips, group, &silence) && silence.daemon_ms < FAILOVER_SILENT_MS;
@@ -313,7 +309,7 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
         frame->speaker.revision > (uint64_t)vips->catalog.revision) {
         return;
     }
-    /* Only the pinged machine may ask: a sender that is cut off may not know that it has lost the
+    /* Only the pinged machine counts: a cut-off sender may not know that it has lost the
      * address. */
     if (liveness_id_of(frame) != vip->monitored.group->key.member_id) {
         return;
@@ -434,9 +430,8 @@ static void consider(struct vips *vips, const struct liveness_group *group,
     }
 }
 
-/* Nobody pulls from a stand-in, so a stand-in must hand over all that it has of a group. If two
- * stand-ins have split a group, it goes to the lower member id, unless that one can't serve it
- * all. */
+/* Nobody pulls from a stand-in, so a stand-in must hand over all that it has of a group. A group
+ * that two stand-ins have split goes to the lower member id, unless that one can't serve it all. */
 static enum handover_need find_group_need(const struct vips *vips, struct tie_facts facts)
 {
     if (facts.fails ||
@@ -479,8 +474,7 @@ static void follow_ties(const struct liveness_group *group, const struct silence
             s->group_need = need;
             vips_mark(vip);
         }
-        /* The holder takes a failing pulled address back on request, so pulling again would
-         * loop. */
+        /* The holder takes a failing pulled address back, so pulling it again would loop. */
         s->was_pulled_in_vain = facts.fails && (s->is_pulled || s->was_pulled_in_vain);
         if (s->is_pulled && !facts.is_taken) {
             stop_standing_in(vip, "The address to which it is tied has left");
@@ -548,8 +542,7 @@ void vip_failover_take(struct vips *vips)
     }
 }
 
-/* The address stays with a sound successor, because a move back would reset the connections
- * again. */
+/* The address stays with a sound successor: a move back would reset the connections again. */
 bool vip_failover_hands_over(const struct vip *vip)
 {
     const struct vips *vips = vip->vips;
@@ -562,8 +555,7 @@ bool vip_failover_hands_over(const struct vip *vip)
            silence.daemon_ms < FAILOVER_SILENT_MS;
 }
 
-/* True: the successor of VIP has said that it is evacuated or leaving. The leader won't choose that
- * successor. */
+/* True: the successor of VIP is evacuated or leaving, so the leader won't assign VIP to it. */
 static bool has_unwilling_successor(const struct vip *vip)
 {
     struct silence silence;

@@ -1,6 +1,5 @@
-/* vip_failover.h - moves addresses without the leader. It decides when this node stands in for a
- * silent holder, yields an address, and takes it back (doc/development/traffic-protocol.md). A part
- * of vips.h. */
+/* vip_failover.h - decides without the leader when this node stands in for a silent holder, yields
+ * an address, and takes it back (doc/development/traffic-protocol.md). A part of vips.h. */
 #ifndef LBSTATE_TRAFFIC_VIP_FAILOVER_H
 #define LBSTATE_TRAFFIC_VIP_FAILOVER_H
 
@@ -11,7 +10,7 @@
 struct vip;
 struct vips;
 
-/* Embedded in struct vip, and zeroed at first. */
+/* The failover of one address. Embedded in struct vip, and zeroed at first. */
 struct vip_failover {
     /* Read-only. */
     uint64_t successor; /* The liveness_id_of() a machine that has the address instead, or 0. */
@@ -27,7 +26,7 @@ struct vip_failover {
     uint64_t holder;
 };
 
-/* Embedded in struct vips, and zeroed at first. */
+/* The failover's state for the whole node. Embedded in struct vips, and zeroed at first. */
 struct vip_failovers {
     bool has_silence; /* Set by the owner when the link has sent a round of pings. */
 
@@ -43,8 +42,7 @@ enum takeover {
     TAKEOVER_DAEMON_SILENT,
 };
 
-/* Decides whether this node now takes an address from the machine whose silence is SILENCE.
- * Pure. */
+/* Decides whether this node now takes an address from a machine with this SILENCE. Pure. */
 enum takeover vip_failover_judge(const struct silence *silence, unsigned failover_ms,
                                  bool is_unfit);
 
@@ -69,15 +67,14 @@ enum handover_need vip_failover_get_need(const struct vip *vip);
 /* Handles FRAME, in which another daemon asks for a hand-over of VIP's address. May mark VIP. */
 void vip_failover_on_handover(struct vip *vip, const struct frame *frame);
 
-/* Takes the requested addresses that this node can serve, and marks their VIPs. Call it only while
- * no VIP is marked. */
+/* Takes the requested addresses that this node can serve, and marks them. None may be marked
+ * yet. */
 void vip_failover_grant(struct vips *vips);
 
 /* Yields VIP, because FRAME shows that another daemon has granted this node's hand-over request. */
 void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame);
 
-/* Takes the addresses of silent machines, and marks their VIPs. No VIP may be marked at the
- * call. */
+/* Takes the addresses of silent machines, and marks their VIPs. No VIP may be marked yet. */
 void vip_failover_take(struct vips *vips);
 
 /* True: the leader should assign the yielded VIP to the machine that has it now. */

@@ -12,9 +12,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The kernel answers for an address so long after the daemon's last turn. This outlasts any silence
- * that causes no move, and ends before the next holder's last announcement. The kernel counts whole
- * seconds. */
+/* The kernel answers for an address so many whole seconds after the daemon's last turn. This
+ * outlasts any silence that causes no move, and ends before the next holder's last announcement. */
 #define ANSWER_S MUTE_VOUCH_MIN_S
 #define TURN_US  UINT64_C(500000)
 
@@ -167,8 +166,7 @@ static const struct interface *find_interface(const struct vip *vip, const struc
     return route == NULL ? NULL : link_find_place(vip->vips->link, &vip->address, route->parent);
 }
 
-/* An IPv4 address needs an interface with another one: with the last, the kernel deletes all
- * routes. */
+/* The interface needs an IPv4 address of its own: losing the last one deletes all IPv4 routes. */
 static void judge_interface(struct floating *floating, const struct interface *interface)
 {
     floating->is_refused =
@@ -196,8 +194,7 @@ void floats_follow(struct vip *vip, const struct catalog_record *record, const s
     const struct interface *interface = find_interface(vip, route);
 
     floating->extra_failover_ms = MAX(record->failover_ms, FAILOVER_SILENT_MS) - FAILOVER_SILENT_MS;
-    /* Without backends, the gateway may be the only neighbour by which the node can test its
-     * link. */
+    /* Without backends, the gateway may be the only neighbour by which to test the link. */
     if (interface != NULL) {
         target_routes_expect_gateway(vip->vips->target_routes, vip->address.family,
                                      (uint32_t)interface->index);
@@ -262,8 +259,7 @@ static void report(struct vip *vip)
 {
     const struct floating *floating = vip->floating;
 
-    /* On a standby, another role is no fault. The node's refusal is enough to keep the address
-     * away. */
+    /* On a standby, another role is no fault. The node's refusal keeps the address away. */
     if (floats_has_other_role(vip) && !floats_is_ready(vip) && !vip->is_assigned) {
         findings_clear(vip->findings, OWNER_FLOATS);
     } else {

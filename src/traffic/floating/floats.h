@@ -33,7 +33,7 @@ struct floating {
     struct finding_text fault; /* The service's fault. CODE_NONE: it has none. */
 };
 
-/* Embedded in struct vips. All members are private. */
+/* All floating addresses of the node. Embedded in struct vips. All members are private. */
 struct floats {
     struct queue all;
     uint64_t turn_us;    /* When the next turn is due; there are two a second. */
@@ -59,8 +59,7 @@ void floats_follow(struct vip *vip, const struct catalog_record *record, const s
 void floats_forget(struct vip *vip);
 
 /* Returns why this node refuses to take the address of VIP, or NULL. A node that has the address
- * keeps it, whatever its service does. For 2 s after its service has failed, a node still takes
- * it. */
+ * keeps it, whatever its service does. A node still takes it for 2 s after its service fails. */
 const char *floats_get_refusal(const struct vip *vip, bool has_other_holder);
 
 /* False: the node must not answer for VIP, even without a refusal. */
@@ -89,8 +88,7 @@ void floats_on_gained(struct vip *vip);
 /* Adds the address to the interface at once, because the node is about to announce it. */
 void floats_on_announcing(struct vip *vip);
 
-/* Adds, removes and renews the addresses as needed. Call it at least ten times a second. May mark
- * VIPs. */
+/* Adds, removes and renews addresses. Call it at least ten times a second. May mark VIPs. */
 void floats_settle(struct vips *vips);
 
 /* Call it when the daemon ends. The addresses stay for a restart, unless the node is leaving. */

@@ -34,8 +34,7 @@ static bool has_new_rules(const struct own_service *service)
     return service->firewall_epoch != service->readings->firewall_epoch;
 }
 
-/* True: the socket may be Docker's proxy. Only firewall rules that were read after it appeared can
- * tell. */
+/* True: the socket may be Docker's proxy. Only rules that were read after it appeared can tell. */
 static bool may_be_proxy(const struct own_service *service)
 {
     return service->readings->firewall.has_docker &&

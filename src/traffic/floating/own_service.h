@@ -40,8 +40,7 @@ struct own_service {
     const struct host_readings *readings;
     uint64_t firewall_epoch; /* The version of the firewall's rules by which CHECK was chosen. */
     bool trusts_socket;      /* A listening socket is as good as a probe: probes only connect. */
-    /* When a socket at FLOATING was first seen. 0: before the first look. UINT64_MAX: none is
-     * open. */
+    /* When a socket at FLOATING was first seen. 0: not checked yet. UINT64_MAX: none is open. */
     uint64_t opened_us;
     uint64_t time_to_fail_us; /* How long failing probes would take to set the service offline. */
     uint64_t listens_us;      /* HAS_SOCKET holds until then. */

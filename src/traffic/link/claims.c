@@ -94,8 +94,8 @@ static void take_all(struct claims *claims, struct queue *all)
     }
 }
 
-/* CLAIM_ANNOUNCE is exempt from the rate limit, so it is only for addresses that clients wait
- * for. */
+/* CLAIM_ANNOUNCE is exempt from the rate limit, so only an address that clients wait for gets
+ * it. */
 static enum claim_step first_announcement(const struct claim *claim)
 {
     return claim->is_announced ? CLAIM_REFRESH : CLAIM_ANNOUNCE;
@@ -179,8 +179,7 @@ void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us)
     if (was_confirmed || !is_confirmed(claims, now_us)) {
         return;
     }
-    /* Clients wait for the addresses that have just moved here, so those are announced before the
-     * others. */
+    /* Addresses that have just moved here are announced first, because clients wait for them. */
     take_all(claims, &all);
     while ((claim = first_of(&all)) != NULL) {
         if (claim->is_stand_in) {
@@ -419,8 +418,7 @@ static void count_rush(struct claims *claims, uint64_t now_us)
     }
 }
 
-/* A node that sends but hears nothing must not announce: it may take clients from another
- * holder. */
+/* A node that hears nobody must not announce: it may take the clients from another holder. */
 static bool must_stay_quiet(const struct claims *claims, const struct claim *claim, uint64_t now_us)
 {
     return claim->step == CLAIM_REST && !is_backed(claims, claim, now_us) &&

@@ -37,8 +37,7 @@ struct claim_terms {
     struct mac predecessor;
 };
 
-/* This node's claim to a held address that has a working interface. Embedded in its owner.
- * Private. */
+/* This node's claim to a held address with a working interface. Embedded in its owner. Private. */
 struct claim {
     struct queue link;
     struct queue in_round;
@@ -112,8 +111,7 @@ void claims_refresh(struct claims *claims);
 /* Notes that the store confirms this node's addresses until UNTIL_US; see link_confirm(). */
 void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us);
 
-/* Makes all claims unverified, unless the store confirms them. Call it after the process was
- * frozen. */
+/* Makes all claims unverified, unless the store confirms them. Call it after a freeze. */
 void claims_verify_again(struct claims *claims, uint64_t now_us);
 
 /* True: the node should answer FRAME, which is a request, a probe or a ping for the address of

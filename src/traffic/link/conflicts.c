@@ -148,8 +148,7 @@ static bool probe(const struct conflicts *conflicts, const struct acd *acd, bool
     return send_frame(conflicts, acd, place_make_frame(&acd->place, FRAME_PROBE), is_paced);
 }
 
-/* A router may be a proxy for the decoys, and still own the probed address. Then it answers the
- * echo request. */
+/* A router may be a proxy for the decoys, and yet own the address. It then answers the echo. */
 static void test_for_proxy(const struct conflicts *conflicts, const struct acd *acd)
 {
     place_send_echo(&acd->place, &acd->conflict.mac, &conflicts->outlet);
@@ -388,13 +387,12 @@ static bool take_step(struct conflicts *conflicts, struct acd *acd, uint64_t now
 {
     if (acd->step == ACD_PROBE) {
         if (!probe(conflicts, acd, false)) {
-            schedule(conflicts, acd, ACD_PROBE, now_us); /* Other interfaces may work. */
+            schedule(conflicts, acd, ACD_PROBE, now_us); /* Last, so that other interfaces go on. */
             return false;
         }
         schedule(conflicts, acd, ACD_PROBE_AGAIN, now_us);
     } else if (acd->step == ACD_PROBE_AGAIN) {
-        /* Thousands of second probes would use up the ARP rate, so that the neighbours couldn't be
-         * asked. */
+        /* Thousands of second probes would leave no ARP rate for asking the neighbours. */
         if (acd->place.address.family == 6 ||
             !segments_are_asking(conflicts->segments, acd->place.interface->index)) {
             probe(conflicts, acd, true);

@@ -1,6 +1,5 @@
 /* conflicts.h - address conflict detection (ACD): finds foreign machines that have an address which
- * is assigned to this node (RFC 5227, RFC 4862; doc/development/traffic-protocol.md). The module
- * has no socket and no clock.
+ * is assigned to this node (RFC 5227, RFC 4862). The module has no socket and no clock.
  *
  * A host conflicts if it answers a probe, announces the address, or asks from it. These don't:
  * - A backend of the address, if the address has direct return (arp_backends.h).
@@ -8,8 +7,7 @@
  *   other addresses (the decoys), and doesn't answer an echo request.
  * - An lbtrafficd that announces the address, or answers only one probe. It may be giving it up.
  *
- * A lone daemon that starts behind a dead switch port, and knows no neighbour, finds no
- * conflict. */
+ * A lone daemon that starts behind a dead port, and knows no neighbour, finds no conflict. */
 #ifndef LBSTATE_TRAFFIC_CONFLICTS_H
 #define LBSTATE_TRAFFIC_CONFLICTS_H
 
@@ -66,11 +64,9 @@ struct conflicts {
     struct outlet outlet;
     const struct segments *segments; /* Borrowed. */
     /* Called when IS_FREE, the reported conflict or the ARP backends have changed, and when a
-     * neighbour may have cached such a host. It gets the data of OUTLET, and may remove no
-     * address. */
+     * neighbour may have cached such a host. Gets OUTLET's data, and may remove no address. */
     void (*on_changed)(void *data, const struct acd *acd);
-    /* True: MAC is a backend of ADDRESS with direct return. Gets the data of OUTLET. May be
-     * NULL. */
+    /* True: MAC is a backend of ADDRESS with direct return. Gets OUTLET's data. May be NULL. */
     bool (*is_backend)(void *data, const struct ip *address, const struct mac *mac);
     uint64_t confirmed_until_us; /* Until then the store confirms this node's addresses. */
 
@@ -109,8 +105,7 @@ void conflicts_run(struct conflicts *conflicts, unsigned burst, uint64_t now_us)
 /* Returns when conflicts_run() has work, or CLOCK_NEVER_US if there is none. */
 uint64_t conflicts_due_us(const struct conflicts *conflicts);
 
-/* Probes the addresses that aren't new, as far as the ARP rate limit allows. Call it in each
- * turn. */
+/* Probes the addresses that aren't new, within the ARP rate limit. Call it in each turn. */
 void conflicts_turn(struct conflicts *conflicts, uint64_t now_us);
 
 /* Checks whether the ARP backends still answer. Call it in each turn. */

@@ -459,8 +459,7 @@ static size_t write_nd(const struct frame *frame, uint8_t *out)
     return size;
 }
 
-/* The echo request has a TTL of 1, so that a receiver that doesn't hold the address doesn't forward
- * it. */
+/* With its TTL of 1, the request isn't forwarded by a receiver that doesn't hold the address. */
 static size_t write_echo(const struct frame *frame, uint8_t *out)
 {
     size_t at = frame->address.family == 4 ? AT_IPV4_END : AT_ND_TYPE;

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #define RECEIVED_SIZE_MAX 256
-#define QUEUE_SIZE        (2 * 1024 * 1024) /* About 5,000 frames. */
+#define QUEUE_SIZE        (2 * 1024 * 1024) /* In bytes; enough for about 5,000 frames. */
 
 #define LOAD_BYTE(AT)    BPF_STMT(BPF_LD | BPF_B | BPF_ABS, (uint32_t)(AT))
 #define LOAD_FACT(FACT)  BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + (FACT)))
@@ -48,7 +48,7 @@ static int attach_filter(int fd, enum socket_kind kind)
         REQUIRE(BPF_JEQ, ETH_P_IPV6),
         LOAD_BYTE(ETH_HLEN + 6), /* The next header. */
         REQUIRE(BPF_JEQ, IPPROTO_ICMPV6),
-        LOAD_BYTE(ETH_HLEN + 40), /* The type. */
+        LOAD_BYTE(ETH_HLEN + 40), /* The ICMPv6 type. */
         REQUIRE(BPF_JGE, ND_NEIGHBOR_SOLICIT),
         DROP_IF(BPF_JGT, ND_NEIGHBOR_ADVERT),
         LOAD_PACKET_TYPE,

@@ -14,8 +14,7 @@
 /* One lost request is no fault: a gateway may lose one, or ignore all unicast requests. */
 #define LOST_MAX 1
 
-/* The turns for which PEERS_BETTER outlasts its cause, which the nodes see end at different
- * times. */
+/* The turns for which PEERS_BETTER outlasts its cause, since nodes notice its end one by one. */
 #define BETTER_LINGERS (500 / PINGS_INTERVAL_MS)
 
 _Static_assert(LOST_MAX + 2 < GATEWAY_MOVE_AFTER,
@@ -188,8 +187,7 @@ static void look_for_clients(const struct gateways *gateways, struct gateway *ga
     }
 }
 
-/* A missing route counts as one unanswered request, so that replacing the route moves no
- * address. */
+/* A missing route counts as an unanswered request, so replacing the route moves no address. */
 static void begin_request(struct gateways *gateways, struct gateway *gateway,
                           const struct gateways_turn *turn)
 {

@@ -239,8 +239,7 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
         claims_hurry_defences(&holdings->claims[0], now_us);
         claims_hurry_defences(&holdings->claims[1], now_us);
     }
-    /* Neighbours also cache the sender of a request, so a request from a held address is a
-     * claim. */
+    /* Neighbours cache the sender of a request, so a request from a held address is a claim. */
     if (held != NULL && place_is_on(&held->place, received->interface)) {
         claims_defend(claims_of(holdings, held), &held->claim, now_us);
     }

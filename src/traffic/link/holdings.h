@@ -11,8 +11,7 @@ struct holdings {
     struct outlet outlet;
     struct segments *segments; /* Borrowed. */
     bool is_anonymous; /* The node doesn't know its member id, so its claims get a low priority. */
-    /* The callbacks get the data of OUTLET. Called when an address can't join its multicast
-     * group. */
+    /* Called when an address can't join its multicast group. All callbacks get OUTLET's data. */
     void (*on_unjoined)(void *data, const struct error *error);
     /* Called just before ADDRESS is announced. */
     void (*on_announcing)(void *data, const struct ip *address);

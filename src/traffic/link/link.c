@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #define WARNING_GAP_US  UINT64_C(10000000)
-#define RELOAD_DELAY_MS 10 /* Notifications come in bursts. */
+#define RELOAD_DELAY_MS 10 /* Waits for the rest of a burst of notifications. */
 #define RELOAD_RETRY_MS 200
 
 #define PACE_BURST 2
@@ -423,7 +423,7 @@ static void on_notifications(uv_poll_t *poll, int status, int events)
 
     (void)events;
     if (status < 0) {
-        uv_poll_start(poll, UV_READABLE, on_notifications); /* The queue has overflowed. */
+        uv_poll_start(poll, UV_READABLE, on_notifications); /* The socket has overflowed. */
     }
     if (interfaces_read_notifications(link->interfaces)) {
         schedule_reload(link);

@@ -29,9 +29,8 @@ struct link_options {
      * link_check_*() may have other results now. */
     void (*on_interfaces)(void *data);
 
-    /* Called when this node has given the address of FRAME up to a daemon with a better claim. In
-     * this and the next callbacks, a public frame has its sender's member id, too, if that is
-     * known. */
+    /* Called when this node has yielded the address of FRAME to a daemon with a better claim. Here
+     * and below, a public frame has its sender's member id, too, if that is known. */
     void (*on_yielded)(void *data, const struct frame *frame);
 
     /* Called when link_inspect() changes for ADDRESS. The callback may call no link function. */
@@ -97,8 +96,7 @@ const char *link_find_excused_fault(const struct link *link, const struct ip *ad
 MUST_CHECK int link_check_interface(const struct link *link, const struct ip_subnet *route,
                                     const char *parent, struct error *error);
 
-/* Call it after the kernel's routes have changed, because they may decide between two
- * interfaces. */
+/* Call it after the kernel's routes have changed: they may decide between two interfaces. */
 void link_note_routes(struct link *link);
 
 /* Returns the node's interfaces. The result is valid until link_close(), and always up to date. */
@@ -176,8 +174,7 @@ void link_release(struct link *link, const struct ip *address);
 /* Announces ADDRESS once more, within about a second. Does nothing unless ADDRESS is held. */
 void link_repeat(struct link *link, const struct ip *address);
 
-/* True: the node doesn't answer neighbours for ADDRESS now, because another node may have the
- * address. */
+/* True: the node doesn't answer neighbours for ADDRESS now, because another node may have it. */
 bool link_is_unverified(struct link *link, const struct ip *address);
 
 /* Asks the other daemons on the interface with INDEX to take ADDRESS. False: no frame was sent.

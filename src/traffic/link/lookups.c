@@ -65,8 +65,7 @@ void lookups_hear(struct queue *lookups, const struct received_frame *received)
     }
 }
 
-/* Sends the request of this turn. False: a routine lookup couldn't send, so it waits another
- * turn. */
+/* Sends this turn's request. False: a routine lookup couldn't send, so it waits another turn. */
 static bool ask(const struct lookup *lookup, const struct outlet *outlet)
 {
     struct frame frame = place_make_frame(&lookup->place, FRAME_REQUEST);

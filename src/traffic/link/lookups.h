@@ -1,5 +1,4 @@
-/* lookups.h - asks the link who has an address, as a client would. The module has no socket and no
- * clock. */
+/* lookups.h - asks the link who has an address, as a client would. No socket and no clock. */
 #ifndef LBSTATE_TRAFFIC_LOOKUPS_H
 #define LBSTATE_TRAFFIC_LOOKUPS_H
 
@@ -15,7 +14,7 @@ struct lookup {
     bool only_locates; /* Only find the interface, and send no request. */
     bool is_routine;   /* Send only one request, and keep to the ARP rate limit. */
 
-    /* The result. */
+    /* The result, which is complete when DONE is called. */
     char interface[INTERFACE_NAME_SIZE];       /* "": the address has no working interface. */
     char own_mac[MAC_TEXT_SIZE];               /* The MAC address of INTERFACE. */
     bool is_answered;                          /* This node answers for the address. */

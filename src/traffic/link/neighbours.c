@@ -121,8 +121,7 @@ bool neighbours_ask(struct neighbours *all, const struct interface *interface,
 
         end_round(all, has_asked ? NEIGHBOURS_SILENT : NEIGHBOURS_NONE);
     } else if (all->result == NEIGHBOURS_NONE || all->result == NEIGHBOURS_SILENT) {
-        /* After a switch's return, report no result for one round, until all members have
-         * noticed. */
+        /* After a switch's return, one round has no result, so that all members can notice. */
         end_round(all, NEIGHBOURS_UNASKED);
     } else {
         end_round(all, NEIGHBOURS_ANSWERING);

@@ -21,7 +21,7 @@ struct neighbours {
     size_t n_known;
     enum lease_neighbours result; /* The result of the last round. */
 
-    /* Set by the owner. */
+    /* A neighbour has answered in this round. The owner sets this and HINT. */
     bool has_round_answer;
     struct ip hint; /* An address from the leader to ask for. The family 0: none. */
 

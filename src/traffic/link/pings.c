@@ -48,7 +48,7 @@ struct pinged {
     struct question daemon;
     struct question voice;  /* As DAEMON, but any private frame is an answer. */
     enum way way;           /* How the daemon has last answered. */
-    struct speaker speaker; /* From the daemon's last answer. */
+    struct speaker speaker; /* The holder's state in its last answer. */
     bool was_asked_publicly;
     uint64_t next_public_ms; /* The next public ping is due when the silence reaches this. */
 
@@ -199,8 +199,7 @@ static void hear_kernel(struct pinged *pinged)
     pinged->kernel = (struct question){0};
 }
 
-/* IS_STOPPING lasts until a ping is answered, because a starting daemon sends other frames
- * first. */
+/* IS_STOPPING lasts until a ping is answered: a starting daemon sends other frames first. */
 static void hear_voice(struct pinged *pinged, const struct frame *frame)
 {
     pinged->voice = (struct question){0};
@@ -307,8 +306,7 @@ static void ask_daemon(struct pinged *pinged, unsigned interval_ms, const bool *
     enum socket_kind public = pinged->place.address.family == 4 ? SOCKET_ARP : SOCKET_ND;
     bool is_sent;
 
-    /* A holder that was never heard counts as silent only after both a private and a public
-     * ping. */
+    /* A holder that was never heard is silent only after both a private and a public ping. */
     if (has_heard_all[SOCKET_PRIVATE] &&
         (pinged->way == WAY_PRIVATE || (pinged->was_asked_publicly && has_heard_all[public]))) {
         count_silence(&pinged->daemon, interval_ms);

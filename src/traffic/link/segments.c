@@ -13,7 +13,7 @@
 /* In turns: the gaps between hellos and between broadcast hellos, and the life of a verdict. */
 #define HELLO_GAP     2
 #define BROADCAST_GAP 4
-#define VERDICT_LIFE  20 /* Longer than an election. */
+#define VERDICT_LIFE  20 /* A verdict outlasts the election of a leader. */
 
 /* The bits of UNANSWERED_TURNS that must all be set for the node to be isolated. */
 #define ISOLATED_TURNS                                                                             \
@@ -29,7 +29,7 @@
 struct daemon {
     struct mac mac;
     bool is_private;        /* The daemon has sent a private frame. */
-    struct speaker speaker; /* From its last private frame. */
+    struct speaker speaker; /* The daemon's state in its last private frame. */
     bool awaits_answer;
     unsigned n_unanswered; /* Unanswered hellos in a row. */
     /* How long the hellos have gone unanswered. UINT64_MAX: the daemon has never answered. */
@@ -535,8 +535,7 @@ static bool reaches_a_daemon(const struct segment *segment)
     return false;
 }
 
-/* True: no daemon answers on this link to the clients, so only the neighbours can show that the
- * link is dead. */
+/* True: no daemon answers on this link to the clients, so only neighbours can test the link. */
 static bool is_alone(const struct segment *segment)
 {
     return segment->has_route && !reaches_a_daemon(segment);
@@ -586,8 +585,7 @@ bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_S
         i->unanswered_turns = i->unanswered_turns << 1 | 1;
         i->n_turns = sends_hellos ? i->n_turns + 1 : 0;
     }
-    /* The link that has sent a request moves to the end, so that all links get a part of the ARP
-     * rate. */
+    /* The link that has sent a request moves to the end, so that the links take turns. */
     if (asker != NULL) {
         queue_remove(&asker->link);
         queue_push(&segments->all, &asker->link);

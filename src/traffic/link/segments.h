@@ -15,14 +15,13 @@ enum segment_fault {
     SEGMENT_SPLIT, /* A member isn't reached, and it is unknown whose link is at fault. */
     /* The neighbours are silent, and the link is split or no daemon is reached. */
     SEGMENT_DESERTED,
-    SEGMENT_CUT_OFF, /* Another member is better connected. */
+    SEGMENT_CUT_OFF, /* The leader has found that another member is better connected. */
 };
 
 /* This node's position in the line of daemons that could stand in for a holder on a link. */
 struct line {
     unsigned n_others; /* The daemons that answer and are willing, without the holder. */
-    /* How many of N_OTHERS come before this node. Member ids count up from the holder's, and
-     * wrap. */
+    /* How many of N_OTHERS come before this node, in the order of ids after the holder's. */
     unsigned n_before;
     bool is_behind;   /* The holder or another willing daemon has newer records than this node. */
     bool is_split;    /* The link has the fault SEGMENT_SPLIT. */
@@ -31,8 +30,7 @@ struct line {
 
 struct segments {
     unsigned extra_failover_ms; /* Set by the owner: see link_set_extra_failover_ms(). */
-    /* True: ADDRESS has a record. Set by the owner, and may be NULL. Gets the data of the
-     * outlet. */
+    /* True: ADDRESS has a record. Set by the owner, and may be NULL. Gets the outlet's data. */
     bool (*is_listen_address)(void *data, const struct ip *address);
     struct queue all; /* Private. */
 };

@@ -230,8 +230,7 @@ bool export_routes_disown(struct mnl_socket **socket, uint32_t index,
                     add_own_route(&request, offered, &export_routes_source) &&
                     delete_kernel_route(&request, offered->address);
     }
-    /* The kernel also adds anycast and broadcast routes for the first and last address of a
-     * subnet. */
+    /* The kernel also adds anycast and broadcast routes for a subnet's first and last address. */
     if (offered->prefix < count_bits(&offered->address)) {
         (void)delete_kernel_route(&request, get_end(offered, false));
         (void)delete_kernel_route(&request, get_end(offered, true));

@@ -68,8 +68,7 @@ int interfaces_open(struct interfaces **ret_interfaces, struct error *error)
     }
     code = inventory_watch_open(&interfaces->watch, error);
     code = code != ERROR_NONE ? code : interfaces_reload(interfaces, &has_changed, error);
-    /* An interrupted dump is no failure: the change has left a notification, which causes a
-     * reload. */
+    /* An interrupted dump is no failure: the change's notification will cause a reload. */
     if (code != ERROR_NONE && code != ERROR_UNAVAILABLE) {
         interfaces_close(interfaces);
         return code;

@@ -11,9 +11,8 @@
 
 #define INTERFACE_NAME_SIZE 16
 
-/* The value of net.ipv4.conf.NAME.tag that marks an interface on which lbtrafficd enabled
- * forwarding. */
-#define INTERFACE_OWN_TAG 27746 /* "lb" */
+/* lbtrafficd sets net.ipv4.conf.NAME.tag to this when it enables an interface's forwarding. */
+#define INTERFACE_OWN_TAG 27746 /* "lb" in ASCII. */
 
 struct interface {
     int index;
@@ -66,8 +65,7 @@ void interfaces_close(struct interfaces *interfaces);
 int interfaces_fd(const struct interfaces *interfaces);
 bool interfaces_read_notifications(struct interfaces *interfaces);
 
-/* True: call interfaces_reload() also after a change of routes, which interfaces_fd() doesn't
- * show. */
+/* True: also call interfaces_reload() after a change of routes, which causes no notification. */
 bool interfaces_depend_on_routes(const struct interfaces *interfaces);
 
 /* Reads the interfaces again. Earlier pointers stay valid only if this fails, or nothing has
@@ -99,8 +97,7 @@ const struct interface *interfaces_next(const struct interfaces *interfaces,
 /* Returns the interface with INDEX, or NULL. */
 const struct interface *interfaces_get(const struct interfaces *interfaces, int index);
 
-/* Returns the lowest address of the interface INDEX, IPv4 first, with its prefix length, or
- * NULL. */
+/* Returns the lowest address of the interface INDEX, IPv4 first, with its prefix; or NULL. */
 const struct ip_subnet *interfaces_get_subnet(const struct interfaces *interfaces, int index);
 
 /* Returns an address of INTERFACE in the family of NEAR. It prefers one in NEAR's subnet, and takes

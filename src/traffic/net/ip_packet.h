@@ -9,7 +9,7 @@
 
 struct ip_packet {
     struct ip from;
-    struct ip to; /* Of the same family. */
+    struct ip to; /* In the same family as FROM. */
     uint8_t protocol;
     uint8_t hops;
     uint16_t mark; /* IPv4's identification, or the low 16 bits of IPv6's flow label. */
@@ -26,8 +26,7 @@ static inline size_t ip_packet_header_size(int family)
 }
 
 /* Writes the IP header at OUT, and the TCP or UDP checksum at byte CHECKSUM_AT of the payload,
- * which must follow the header's room and end with an extra zero byte. Returns the packet's
- * size. */
+ * which must follow the header's room, with a zero byte after it. Returns the packet's size. */
 size_t ip_packet_finish(const struct ip_packet *packet, size_t checksum_at, uint8_t *out);
 
 /* False: DATA lacks a whole header, or is a later IPv4 fragment. IPv6 extension headers count as

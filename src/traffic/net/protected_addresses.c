@@ -19,7 +19,7 @@ struct protected_addresses {
     void *data;
     struct route_lookup *route_lookup;
     struct ip_list members;
-    uint16_t ports[PROTECTED_ADDRESSES_MEMBERS_MAX]; /* For each of MEMBERS; 0: unknown. */
+    uint16_t ports[PROTECTED_ADDRESSES_MEMBERS_MAX]; /* The cluster port of each member, or 0. */
     struct ip_list gateways;
 };
 
@@ -110,8 +110,7 @@ void protected_addresses_read_members(struct protected_addresses *protected_addr
         const char *text = json_string_value(json_array_get(texts, i));
         uint16_t port = (uint16_t)json_integer_value(json_array_get(ports, i));
 
-        /* An address with a zone doesn't parse. It is link-local, so no listen address can equal
-         * it. */
+        /* An address with a zone doesn't parse. It is link-local, so it is no listen address. */
         if (text != NULL && ip_parse(text, &found.all[found.n])) {
             has_new_port |= protected_addresses->ports[found.n] != port;
             protected_addresses->ports[found.n++] = port;

@@ -279,8 +279,7 @@ struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const 
     return forwarded.kind == HOP_LOCAL || forwarded.has_carrier ? forwarded : own;
 }
 
-/* No network has these addresses, so only a default route leads to them. Nothing is sent to
- * them. */
+/* No network has these addresses, so only a default route matches. Nothing is sent to them. */
 static const struct ip far[] = {{4, {240, 0, 0, 1}}, {6, {0x20, 0}}};
 
 struct hop route_lookup_find_default(struct route_lookup *route_lookup, int family)
@@ -446,8 +445,7 @@ bool route_lookup_recheck_neighbour(struct route_lookup *route_lookup, const str
     if (answer == NULL) {
         return false;
     }
-    /* In any other state the kernel is resolving already. Other flags mark another program's
-     * entry. */
+    /* In any other state the kernel is resolving. Other flags mark another program's entry. */
     neighbour = mnl_nlmsg_get_payload(answer);
     if (answer->nlmsg_type != RTM_NEWNEIGH ||
         (neighbour->ndm_state & (NUD_REACHABLE | NUD_STALE | NUD_DELAY)) == 0 ||

@@ -10,7 +10,7 @@
 #include <net/if.h>
 
 struct hop_interface {
-    uint32_t index; /* 0: unknown. */
+    uint32_t index; /* 0: the interface is unknown. */
     char name[IF_NAMESIZE];
 };
 

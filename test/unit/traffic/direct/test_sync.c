@@ -423,7 +423,7 @@ static void test_flood_spares_others(void **state)
         assert_int_equal(flooded.audit.was_over_limit, i == 0);
     }
 
-    /* Nor does one that brings its address back within its share. */
+    /* Nor does one that brings its address back within its quota. */
     quiet.seen_s = NOW_S;
     for (uint32_t i = 1; i <= AUDIT_QUOTA; i++) {
         memcpy(quiet.key.client, &i, sizeof i);
