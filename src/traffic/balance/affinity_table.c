@@ -41,7 +41,7 @@ int affinity_table_read(struct affinity_sweep *sweep, struct error *error)
 static int send_change(struct writer *writer, const char *name, enum raw_change change,
                        const struct raw_element *elements, size_t n, struct error *error)
 {
-    struct buffer batch = sets_make_raw_batch(name, change, elements, n);
+    struct buffer batch = sets_make_raw_batch(false, name, change, elements, n);
     int code = loader_send(writer->loader, writer->socket, &batch, error);
 
     buffer_close(&batch);

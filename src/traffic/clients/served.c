@@ -1,14 +1,8 @@
 #include "traffic/clients/served.h"
 
-#include "traffic/kernel/nfnetlink.h"
-#include "traffic/kernel/ruleset.h"
+#include "traffic/kernel/sets.h"
 
-#include <endian.h>
-#include <linux/netfilter.h>
-#include <linux/netfilter/nf_tables.h>
-#include <linux/netfilter/nfnetlink.h>
-#include <stdalign.h>
-#include <stdio.h>
+#include <netinet/in.h>
 #include <string.h>
 
 /* Looks up a key in SET. The key ends with up to 16 bytes of REST, or with the port if NULL. */
@@ -16,16 +10,9 @@ static int find_in(struct mnl_socket *socket, bool is_direct, const char *set,
                    const struct ip *address, uint8_t protocol, uint16_t port, const void *rest,
                    size_t rest_size, struct error *error)
 {
-    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
-    struct nlmsghdr *request =
-        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM,
-                        is_direct ? NFPROTO_NETDEV : NFPROTO_INET, NLM_F_ACK);
     size_t size = address->family == 4 ? 4 : 16;
     uint8_t key[16 + 8 + 16] = {0}; /* Each field is padded to four bytes. */
-    struct nlattr *nests[3];
-    char name[32];
 
-    snprintf(name, sizeof name, "%s_%s", set, address->family == 4 ? "ip" : "ip6");
     memcpy(key, address->bytes, size);
     key[size] = protocol;
     key[size + 4] = (uint8_t)(port >> 8);
@@ -33,43 +20,25 @@ static int find_in(struct mnl_socket *socket, bool is_direct, const char *set,
     if (rest != NULL) {
         memcpy(key + size + 8, rest, rest_size);
     }
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, name);
-    nests[0] = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);
-    nests[1] = mnl_attr_nest_start(request, NFTA_LIST_ELEM);
-    nests[2] = mnl_attr_nest_start(request, NFTA_SET_ELEM_KEY);
-    mnl_attr_put(request, NFTA_DATA_VALUE, size + 8 + rest_size, key);
-    for (size_t i = 3; i-- > 0;) {
-        mnl_attr_nest_end(request, nests[i]);
-    }
-    return nfnetlink_request(socket, request, NULL, NULL, error);
+    return sets_look_up(socket, (struct set_name){is_direct, set, address->family}, key,
+                        size + 8 + rest_size, NULL, NULL, error);
 }
 
 struct reader {
-    int family;
     unsigned age_ms;
     void (*visit)(void *data, const struct ip *address);
     void *data;
 };
 
-static void read_elements(void *data, const struct nlmsghdr *message)
+static void read_element(void *data, const struct raw_element *element)
 {
-    const struct nlattr *list = nfnetlink_find(message, NFTA_SET_ELEM_LIST_ELEMENTS);
-    const struct nlattr *item = NULL;
     const struct reader *reader = data;
-    struct ip address = {.family = reader->family};
-    size_t size = reader->family == 4 ? 4 : 16;
+    struct ip address = {.family = element->family};
+    size_t size = element->family == 4 ? 4 : 16;
 
-    while ((item = nfnetlink_next(list, item)) != NULL) {
-        const struct nlattr *left = nfnetlink_find_nested(item, NFTA_SET_ELEM_EXPIRATION);
-        const struct nlattr *key =
-            nfnetlink_find_nested(nfnetlink_find_nested(item, NFTA_SET_ELEM_KEY), NFTA_DATA_VALUE);
-
-        if (left != NULL && key != NULL && mnl_attr_get_payload_len(key) == size + 8 &&
-            be64toh(mnl_attr_get_u64(left)) + reader->age_ms >= SERVED_MEMORY_MS) {
-            memcpy(address.bytes, mnl_attr_get_payload(key), size);
-            reader->visit(reader->data, &address);
-        }
+    if (element->key_size == size + 8 && element->left_ms + reader->age_ms >= SERVED_MEMORY_MS) {
+        memcpy(address.bytes, element->key, size);
+        reader->visit(reader->data, &address);
     }
 }
 
@@ -77,36 +46,21 @@ int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,
                  void (*visit)(void *data, const struct ip *address), void *data,
                  struct error *error)
 {
-    static const uint8_t tables[] = {NFPROTO_INET, NFPROTO_NETDEV};
-    struct reader reader = {family, age_ms, visit, data};
+    int rv = ERROR_NONE;
 
-    for (size_t i = 0; i < sizeof tables; i++) {
-        alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
-        struct nlmsghdr *request = nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM,
-                                                   tables[i], NLM_F_DUMP);
-        int rv;
-
-        mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
-        mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET,
-                          family == 4 ? "served_ip" : "served_ip6");
-        rv = nfnetlink_request(socket, request, read_elements, &reader, error);
-        if (rv != ERROR_NONE && rv != ERROR_NOT_FOUND) {
-            return rv;
-        }
-        error_clear(error);
+    for (int is_direct = 0; is_direct <= 1 && rv == ERROR_NONE; is_direct++) {
+        rv = sets_look_up(socket, (struct set_name){is_direct, "served", family}, NULL, 0,
+                          read_element, &(struct reader){age_ms, visit, data}, error);
+        rv = sets_allow_missing(rv, error);
     }
-    return ERROR_NONE;
+    return rv;
 }
 
 /* Turns RV, a result of find_in(), into a flag, so that a missing element is no error. */
 static int take_presence(int rv, bool *ret_is_present, struct error *error)
 {
     *ret_is_present = rv == ERROR_NONE;
-    if (rv == ERROR_NOT_FOUND) {
-        error_clear(error);
-        return ERROR_NONE;
-    }
-    return rv;
+    return sets_allow_missing(rv, error);
 }
 
 int served_find_way_back(struct mnl_socket *socket, bool is_direct, const struct ip *address,
@@ -184,5 +138,5 @@ int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *addr
     if (rv != ERROR_NONE) {
         *ret_clients = CLIENTS_UNKNOWN;
     }
-    return rv == ERROR_NOT_FOUND ? ERROR_NONE : rv;
+    return sets_allow_missing(rv, error);
 }

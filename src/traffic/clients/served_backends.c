@@ -1,16 +1,10 @@
 #include "traffic/clients/served_backends.h"
 
 #include "traffic/direct/direct.h"
-#include "traffic/kernel/nfnetlink.h"
-#include "traffic/kernel/ruleset.h"
+#include "traffic/kernel/sets.h"
 
-#include <endian.h>
-#include <linux/netfilter.h>
-#include <linux/netfilter/nf_tables.h>
-#include <linux/netfilter/nfnetlink.h>
-#include <stdalign.h>
-#include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define KEY_SIZE_MAX (16 + 8 + 16 + 16)
 
@@ -35,50 +29,22 @@ static size_t write_key(const struct port_backend *of, const struct ip *client,
     return size + ip_size;
 }
 
-static void read_age(void *data, const struct nlmsghdr *message)
+static void read_age(void *data, const struct raw_element *element)
 {
-    const struct nlattr *left = nfnetlink_find_nested(
-        nfnetlink_next(nfnetlink_find(message, NFTA_SET_ELEM_LIST_ELEMENTS), NULL),
-        NFTA_SET_ELEM_EXPIRATION);
-
-    if (left != NULL) {
-        uint64_t left_ms = be64toh(mnl_attr_get_u64(left));
-
-        *(uint64_t *)data =
-            left_ms < SERVED_BACKENDS_MEMORY_MS ? SERVED_BACKENDS_MEMORY_MS - left_ms : 0;
-    }
+    *(uint64_t *)data =
+        SERVED_BACKENDS_MEMORY_MS - MIN(element->left_ms, SERVED_BACKENDS_MEMORY_MS);
 }
 
 static int get_age(struct mnl_socket *socket, const char *set, const struct port_backend *of,
                    const struct ip *client, uint64_t *ret_age_ms, struct error *error)
 {
-    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
-    struct nlmsghdr *request =
-        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM,
-                        of->is_direct ? NFPROTO_NETDEV : NFPROTO_INET, NLM_F_ACK);
+    const struct set_name name = {of->is_direct, set, of->address.family};
     uint8_t key[KEY_SIZE_MAX] = {0};
     const size_t key_size = write_key(of, client, key);
-    struct nlattr *nests[3];
-    char name[32];
-    int rv;
 
-    snprintf(name, sizeof name, "%s_%s", set, of->address.family == 4 ? "ip" : "ip6");
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, name);
-    nests[0] = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);
-    nests[1] = mnl_attr_nest_start(request, NFTA_LIST_ELEM);
-    nests[2] = mnl_attr_nest_start(request, NFTA_SET_ELEM_KEY);
-    mnl_attr_put(request, NFTA_DATA_VALUE, key_size, key);
-    for (size_t i = 3; i-- > 0;) {
-        mnl_attr_nest_end(request, nests[i]);
-    }
     *ret_age_ms = SERVED_BACKENDS_NEVER;
-    rv = nfnetlink_request(socket, request, read_age, ret_age_ms, error);
-    if (rv == ERROR_NOT_FOUND) {
-        error_clear(error);
-        return ERROR_NONE;
-    }
-    return rv;
+    return sets_allow_missing(
+        sets_look_up(socket, name, key, key_size, read_age, ret_age_ms, error), error);
 }
 
 int served_backends_get_age(struct mnl_socket *socket, const struct port_backend *of,

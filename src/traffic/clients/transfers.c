@@ -2,18 +2,16 @@
 
 #include "traffic/direct/direct.h"
 #include "traffic/kernel/nflog.h"
-#include "traffic/kernel/ruleset.h"
+#include "traffic/kernel/sets.h"
 #include "traffic/net/ip_packet.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
 #include <linux/netfilter.h>
-#include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
 #include <linux/netfilter/nfnetlink_log.h>
 #include <stdalign.h>
-#include <stdio.h>
 #include <string.h>
 
 static_assert(TRANSFER_SEGMENTS_MAX < TRANSFERS_LOGGED_MAX, "The rules must log enough");
@@ -95,15 +93,10 @@ int transfers_find_backend(struct mnl_socket *socket, uint8_t protocol,
     return nfnetlink_request(socket, request, read_backend, ret_backend, error);
 }
 
-static void read_target_id(void *data, const struct nlmsghdr *message)
+static void read_target_id(void *data, const struct raw_element *element)
 {
-    const struct nlattr *item =
-        nfnetlink_next(nfnetlink_find(message, NFTA_SET_ELEM_LIST_ELEMENTS), NULL);
-    const struct nlattr *value =
-        nfnetlink_find_nested(nfnetlink_find_nested(item, NFTA_SET_ELEM_DATA), NFTA_DATA_VALUE);
-
-    if (value != NULL && mnl_attr_get_payload_len(value) == sizeof(uint32_t)) {
-        *(uint32_t *)data = mnl_attr_get_u32(value);
+    if (element->value_size == sizeof(uint32_t)) {
+        memcpy(data, element->value, sizeof(uint32_t));
     }
 }
 
@@ -111,26 +104,12 @@ static void read_target_id(void *data, const struct nlmsghdr *message)
 static int find_in_map(struct mnl_socket *socket, const char *map, const struct transfer_key *key,
                        uint32_t *ret_id, struct error *error)
 {
-    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
-    struct nlmsghdr *request = nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM,
-                                               NFPROTO_NETDEV, NLM_F_ACK);
     const uint32_t flow[] = {direct_key_address(&key->client),
                              htonl((uint32_t)key->client_port << 16),
                              direct_key_address(&key->address), htonl((uint32_t)key->port << 16)};
-    struct nlattr *nests[3];
-    char name[32];
 
-    snprintf(name, sizeof name, "%s_%s", map, key->address.family == 4 ? "ip" : "ip6");
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, name);
-    nests[0] = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);
-    nests[1] = mnl_attr_nest_start(request, NFTA_LIST_ELEM);
-    nests[2] = mnl_attr_nest_start(request, NFTA_SET_ELEM_KEY);
-    mnl_attr_put(request, NFTA_DATA_VALUE, sizeof flow, flow);
-    for (size_t i = 3; i-- > 0;) {
-        mnl_attr_nest_end(request, nests[i]);
-    }
-    return nfnetlink_request(socket, request, read_target_id, ret_id, error);
+    return sets_look_up(socket, (struct set_name){true, map, key->address.family}, flow,
+                        sizeof flow, read_target_id, ret_id, error);
 }
 
 /* A flow moves from the map `flows` to `closing`, so this order of lookups can't miss it. */

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "traffic/kernel/ruleset.h"
+#include "traffic/kernel/sets.h"
 
 #include <errno.h>
 #include <ifaddrs.h>
@@ -68,25 +69,14 @@ static int check_rules(struct detours *detours, struct error *error)
 int detours_find(struct detours *detours, uint8_t protocol, const struct probe_target *target,
                  bool *ret_has_detour, struct error *error)
 {
-    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE] = {0};
-    struct nlmsghdr *request =
-        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM, NFPROTO_INET, NLM_F_ACK);
+    const struct set_name set = {false, RULESET_DETOURS_SET, 0};
     uint32_t question = number_question();
-    struct nlattr *nests[3];
     int code = check_rules(detours, error);
 
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, RULESET_DETOURS_SET);
-    nests[0] = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);
-    nests[1] = mnl_attr_nest_start(request, NFTA_LIST_ELEM);
-    nests[2] = mnl_attr_nest_start(request, NFTA_SET_ELEM_KEY);
-    mnl_attr_put_u32(request, NFTA_DATA_VALUE, question);
-    for (size_t i = 3; i > 0; i--) {
-        mnl_attr_nest_end(request, nests[i - 1]);
-    }
     code = code != ERROR_NONE ? code : send_packet(protocol, target, question, error);
-    code =
-        code != ERROR_NONE ? code : nfnetlink_request(detours->socket, request, NULL, NULL, error);
+    if (code == ERROR_NONE) {
+        code = sets_look_up(detours->socket, set, &question, sizeof question, NULL, NULL, error);
+    }
     if (code != ERROR_NONE && code != ERROR_NOT_FOUND) {
         return code;
     }

@@ -31,19 +31,32 @@ struct batch {
 
 struct reader {
     enum set_id set;
-    int family;
     void (*on_element)(void *data, const struct element *element, uint64_t n_packets);
     void *data;
 };
 
-static void format_name(const char *set, int family, char out[SET_NAME_SIZE])
+struct raw_reader {
+    int family;
+    void (*on_element)(void *data, const struct raw_element *element);
+    void *data;
+};
+
+static struct set_name get_name(enum set_id set, int family)
 {
-    snprintf(out, SET_NAME_SIZE, "%s_%s", set, family == 4 ? "ip" : "ip6");
+    return (struct set_name){set_is_direct(set), set_layouts[set].name, family};
 }
 
-static uint8_t get_table_family(enum set_id set)
+static struct nlmsghdr *begin_message(void *out, unsigned type, uint16_t flags, struct set_name set)
 {
-    return set_is_direct(set) ? NFPROTO_NETDEV : NFPROTO_INET;
+    struct nlmsghdr *message = nfnetlink_begin(
+        out, NFNL_SUBSYS_NFTABLES, type, set.is_direct ? NFPROTO_NETDEV : NFPROTO_INET, flags);
+    const char *suffix = set.family == 4 ? "_ip" : "_ip6";
+    char name[SET_NAME_SIZE];
+
+    snprintf(name, sizeof name, "%s%s", set.name, set.family == 0 ? "" : suffix);
+    mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
+    mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_SET, name);
+    return message;
 }
 
 static size_t padded(size_t size)
@@ -97,22 +110,20 @@ static struct packed pack(struct element element, const enum element_field *fiel
     return packed;
 }
 
-/* Leaves the port in network order. False: NEST has another layout. */
-static bool unpack(const struct nlattr *nest, const enum element_field *fields,
+/* Leaves the port in network order. False: VALUE has another layout. */
+static bool unpack(const uint8_t *value, size_t value_size, const enum element_field *fields,
                    struct element *element)
 {
-    const struct nlattr *value = nfnetlink_find_nested(nest, NFTA_DATA_VALUE);
-    size_t value_size = value == NULL ? 0 : mnl_attr_get_payload_len(value);
     size_t offset = 0;
     size_t size;
 
     for (; *fields != FIELD_NONE; fields++) {
         void *place = locate(element, *fields, &size);
 
-        if (value == NULL || offset + size > value_size) {
+        if (offset + size > value_size) {
             return false;
         }
-        memcpy(place, (const char *)mnl_attr_get_payload(value) + offset, size);
+        memcpy(place, value + offset, size);
         offset += padded(size);
     }
     return offset == value_size;
@@ -140,7 +151,7 @@ static void batch_put_mark(struct batch *batch, unsigned type)
     }
 }
 
-static void batch_begin_message(struct batch *batch, unsigned type, uint8_t family, const char *set)
+static void batch_begin_message(struct batch *batch, unsigned type, struct set_name set)
 {
     char *room;
 
@@ -149,10 +160,7 @@ static void batch_begin_message(struct batch *batch, unsigned type, uint8_t fami
     if (room == NULL) {
         return;
     }
-    batch->message = nfnetlink_begin(room, NFNL_SUBSYS_NFTABLES, type, family,
-                                     type == NFT_MSG_NEWSETELEM ? NLM_F_CREATE : 0);
-    mnl_attr_put_strz(batch->message, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
-    mnl_attr_put_strz(batch->message, NFTA_SET_ELEM_LIST_SET, set);
+    batch->message = begin_message(room, type, type == NFT_MSG_NEWSETELEM ? NLM_F_CREATE : 0, set);
     batch->list = mnl_attr_nest_start(batch->message, NFTA_SET_ELEM_LIST_ELEMENTS);
 }
 
@@ -166,38 +174,50 @@ static void put_data(struct nlmsghdr *message, uint16_t type, const uint8_t *byt
     }
 }
 
-static void batch_put_element(struct batch *batch, struct packed key, struct packed value)
+/* A deletion or a lookup has only the key. */
+static void put_element(struct nlmsghdr *message, const struct raw_element *element, bool is_added)
 {
-    if (batch->message != NULL) {
-        struct nlattr *nest = mnl_attr_nest_start(batch->message, NFTA_LIST_ELEM);
+    struct nlattr *nest = mnl_attr_nest_start(message, NFTA_LIST_ELEM);
 
-        put_data(batch->message, NFTA_SET_ELEM_KEY, key.bytes, key.size);
-        put_data(batch->message, NFTA_SET_ELEM_DATA, value.bytes, value.size);
-        mnl_attr_nest_end(batch->message, nest);
+    put_data(message, NFTA_SET_ELEM_KEY, element->key, element->key_size);
+    if (is_added) {
+        put_data(message, NFTA_SET_ELEM_DATA, element->value, element->value_size);
+    }
+    if (is_added && element->left_ms != 0) {
+        mnl_attr_put_u64(message, NFTA_SET_ELEM_EXPIRATION, htobe64(element->left_ms));
+    }
+    mnl_attr_nest_end(message, nest);
+}
+
+/* An open message must be of TYPE, and for SET. */
+static void batch_put_element(struct batch *batch, unsigned type, struct set_name set,
+                              const struct raw_element *element)
+{
+    if (batch->message == NULL || batch->message->nlmsg_len > MESSAGE_SIZE_MAX - ELEMENT_SIZE_MAX) {
+        batch_begin_message(batch, type, set);
+    }
+    if (batch->message != NULL) {
+        put_element(batch->message, element, type == NFT_MSG_NEWSETELEM);
     }
 }
 
 static void batch_put_set(struct batch *batch, unsigned type, enum set_id set, int family,
                           const struct elements *elements)
 {
-    const struct set_layout *layout = &set_layouts[set];
-    char name[SET_NAME_SIZE];
-
     batch_end_message(batch);
     for (size_t i = 0; i < elements_count(elements); i++) {
         const struct element *element = elements_at(elements, i);
 
-        if (element->set != set || element->address.family != family) {
-            continue;
+        if (element->set == set && element->address.family == family) {
+            const struct packed key = pack(*element, set_layouts[set].key);
+            const struct packed value = pack(*element, set_layouts[set].value);
+
+            batch_put_element(batch, type, get_name(set, family),
+                              &(struct raw_element){.key = key.bytes,
+                                                    .key_size = key.size,
+                                                    .value = value.bytes,
+                                                    .value_size = value.size});
         }
-        if (batch->message == NULL ||
-            batch->message->nlmsg_len > MESSAGE_SIZE_MAX - ELEMENT_SIZE_MAX) {
-            format_name(layout->name, family, name);
-            batch_begin_message(batch, type, get_table_family(set), name);
-        }
-        batch_put_element(batch, pack(*element, layout->key),
-                          type == NFT_MSG_NEWSETELEM ? pack(*element, layout->value)
-                                                     : (struct packed){0});
     }
 }
 
@@ -244,9 +264,9 @@ int sets_change(struct mnl_socket *socket, const struct elements *deleted,
 }
 
 /* A deletion without a list concerns all elements. */
-static void batch_put_flush(struct batch *batch, const char *set)
+static void batch_put_flush(struct batch *batch, struct set_name set)
 {
-    batch_begin_message(batch, NFT_MSG_DELSETELEM, NFPROTO_INET, set);
+    batch_begin_message(batch, NFT_MSG_DELSETELEM, set);
     if (batch->message != NULL) {
         mnl_attr_nest_cancel(batch->message, batch->list);
         batch->buffer.size += batch->message->nlmsg_len;
@@ -259,8 +279,8 @@ int sets_flush_screened_targets(struct mnl_socket *socket, struct error *error)
     struct batch batch = {0};
 
     batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
-    batch_put_flush(&batch, "direct_ip");
-    batch_put_flush(&batch, "direct_ip6");
+    batch_put_flush(&batch, (struct set_name){false, "direct", 4});
+    batch_put_flush(&batch, (struct set_name){false, "direct", 6});
     return batch_send(&batch, socket, error);
 }
 
@@ -324,21 +344,15 @@ int sets_renew(struct mnl_socket *socket, const struct elements *former, struct 
 
 static const uint8_t nf_protos[] = {NFPROTO_IPV4, NFPROTO_IPV6};
 
-static void batch_refill(struct batch *batch, uint8_t family, const char *set, const uint8_t *keys,
+static void batch_refill(struct batch *batch, bool is_direct, const char *name, const uint8_t *keys,
                          size_t n)
 {
-    /* A deletion without elements empties the set. */
-    batch_begin_message(batch, NFT_MSG_DELSETELEM, family, set);
-    if (batch->message != NULL) {
-        mnl_attr_nest_cancel(batch->message, batch->list);
-        batch->buffer.size += batch->message->nlmsg_len;
-        batch->message = NULL;
-    }
-    if (n > 0) {
-        batch_begin_message(batch, NFT_MSG_NEWSETELEM, family, set);
-    }
+    const struct set_name set = {is_direct, name, 0};
+
+    batch_put_flush(batch, set);
     for (size_t i = 0; i < n; i++) {
-        batch_put_element(batch, (struct packed){{keys[i]}, 1}, (struct packed){0});
+        batch_put_element(batch, NFT_MSG_NEWSETELEM, set,
+                          &(struct raw_element){.key = &keys[i], .key_size = 1});
     }
 }
 
@@ -386,9 +400,9 @@ int sets_keep_alive(struct mnl_socket *socket, bool has_direct, struct error *er
     struct batch batch = {0};
 
     batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
-    batch_refill(&batch, NFPROTO_INET, RULESET_ALIVE_SET, nf_protos, sizeof nf_protos);
+    batch_refill(&batch, false, RULESET_ALIVE_SET, nf_protos, sizeof nf_protos);
     if (has_direct) {
-        batch_refill(&batch, NFPROTO_NETDEV, RULESET_ALIVE_SET, protocols, sizeof protocols);
+        batch_refill(&batch, true, RULESET_ALIVE_SET, protocols, sizeof protocols);
     }
     return batch_send(&batch, socket, error);
 }
@@ -398,116 +412,17 @@ int sets_switch(struct mnl_socket *socket, const char *set, bool is_on, struct e
     struct batch batch = {0};
 
     batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
-    batch_refill(&batch, NFPROTO_INET, set, nf_protos, is_on ? sizeof nf_protos : 0);
+    batch_refill(&batch, false, set, nf_protos, is_on ? sizeof nf_protos : 0);
     return batch_send(&batch, socket, error);
 }
 
-static uint64_t get_packets(const struct nlattr *item)
+/* ATTRIBUTE may be NULL, which gives 0. */
+static uint64_t get_number(const struct nlattr *attribute)
 {
-    const struct nlattr *expression = nfnetlink_find_nested(item, NFTA_SET_ELEM_EXPR);
-    const struct nlattr *packets = nfnetlink_find_nested(
-        nfnetlink_find_nested(expression, NFTA_EXPR_DATA), NFTA_COUNTER_PACKETS);
-
-    if (packets == NULL || mnl_attr_get_payload_len(packets) != sizeof(uint64_t)) {
-        return 0;
-    }
-    return be64toh(mnl_attr_get_u64(packets));
+    return attribute == NULL || mnl_attr_get_payload_len(attribute) != sizeof(uint64_t)
+               ? 0
+               : be64toh(mnl_attr_get_u64(attribute));
 }
-
-static void read_message(void *data, const struct nlmsghdr *message)
-{
-    const struct reader *reader = data;
-    const struct set_layout *layout = &set_layouts[reader->set];
-    const struct nlattr *list = nfnetlink_find(message, NFTA_SET_ELEM_LIST_ELEMENTS);
-    const struct nlattr *item = NULL;
-
-    while ((item = nfnetlink_next(list, item)) != NULL) {
-        struct element element = {.address.family = reader->family, .set = (uint8_t)reader->set};
-
-        if (unpack(nfnetlink_find_nested(item, NFTA_SET_ELEM_KEY), layout->key, &element) &&
-            unpack(nfnetlink_find_nested(item, NFTA_SET_ELEM_DATA), layout->value, &element)) {
-            element.port = ntohs(element.port);
-            reader->on_element(reader->data, &element, get_packets(item));
-        }
-    }
-}
-
-static int dump(struct mnl_socket *socket, uint8_t table_family, const char *name,
-                void (*on_message)(void *data, const struct nlmsghdr *message), void *data,
-                struct error *error)
-{
-    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
-    struct nlmsghdr *request =
-        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM, table_family, NLM_F_DUMP);
-    int code;
-
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, name);
-    code = nfnetlink_request(socket, request, on_message, data, error);
-    if (code != ERROR_NOT_FOUND) {
-        return code;
-    }
-    error_clear(error);
-    return ERROR_NONE;
-}
-
-int sets_read(struct mnl_socket *socket, enum set_id set,
-              void (*on_element)(void *data, const struct element *element, uint64_t n_packets),
-              void *data, struct error *error)
-{
-    int code = ERROR_NONE;
-
-    for (int family = 4; family <= 6 && code == ERROR_NONE; family += 2) {
-        struct reader reader = {set, family, on_element, data};
-        char name[SET_NAME_SIZE];
-
-        format_name(set_layouts[set].name, family, name);
-        code = dump(socket, get_table_family(set), name, read_message, &reader, error);
-    }
-    return code;
-}
-
-static void read_counter(void *data, const struct nlmsghdr *message)
-{
-    *(uint64_t *)data =
-        get_packets(nfnetlink_next(nfnetlink_find(message, NFTA_SET_ELEM_LIST_ELEMENTS), NULL));
-}
-
-int sets_read_counter(struct mnl_socket *socket, const struct element *element,
-                      uint64_t *ret_n_packets, struct error *error)
-{
-    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE] = {0};
-    struct nlmsghdr *request = nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETSETELEM,
-                                               get_table_family(element->set), NLM_F_ACK);
-    const struct packed key = pack(*element, set_layouts[element->set].key);
-    char name[SET_NAME_SIZE];
-    struct nlattr *list;
-    struct nlattr *item;
-    uint64_t n_packets = 0;
-    int code;
-
-    format_name(set_layouts[element->set].name, element->address.family, name);
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_TABLE, RULESET_TABLE);
-    mnl_attr_put_strz(request, NFTA_SET_ELEM_LIST_SET, name);
-    list = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);
-    item = mnl_attr_nest_start(request, NFTA_LIST_ELEM);
-    put_data(request, NFTA_SET_ELEM_KEY, key.bytes, key.size);
-    mnl_attr_nest_end(request, item);
-    mnl_attr_nest_end(request, list);
-    code = nfnetlink_request(socket, request, read_counter, &n_packets, error);
-    if (code != ERROR_NONE && code != ERROR_NOT_FOUND) {
-        return code;
-    }
-    error_clear(error);
-    *ret_n_packets = n_packets;
-    return ERROR_NONE;
-}
-
-struct raw_reader {
-    int family;
-    void (*on_element)(void *data, const struct raw_element *element);
-    void *data;
-};
 
 /* Returns the size of the key or the value of ITEM, or 0. */
 static size_t get_bytes(const struct nlattr *item, uint16_t type, const uint8_t **ret_bytes)
@@ -519,22 +434,62 @@ static size_t get_bytes(const struct nlattr *item, uint16_t type, const uint8_t 
     return bytes == NULL ? 0 : mnl_attr_get_payload_len(bytes);
 }
 
-static void read_raw_message(void *data, const struct nlmsghdr *message)
+static void read_message(void *data, const struct nlmsghdr *message)
 {
     const struct raw_reader *reader = data;
     const struct nlattr *list = nfnetlink_find(message, NFTA_SET_ELEM_LIST_ELEMENTS);
     const struct nlattr *item = NULL;
 
-    while ((item = nfnetlink_next(list, item)) != NULL) {
-        const struct nlattr *left = nfnetlink_find_nested(item, NFTA_SET_ELEM_EXPIRATION);
-        struct raw_element element = {.family = reader->family,
-                                      .left_ms =
-                                          left == NULL ? 0 : be64toh(mnl_attr_get_u64(left))};
+    while (reader->on_element != NULL && (item = nfnetlink_next(list, item)) != NULL) {
+        const struct nlattr *counter =
+            nfnetlink_find_nested(nfnetlink_find_nested(item, NFTA_SET_ELEM_EXPR), NFTA_EXPR_DATA);
+        struct raw_element element = {
+            .family = reader->family,
+            .left_ms = get_number(nfnetlink_find_nested(item, NFTA_SET_ELEM_EXPIRATION)),
+            .n_packets = get_number(nfnetlink_find_nested(counter, NFTA_COUNTER_PACKETS))};
 
         element.key_size = get_bytes(item, NFTA_SET_ELEM_KEY, &element.key);
         element.value_size = get_bytes(item, NFTA_SET_ELEM_DATA, &element.value);
         reader->on_element(reader->data, &element);
     }
+}
+
+int sets_look_up(struct mnl_socket *socket, struct set_name set, const void *key, size_t key_size,
+                 void (*on_element)(void *data, const struct raw_element *element), void *data,
+                 struct error *error)
+{
+    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE] = {0};
+    struct nlmsghdr *request =
+        begin_message(buffer, NFT_MSG_GETSETELEM, key == NULL ? NLM_F_DUMP : NLM_F_ACK, set);
+
+    if (key != NULL) {
+        struct nlattr *list = mnl_attr_nest_start(request, NFTA_SET_ELEM_LIST_ELEMENTS);
+
+        put_element(request, &(struct raw_element){.key = key, .key_size = key_size}, false);
+        mnl_attr_nest_end(request, list);
+    }
+    return nfnetlink_request(socket, request, read_message,
+                             &(struct raw_reader){set.family, on_element, data}, error);
+}
+
+int sets_dump(struct mnl_socket **socket, struct set_name set,
+              void (*on_element)(void *data, const struct raw_element *element), void *data,
+              const bool *is_enough, struct error *error)
+{
+    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE] = {0};
+
+    return nfnetlink_dump_set(socket, begin_message(buffer, NFT_MSG_GETSETELEM, NLM_F_DUMP, set),
+                              read_message, &(struct raw_reader){set.family, on_element, data},
+                              is_enough, error);
+}
+
+int sets_allow_missing(int code, struct error *error)
+{
+    if (code != ERROR_NOT_FOUND) {
+        return code;
+    }
+    error_clear(error);
+    return ERROR_NONE;
 }
 
 int sets_read_raw(struct mnl_socket *socket, bool is_direct, const char *name,
@@ -544,68 +499,97 @@ int sets_read_raw(struct mnl_socket *socket, bool is_direct, const char *name,
     int code = ERROR_NONE;
 
     for (int family = 4; family <= 6 && code == ERROR_NONE; family += 2) {
-        struct raw_reader reader = {family, on_element, data};
-        char full_name[SET_NAME_SIZE];
-
-        format_name(name, family, full_name);
-        code = dump(socket, is_direct ? NFPROTO_NETDEV : NFPROTO_INET, full_name, read_raw_message,
-                    &reader, error);
+        code = sets_look_up(socket, (struct set_name){is_direct, name, family}, NULL, 0, on_element,
+                            data, error);
+        code = sets_allow_missing(code, error);
     }
     return code;
 }
 
-static void put_raw_element(struct nlmsghdr *message, const struct raw_element *element,
-                            bool is_added)
+static void read_element(void *data, const struct raw_element *raw)
 {
-    struct nlattr *nest = mnl_attr_nest_start(message, NFTA_LIST_ELEM);
+    const struct reader *reader = data;
+    const struct set_layout *layout = &set_layouts[reader->set];
+    struct element element = {.address.family = raw->family, .set = (uint8_t)reader->set};
 
-    put_data(message, NFTA_SET_ELEM_KEY, element->key, element->key_size);
-    if (is_added) {
-        put_data(message, NFTA_SET_ELEM_DATA, element->value, element->value_size);
+    if (unpack(raw->key, raw->key_size, layout->key, &element) &&
+        unpack(raw->value, raw->value_size, layout->value, &element)) {
+        element.port = ntohs(element.port);
+        reader->on_element(reader->data, &element, raw->n_packets);
     }
-    if (is_added && element->left_ms != 0) {
-        mnl_attr_put_u64(message, NFTA_SET_ELEM_EXPIRATION, htobe64(element->left_ms));
-    }
-    mnl_attr_nest_end(message, nest);
 }
 
-static void batch_put_raw(struct batch *batch, unsigned type, const char *name,
+int sets_read(struct mnl_socket *socket, enum set_id set,
+              void (*on_element)(void *data, const struct element *element, uint64_t n_packets),
+              void *data, struct error *error)
+{
+    return sets_read_raw(socket, set_is_direct(set), set_layouts[set].name, read_element,
+                         &(struct reader){set, on_element, data}, error);
+}
+
+static void read_counter(void *data, const struct raw_element *element)
+{
+    *(uint64_t *)data = element->n_packets;
+}
+
+int sets_read_counter(struct mnl_socket *socket, const struct element *element,
+                      uint64_t *ret_n_packets, struct error *error)
+{
+    const struct packed key = pack(*element, set_layouts[element->set].key);
+    uint64_t n_packets = 0;
+    int code = sets_look_up(socket, get_name(element->set, element->address.family), key.bytes,
+                            key.size, read_counter, &n_packets, error);
+
+    code = sets_allow_missing(code, error);
+    if (code == ERROR_NONE) {
+        *ret_n_packets = n_packets;
+    }
+    return code;
+}
+
+static void batch_put_raw(struct batch *batch, unsigned type, struct set_name set,
                           const struct raw_element *elements, size_t n)
 {
-    char full_name[SET_NAME_SIZE];
-
-    for (size_t i = 0; i < n; i++) {
-        if (i == 0 || elements[i].family != elements[i - 1].family ||
-            batch->message->nlmsg_len > MESSAGE_SIZE_MAX - ELEMENT_SIZE_MAX) {
-            format_name(name, elements[i].family, full_name);
-            batch_begin_message(batch, type, NFPROTO_INET, full_name);
+    for (set.family = 4; set.family <= 6; set.family += 2) {
+        batch_end_message(batch);
+        for (size_t i = 0; i < n; i++) {
+            if (elements[i].family == set.family) {
+                batch_put_element(batch, type, set, &elements[i]);
+            }
         }
-        if (batch->message == NULL) {
-            return;
-        }
-        put_raw_element(batch->message, &elements[i], type == NFT_MSG_NEWSETELEM);
     }
 }
 
 /* The steps are those of sets_renew(). */
-struct buffer sets_make_raw_batch(const char *name, enum raw_change change,
+struct buffer sets_make_raw_batch(bool is_direct, const char *name, enum raw_change change,
                                   const struct raw_element *elements, size_t n)
 {
+    struct set_name set = {is_direct, name, 0};
     struct batch batch = {0};
-    char full_name[SET_NAME_SIZE];
 
     batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
-    for (int family = 4; family <= 6 && change == RAW_REFILL; family += 2) {
-        format_name(name, family, full_name);
-        batch_refill(&batch, NFPROTO_INET, full_name, NULL, 0);
+    for (set.family = 4; set.family <= 6 && change == RAW_REFILL; set.family += 2) {
+        batch_put_flush(&batch, set);
     }
-    batch_put_raw(&batch, NFT_MSG_NEWSETELEM, name, elements, n);
-    if (change == RAW_DELETE || change == RAW_RENEW) {
-        batch_put_raw(&batch, NFT_MSG_DELSETELEM, name, elements, n);
+    if (change != RAW_DELETE_PRESENT) {
+        batch_put_raw(&batch, NFT_MSG_NEWSETELEM, set, elements, n);
+    }
+    if (change != RAW_ADD && change != RAW_REFILL) {
+        batch_put_raw(&batch, NFT_MSG_DELSETELEM, set, elements, n);
     }
     if (change == RAW_RENEW) {
-        batch_put_raw(&batch, NFT_MSG_NEWSETELEM, name, elements, n);
+        batch_put_raw(&batch, NFT_MSG_NEWSETELEM, set, elements, n);
     }
+    batch_put_mark(&batch, NFNL_MSG_BATCH_END);
+    return batch.buffer;
+}
+
+struct buffer sets_make_flush(struct set_name set)
+{
+    struct batch batch = {0};
+
+    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
+    batch_put_flush(&batch, set);
     batch_put_mark(&batch, NFNL_MSG_BATCH_END);
     return batch.buffer;
 }
