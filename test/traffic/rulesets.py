@@ -148,19 +148,8 @@ def await_quiet(node):
     return ruleset
 
 
-def start_node(keep, name):
-    """Returns a site whose node has the ruleset of the file for NAME."""
-    require("nft")
+def await_ruleset(site, name):
     path = TOP / f"test/traffic/rulesets/{name}.nft"
-    site = keep(running_site(1, back=name == "bridge"))
-    if not is_root():
-        pytest.skip("in a user namespace, nft can't send so many rules")
-    site.add_network()
-    site.lab.await_serving()
-    site.node.traffic.stop()  # The rules of a running daemon also depend on its earlier states.
-    site.node.run(site.lab.build / "lbtrafficd", "--cleanup")
-    NODES[name](site)
-    site.node.traffic.start()
     if os.environ.get("UPDATE"):
         path.write_text(await_quiet(site.node))
     expected = reprint(site.lab, path.read_text())
@@ -172,12 +161,47 @@ def start_node(keep, name):
                 expected.splitlines(True), found.splitlines(True), path.name, "the kernel")))
         return True
     wait_for(f"the ruleset of {path.name}", attempt, COMMAND_PAUSE_S)
+
+
+def start_node(keep, name):
+    """Returns a site whose node has the ruleset of the file for NAME."""
+    require("nft")
+    site = keep(running_site(1, back=name == "bridge"))
+    if not is_root():
+        pytest.skip("in a user namespace, nft can't send so many rules")
+    site.add_network()
+    site.lab.await_serving()
+    site.node.traffic.stop()  # The rules of a running daemon also depend on its earlier states.
+    site.node.run(site.lab.build / "lbtrafficd", "--cleanup")
+    NODES[name](site)
+    site.node.traffic.start()
+    await_ruleset(site, name)
     return site
 
 
 @pytest.mark.parametrize("name", NODES)
 def test_ruleset(keep_for_test, name):
     start_node(keep_for_test, name)
+
+
+def test_start_deletes_retired_sets_and_chains(keep_for_test):
+    """One name is the beginning of a declared one, and a set has the name of a declared chain."""
+    site = start_node(keep_for_test, "bgp")
+    site.node.traffic.stop()
+    for family, hook in ("inet", "input"), ("netdev", "ingress device eth0"):
+        site.node.run("nft", "-f", "-", stdin=f"""table {family} lbstate {{
+            set held_i {{ type ipv4_addr; elements = {{ 192.0.2.1 }}; }}
+            set arrive {{ type ipv4_addr; }}
+            map retired {{ type ipv4_addr : verdict; elements = {{ 192.0.2.1 : jump retired }}; }}
+            chain retired {{ ip saddr @held_i counter; }}
+            chain retired_hook {{ type filter hook {hook} priority 7; ip saddr vmap @retired; }}
+        }}
+        add element {family} lbstate known_clients_ip {{ 198.18.0.1 . tcp . 80 . 192.0.2.7 }}
+        """)
+    site.node.traffic.start()
+    await_ruleset(site, "bgp")
+    for family in "inet", "netdev":
+        assert "192.0.2.7" in site.node.run("nft", f"list set {family} lbstate known_clients_ip")
 
 
 class End:

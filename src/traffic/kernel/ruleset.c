@@ -1,5 +1,6 @@
 #include "traffic/kernel/ruleset.h"
 
+#include "base/log.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/sets.h"
 #include "traffic/kernel/tables.h"
@@ -9,6 +10,7 @@
 #include <linux/netfilter/nfnetlink.h>
 #include <nftables/libnftables.h>
 #include <stdalign.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -18,6 +20,7 @@
 
 struct ruleset {
     struct nft_ctx *context;
+    struct mnl_socket *socket;
     bool has_log; /* As in struct table_variant. */
     bool has_labels;
 };
@@ -27,11 +30,12 @@ struct ruleset {
 static const struct {
     const char *name;
     const char *listed_set;
+    uint8_t family;
 } tables[] = {
-    [TABLE_INET] = {"inet " RULESET_TABLE, RULESET_ALIVE_SET},
-    [TABLE_NETDEV] = {"netdev " RULESET_TABLE, RULESET_ALIVE_SET},
-    [TABLE_ARP] = {"arp " RULESET_TABLE, "placed"},
-    [TABLE_FEATURES] = {"inet " RULESET_TABLE "_test", "test"},
+    [TABLE_INET] = {"inet " RULESET_TABLE, RULESET_ALIVE_SET, NFPROTO_INET},
+    [TABLE_NETDEV] = {"netdev " RULESET_TABLE, RULESET_ALIVE_SET, NFPROTO_NETDEV},
+    [TABLE_ARP] = {"arp " RULESET_TABLE, "placed", NFPROTO_ARP},
+    [TABLE_FEATURES] = {"inet " RULESET_TABLE "_test", "test", NFPROTO_INET},
 };
 
 /* nft's first line is "LOCATION: Error: REASON". */
@@ -65,8 +69,73 @@ static struct nft_ctx *new_context(void)
     return context;
 }
 
+static bool declares(const char *text, const char *keyword, const char *name)
+{
+    char head[NFT_NAME_MAXLEN + 16];
+
+    snprintf(head, sizeof head, "%s %s {", keyword, name);
+    return strstr(text, head) != NULL;
+}
+
+/* A flush deletes only rules. This appends the commands for the sets or chains that the kernel has, and TEXT
+ * doesn't declare: those of an earlier release, and optional ones that aren't needed any more. */
+static int write_deletions(struct mnl_socket *socket, enum table table, enum object_kind kind,
+                           struct buffer *text, struct error *error)
+{
+    const char *keyword = kind == OBJECT_CHAIN ? "chain" : "set";
+    struct buffer names = {0};
+    int code = sets_list_names(socket, tables[table].family, kind, &names, error);
+    char *rest = code == ERROR_NONE && buffer_string(&names) != NULL ? names.data : NULL;
+    const char *name;
+
+    while ((name = strsep(&rest, " ")) != NULL && *name != '\0' && buffer_string(text) != NULL) {
+        if (!declares(text->data, keyword, name) &&
+            !(kind == OBJECT_SET && declares(text->data, "map", name))) {
+            buffer_printf(text, "delete %s %s %s\n", keyword, tables[table].name, name);
+        }
+    }
+    buffer_close(&names);
+    return code;
+}
+
+static int run(struct nft_ctx *context, enum table table, struct buffer *text, struct error *error)
+{
+    int status;
+
+    buffer_printf(text, "list set %s %s\n", tables[table].name, tables[table].listed_set);
+    if (buffer_string(text) == NULL) {
+        return error_no_memory(error);
+    }
+    status = nft_run_cmd_from_buffer(context, text->data);
+    (void)nft_ctx_get_output_buffer(context); /* That empties it. */
+    return status == 0 ? ERROR_NONE : set_nft_error(nft_ctx_get_error_buffer(context), error);
+}
+
+/* Sets go first, because a map may jump to a chain. If a deletion fails, the rules load without them all.
+ * Otherwise the caller would replace the table, and lose its elements. */
+static int run_with_deletions(const struct ruleset *ruleset, enum table table, struct buffer *text,
+                              struct error *error)
+{
+    const size_t size = text->size;
+    struct error first = ERROR_INIT;
+    int code;
+
+    if (write_deletions(ruleset->socket, table, OBJECT_SET, text, &first) == ERROR_NONE &&
+        write_deletions(ruleset->socket, table, OBJECT_CHAIN, text, &first) == ERROR_NONE &&
+        text->size > size && run(ruleset->context, table, text, &first) == ERROR_NONE) {
+        return ERROR_NONE;
+    }
+    text->size = size;
+    code = run(ruleset->context, table, text, error);
+    if (code == ERROR_NONE && first.code != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "forwarding", "Can't delete unused sets and chains",
+                  LOG_TEXT("error", first.message));
+    }
+    return code;
+}
+
 /* REMOVAL is "flush" or "delete", for what the table has. It may be NULL. */
-static int load(struct nft_ctx *context, enum table table, const char *removal,
+static int load(const struct ruleset *ruleset, enum table table, const char *removal,
                 const struct table_variant *variant, struct error *error)
 {
     const char *name = tables[table].name;
@@ -78,14 +147,12 @@ static int load(struct nft_ctx *context, enum table table, const char *removal,
     }
     buffer_printf(&text, "table %s {\n", name);
     code = tables_write(table, variant, &text, error);
-    buffer_printf(&text, "}\nlist set %s %s\n", name, tables[table].listed_set);
-    if (code == ERROR_NONE && buffer_string(&text) == NULL) {
-        code = error_no_memory(error);
+    buffer_append_string(&text, "}\n");
+    if (code == ERROR_NONE) {
+        code = removal != NULL && strcmp(removal, "flush") == 0
+                   ? run_with_deletions(ruleset, table, &text, error)
+                   : run(ruleset->context, table, &text, error);
     }
-    if (code == ERROR_NONE && nft_run_cmd_from_buffer(context, text.data) != 0) {
-        code = set_nft_error(nft_ctx_get_error_buffer(context), error);
-    }
-    (void)nft_ctx_get_output_buffer(context); /* That empties it. */
     buffer_close(&text);
     return code;
 }
@@ -101,7 +168,8 @@ static bool kernel_accepts(struct table_variant variant)
     if (context != NULL) {
         nft_ctx_set_dry_run(context, true);
         is_accepted = nft_ctx_buffer_output(context) == 0 && nft_ctx_buffer_error(context) == 0 &&
-                      load(context, TABLE_FEATURES, NULL, &variant, &error) == ERROR_NONE;
+                      load(&(struct ruleset){.context = context}, TABLE_FEATURES, NULL, &variant,
+                           &error) == ERROR_NONE;
         nft_ctx_free(context);
     }
     return is_accepted;
@@ -121,6 +189,11 @@ int ruleset_open(struct ruleset **ret_ruleset, struct error *error)
 
     if (ruleset == NULL) {
         return error_no_memory(error);
+    }
+    /* This comes first, because libnftables ends the process if it gets no netlink socket. */
+    if (nfnetlink_open(&ruleset->socket, error) != ERROR_NONE) {
+        free(ruleset);
+        return (int)error->code;
     }
     ruleset->has_log = kernel_accepts((struct table_variant){.has_log = true});
     ruleset->has_labels = kernel_accepts((struct table_variant){.has_labels = true});
@@ -144,6 +217,7 @@ void ruleset_close(struct ruleset *ruleset)
     if (ruleset != NULL && ruleset->context != NULL) {
         nft_ctx_free(ruleset->context);
     }
+    nfnetlink_close(ruleset == NULL ? NULL : ruleset->socket);
     free(ruleset);
 }
 
@@ -155,7 +229,7 @@ static int load_inet(struct ruleset *ruleset, const char *removal, const struct 
                                           .has_log = ruleset->has_log,
                                           .has_labels = ruleset->has_labels};
 
-    return load(ruleset->context, TABLE_INET, removal, &variant, error);
+    return load(ruleset, TABLE_INET, removal, &variant, error);
 }
 
 int ruleset_load(struct ruleset *ruleset, const struct bridges *bridges,
@@ -175,12 +249,12 @@ int ruleset_load_direct(struct ruleset *ruleset, const struct entrances *entranc
 {
     const struct table_variant variant = {.entrances = entrances, .has_log = ruleset->has_log};
 
-    return load(ruleset->context, TABLE_NETDEV, replaces ? "delete" : "flush", &variant, error);
+    return load(ruleset, TABLE_NETDEV, replaces ? "delete" : "flush", &variant, error);
 }
 
 int ruleset_load_arp(struct ruleset *ruleset, struct error *error)
 {
-    return load(ruleset->context, TABLE_ARP, "flush", &(struct table_variant){0}, error);
+    return load(ruleset, TABLE_ARP, "flush", &(struct table_variant){0}, error);
 }
 
 static int check(bool is_direct, const struct timeouts *timeouts, struct error *error)

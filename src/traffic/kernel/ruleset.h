@@ -2,8 +2,7 @@
  *
  * They are the same for all records, which are only elements (element.h). Only the values of idle timeouts
  * come from records (timeouts.h). The functions block.
- * Errors: ERROR_IO with nft's message, ERROR_NO_MEMORY. libnftables ends the process if it gets no
- * netlink socket, so call nfnetlink_open() first. */
+ * Errors: ERROR_IO with nft's message, ERROR_NO_MEMORY. */
 #ifndef LBSTATE_TRAFFIC_RULESET_H
 #define LBSTATE_TRAFFIC_RULESET_H
 
@@ -53,14 +52,14 @@ struct ruleset;
 
 /* Call it while the process has few descriptors: libnftables passes its socket to select(), which
  * aborts for one above 1,023. The same holds for ruleset_check().
- * ERROR_CONFLICT, also from ruleset_check(): libnftables is too old. ERROR_NO_MEMORY. */
+ * ERROR_CONFLICT, also from ruleset_check(): libnftables is too old. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int ruleset_open(struct ruleset **ret_ruleset, struct error *error);
 
 /* RULESET may be NULL. */
 void ruleset_close(struct ruleset *ruleset);
 
-/* Creates the table, or replaces its rules in one transaction. The elements stay. BRIDGES may be
- * NULL. */
+/* Creates the table, or replaces its rules in one transaction. The sets and chains that the new rules don't
+ * declare are deleted. The elements of the others stay. BRIDGES may be NULL. */
 MUST_CHECK int ruleset_load(struct ruleset *ruleset, const struct bridges *bridges,
                             struct ruleset_extras extras, struct error *error);
 

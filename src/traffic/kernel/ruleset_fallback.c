@@ -24,7 +24,9 @@ static int run_with_timeouts(const struct ruleset_fallback *rules, bool replaces
 {
     struct ruleset_extras extras = rules->extras;
     struct buffer existing = {0};
-    int code = replaces ? ERROR_NONE : sets_list_timeouts(rules->socket, &existing, error);
+    int code = replaces
+                   ? ERROR_NONE
+                   : sets_list_names(rules->socket, NFPROTO_INET, OBJECT_TIMEOUT, &existing, error);
 
     if (code == ERROR_NONE) {
         extras.timeout_objects = buffer_string(&existing);

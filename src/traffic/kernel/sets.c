@@ -3,6 +3,7 @@
 #include "traffic/kernel/ruleset.h"
 
 #include <arpa/inet.h>
+#include <assert.h>
 #include <endian.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
@@ -372,25 +373,34 @@ bool sets_have_direct_table(struct mnl_socket *socket)
     return sets_have_table(socket, NFPROTO_NETDEV);
 }
 
-static void add_object_name(void *data, const struct nlmsghdr *message)
+/* The first attribute of every object names its table. The kernel dumps the chains of all tables. */
+static void add_name(void *data, const struct nlmsghdr *message)
 {
-    const struct nlattr *name = nfnetlink_find(message, NFTA_OBJ_NAME);
+    const bool is_chain = NFNL_MSG_TYPE(message->nlmsg_type) == NFT_MSG_NEWCHAIN;
+    const struct nlattr *name = nfnetlink_find(message, is_chain ? NFTA_CHAIN_NAME : NFTA_SET_NAME);
 
-    if (name != NULL) {
-        buffer_printf(data, "%.*s ", (int)mnl_attr_get_payload_len(name), mnl_attr_get_str(name));
+    static_assert((int)NFTA_SET_NAME == (int)NFTA_OBJ_NAME, "one attribute has both names");
+    if (name != NULL &&
+        nfnetlink_is_text(nfnetlink_find(message, NFTA_TABLE_NAME), RULESET_TABLE) &&
+        strncmp(mnl_attr_get_str(name), "__", 2) != 0) {
+        buffer_printf(data, "%s ", mnl_attr_get_str(name));
     }
 }
 
-int sets_list_timeouts(struct mnl_socket *socket, struct buffer *out, struct error *error)
+int sets_list_names(struct mnl_socket *socket, uint8_t family, enum object_kind kind,
+                    struct buffer *out, struct error *error)
 {
+    static const unsigned types[] = {NFT_MSG_GETSET, NFT_MSG_GETCHAIN, NFT_MSG_GETOBJ};
     alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE] = {0};
     struct nlmsghdr *request =
-        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETOBJ, NFPROTO_INET, NLM_F_DUMP);
+        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, types[kind], family, NLM_F_DUMP);
     int code;
 
-    mnl_attr_put_strz(request, NFTA_OBJ_TABLE, RULESET_TABLE);
-    mnl_attr_put_u32(request, NFTA_OBJ_TYPE, htonl(NFT_OBJECT_CT_TIMEOUT));
-    code = nfnetlink_request(socket, request, add_object_name, out, error);
+    mnl_attr_put_strz(request, NFTA_TABLE_NAME, RULESET_TABLE);
+    if (kind == OBJECT_TIMEOUT) {
+        mnl_attr_put_u32(request, NFTA_OBJ_TYPE, htonl(NFT_OBJECT_CT_TIMEOUT));
+    }
+    code = sets_allow_missing(nfnetlink_request(socket, request, add_name, out, error), error);
     return code == ERROR_NONE && buffer_failed(out) ? error_no_memory(error) : code;
 }
 

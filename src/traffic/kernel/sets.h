@@ -23,9 +23,12 @@ MUST_CHECK int sets_renew(struct mnl_socket *socket, const struct elements *form
 bool sets_have_table(struct mnl_socket *socket, uint8_t family);
 bool sets_have_direct_table(struct mnl_socket *socket);
 
-/* Appends the names of the `ct timeout` objects of the table inet to OUT, each with a space behind it. */
-MUST_CHECK int sets_list_timeouts(struct mnl_socket *socket, struct buffer *out,
-                                  struct error *error);
+enum object_kind { OBJECT_SET, OBJECT_CHAIN, OBJECT_TIMEOUT };
+
+/* Appends the names of the sets and maps, of the chains, or of the `ct timeout` objects in the table of
+ * FAMILY to OUT, each with a space behind it. Anonymous sets are left out. */
+MUST_CHECK int sets_list_names(struct mnl_socket *socket, uint8_t family, enum object_kind kind,
+                               struct buffer *out, struct error *error);
 
 /* Restarts the timeouts in RULESET_ALIVE_SET; with HAS_DIRECT, in both tables. */
 MUST_CHECK int sets_keep_alive(struct mnl_socket *socket, bool has_direct, struct error *error);
