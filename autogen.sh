@@ -42,6 +42,10 @@ export LC_ALL
     list nft_files src/traffic/*/*.nft
     list failover_sources test/simulation/failover/*.[ch]
     list unit_tests $(unnamed $(find test/unit -name 'test_*.c' | sort))
+    for test in $(find test/unit/traffic -name 'test_*.c' | sed 's/\.c$//; s,/,_,g' | sort); do
+        grep -q "^${test}_LDADD" test/unit/local.mk || echo "${test}_LDADD = \$(traffic_test_libraries)"
+        echo "\$(${test}_OBJECTS): \$(client_header)"
+    done
     list integration_tests $(unnamed test/integration/test_*.c)
     list promise_patches test/promises/*.patch
     list shell_files $(find test -name '*.sh' -o -name '*.bash' | sort)

@@ -214,140 +214,52 @@ $(test_unit_test_entity_OBJECTS) $(test_unit_test_mapper_OBJECTS) $(test_unit_te
 $(test_unit_test_mapper_memory_OBJECTS) $(test_unit_test_store_faults_OBJECTS): $(entity_mappers)
 
 
-# Tests of src/traffic need few of the other libraries.
+# Tests of src/traffic need few of the other libraries. autogen.sh gives these to each test without an LDADD here.
 traffic_test_libraries = $(traffic_libraries) $(CMOCKA_LIBS)
 wire_fixture_sources = test/unit/traffic/wire_fixture.c test/unit/traffic/wire_fixture.h
-test_unit_traffic_catalog_test_defaults_LDADD = $(traffic_test_libraries)
 test_unit_traffic_catalog_test_switches_SOURCES = test/unit/traffic/catalog/test_switches.c test/upgrade/next_additions.c
-test_unit_traffic_catalog_test_switches_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_catalog_test_defaults_OBJECTS) $(test_unit_traffic_catalog_test_switches_OBJECTS): $(client_header)
-test_unit_traffic_link_test_decisions_LDADD = $(traffic_test_libraries)
-test_unit_traffic_probes_test_exchange_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_probes_test_exchange_OBJECTS): $(client_header)
 test_unit_traffic_link_test_conflicts_SOURCES = test/unit/traffic/link/test_conflicts.c $(wire_fixture_sources)
-test_unit_traffic_link_test_conflicts_LDADD = $(traffic_test_libraries)
 test_unit_traffic_link_test_link_SOURCES = test/unit/traffic/link/test_link.c $(wire_fixture_sources)
-test_unit_traffic_link_test_link_LDADD = $(traffic_test_libraries)
 prober_fixture_sources = test/unit/traffic/probes/prober_fixture.c test/unit/traffic/probes/prober_fixture.h $(wire_fixture_sources)
 test_unit_traffic_probes_test_prober_SOURCES = test/unit/traffic/probes/test_prober.c $(prober_fixture_sources)
 test_unit_traffic_probes_test_prober_LINK = $(LINK) -Wl,--wrap=SSL_do_handshake
-test_unit_traffic_probes_test_prober_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_probes_test_prober_OBJECTS): $(client_header)
 test_unit_traffic_probes_test_prober_silence_SOURCES = test/unit/traffic/probes/test_prober_silence.c \
 	$(prober_fixture_sources)
-test_unit_traffic_probes_test_prober_silence_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_probes_test_prober_silence_OBJECTS): $(client_header)
 test_unit_traffic_probes_test_prober_sources_SOURCES = test/unit/traffic/probes/test_prober_sources.c \
 	$(prober_fixture_sources)
-test_unit_traffic_probes_test_prober_sources_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_probes_test_prober_sources_OBJECTS): $(client_header)
-test_unit_traffic_selftest_test_trials_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_selftest_test_trials_OBJECTS): $(client_header)
-test_unit_traffic_catalog_test_service_LDADD = $(traffic_test_libraries)
 test_unit_traffic_kernel_test_forwarding_SOURCES = test/unit/traffic/kernel/test_forwarding.c \
 	test/unit/traffic/forwarding_fixture.c test/unit/traffic/forwarding_fixture.h
-test_unit_traffic_kernel_test_forwarding_LDADD = $(traffic_test_libraries)
-test_unit_traffic_core_test_findings_LDADD = $(traffic_test_libraries)
 test_unit_traffic_host_test_firewall_SOURCES = test/unit/traffic/host/test_firewall.c \
 	test/unit/traffic/forwarding_fixture.c test/unit/traffic/forwarding_fixture.h
-test_unit_traffic_host_test_firewall_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_host_test_firewall_OBJECTS): $(client_header)
 test_unit_traffic_kernel_test_nfnetlink_SOURCES = test/unit/traffic/kernel/test_nfnetlink.c \
 	test/unit/traffic/forwarding_fixture.c test/unit/traffic/forwarding_fixture.h
-test_unit_traffic_kernel_test_nfnetlink_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_kernel_test_nfnetlink_OBJECTS): $(client_header)
-test_unit_traffic_probes_test_probe_group_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_probes_test_probe_group_OBJECTS): $(client_header)
-test_unit_traffic_probes_test_streams_LDADD = $(traffic_test_libraries)
 test_unit_traffic_probes_test_streams_LINK = $(LINK) -Wl,--wrap=random_bytes,--wrap=uv_now,--wrap=uv_close \
 	-Wl,--wrap=uv_timer_init,--wrap=uv_timer_start,--wrap=route_lookup_find_neighbour \
 	-Wl,--wrap=wire_open,--wrap=wire_close,--wrap=wire_get_port,--wrap=wire_send
-$(test_unit_traffic_probes_test_streams_OBJECTS): $(client_header)
-test_unit_traffic_probes_test_probe_state_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_probes_test_probe_state_OBJECTS): $(client_header)
-test_unit_traffic_probes_test_probe_timing_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_probes_test_probe_timing_OBJECTS): $(client_header)
-test_unit_traffic_probes_test_probe_queues_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_probes_test_probe_queues_OBJECTS): $(client_header)
-test_unit_traffic_health_test_diversion_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_health_test_diversion_OBJECTS): $(client_header)
-test_unit_traffic_health_test_second_try_LDADD = $(traffic_test_libraries)
 test_unit_traffic_health_test_second_try_LINK = $(LINK) -Wl,--wrap=uv_now,--wrap=waiting_targets_read \
 	-Wl,--wrap=nfnetlink_open,--wrap=probe_once_start \
 	-Wl,--wrap=probe_once_cancel,--wrap=health_set_verdict,--wrap=health_get_connect_ms
-$(test_unit_traffic_health_test_second_try_OBJECTS): $(client_header)
-test_unit_traffic_balance_test_shares_LDADD = $(traffic_test_libraries)
-test_unit_traffic_balance_test_shares_simulation_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_balance_test_shares_OBJECTS) $(test_unit_traffic_balance_test_shares_simulation_OBJECTS): $(client_header)
-test_unit_traffic_balance_test_single_port_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_balance_test_single_port_OBJECTS): $(client_header)
-test_unit_traffic_probes_test_alarms_LDADD = $(traffic_test_libraries)
-test_unit_traffic_output_test_notifier_LDADD = $(traffic_test_libraries)
-test_unit_traffic_flows_test_capacity_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_flows_test_capacity_OBJECTS): $(client_header)
-test_unit_traffic_clients_test_losses_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_clients_test_losses_OBJECTS): $(client_header)
-test_unit_traffic_clients_test_transfers_LDADD = $(traffic_test_libraries)
-test_unit_traffic_clients_test_udp_clients_LDADD = $(traffic_test_libraries)
-test_unit_traffic_clients_test_answered_ports_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_clients_test_answered_ports_OBJECTS): $(client_header)
-test_unit_traffic_link_test_gateways_LDADD = $(traffic_test_libraries)
-test_unit_traffic_link_test_stand_ins_LDADD = $(traffic_test_libraries)
-test_unit_traffic_host_test_sysctl_files_LDADD = $(traffic_test_libraries)
-test_unit_traffic_direct_test_sync_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_direct_test_sync_OBJECTS): $(client_header)
-test_unit_traffic_failover_test_bonds_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_failover_test_bonds_OBJECTS): $(client_header)
-test_unit_traffic_direct_test_direct_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_direct_test_direct_OBJECTS): $(client_header)
-test_unit_traffic_kernel_test_nat_LDADD = $(traffic_test_libraries)
-test_unit_traffic_kernel_test_rule_text_LDADD = $(traffic_test_libraries)
-test_unit_traffic_balance_test_affinity_sweep_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_balance_test_affinity_sweep_OBJECTS): $(client_header)
-test_unit_traffic_sources_test_source_slots_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_sources_test_source_slots_OBJECTS): $(client_header)
-$(test_unit_traffic_kernel_test_forwarding_OBJECTS) $(test_unit_traffic_kernel_test_nat_OBJECTS): $(client_header)
 traffic_watch_sources = test/unit/traffic/traffic_watch.c test/unit/traffic/traffic_watch.h \
 	test/unit/traffic/traffic_world.c test/unit/traffic/traffic_world_bgp.c test/unit/traffic/traffic_world.h
 vips_fixture_sources = test/unit/traffic/vips_fixture.c test/unit/traffic/vips_fixture.h $(traffic_watch_sources)
 test_unit_traffic_core_test_vips_SOURCES = test/unit/traffic/core/test_vips.c $(vips_fixture_sources)
 test_unit_traffic_core_test_vips_health_SOURCES = test/unit/traffic/core/test_vips_health.c \
 	$(vips_fixture_sources)
-test_unit_traffic_core_test_vips_health_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_core_test_vips_health_OBJECTS): $(client_header)
 test_unit_traffic_core_test_vips_takeover_SOURCES = test/unit/traffic/core/test_vips_takeover.c \
 	$(vips_fixture_sources)
-test_unit_traffic_core_test_vips_takeover_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_core_test_vips_takeover_OBJECTS): $(client_header)
 test_unit_traffic_selftest_test_failure_reports_SOURCES = test/unit/traffic/selftest/test_failure_reports.c \
 	$(vips_fixture_sources)
-test_unit_traffic_selftest_test_failure_reports_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_selftest_test_failure_reports_OBJECTS): $(client_header)
 test_unit_traffic_selftest_test_router_reports_SOURCES = test/unit/traffic/selftest/test_router_reports.c \
 	$(vips_fixture_sources)
-test_unit_traffic_selftest_test_router_reports_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_selftest_test_router_reports_OBJECTS): $(client_header)
 test_unit_traffic_failover_test_handover_SOURCES = test/unit/traffic/failover/test_handover.c $(vips_fixture_sources)
-test_unit_traffic_failover_test_handover_LDADD = $(traffic_test_libraries)
 test_unit_traffic_failover_test_handover_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us
-$(test_unit_traffic_failover_test_handover_OBJECTS): $(client_header)
 test_unit_traffic_floating_test_floats_SOURCES = test/unit/traffic/floating/test_floats.c $(traffic_watch_sources)
-test_unit_traffic_floating_test_floats_LDADD = $(traffic_test_libraries)
 test_unit_traffic_floating_test_floats_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us
-$(test_unit_traffic_floating_test_floats_OBJECTS): $(client_header)
 test_unit_traffic_bgp_test_advertisement_SOURCES = test/unit/traffic/bgp/test_advertisement.c $(traffic_watch_sources)
 test_unit_traffic_bgp_test_advertisement_LINK = $(LINK) $(wrap_simulated_clock)
 test_unit_traffic_bgp_test_advertisement_LDADD = $(test_libraries) $(traffic_test_libraries)
-$(test_unit_traffic_bgp_test_advertisement_OBJECTS): $(client_header)
 test_unit_traffic_core_test_memory_SOURCES = test/unit/traffic/core/test_memory.c $(traffic_watch_sources)
-test_unit_traffic_core_test_memory_LDADD = $(traffic_test_libraries)
 test_unit_traffic_core_test_memory_LINK = $(LINK) -Wl,--wrap=malloc,--wrap=calloc,--wrap=strdup \
 	-Wl,--wrap=clock_monotonic_us
-test_unit_traffic_health_test_target_routes_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_core_test_memory_OBJECTS) $(test_unit_traffic_health_test_target_routes_OBJECTS): $(client_header)
 test_unit_traffic_health_test_reach_SOURCES = test/unit/traffic/health/test_reach.c test/unit/traffic/traffic_world.c \
 	test/unit/traffic/traffic_world_bgp.c test/unit/traffic/traffic_world.h
-test_unit_traffic_health_test_reach_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_health_test_reach_OBJECTS): $(client_header)
-test_unit_traffic_core_test_vips_LDADD = $(traffic_test_libraries)
-$(test_unit_traffic_catalog_test_service_OBJECTS) $(test_unit_traffic_core_test_vips_OBJECTS): $(client_header)
