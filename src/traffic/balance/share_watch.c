@@ -120,8 +120,8 @@ static void open_listener(struct share_watch *watch)
     }
     if (rv != ERROR_NONE) {
         log_event(LOG_LEVEL_WARNING, "traffic",
-                  "Can't listen to an NFLOG group; least connections reacts later to a pool that "
-                  "reconnects",
+                  "Can't listen to an NFLOG group; least connections reacts later to a "
+                  "connection pool that reconnects",
                   LOG_INTEGER("group", CONNECTION_EVENTS_GROUP), LOG_TEXT("error", error.message));
         nfnetlink_close(watch->listener);
         watch->listener = NULL;
