@@ -1,9 +1,9 @@
-/* The lock is the only place in a fanout group of packet sockets. Such a group belongs to the
- * network namespace, as the rules do, ends with its process, and needs CAP_NET_RAW. An nftables
- * table with an owner would do the same, but a saved ruleset with it can't be loaded again.
+/* The lock is a fanout group of packet sockets with room for one member. Such a group belongs to
+ * the network namespace, as the rules do, ends with its process, and needs CAP_NET_RAW. An nftables
+ * table with an owner would also work, but a saved ruleset with that table can't be loaded.
  *
- * An abstract socket names the process. It is also the lock of release 0.2.0. Every user can bind
- * it, so it counts only if its owner is a user that lbtrafficd runs as. */
+ * An abstract socket reveals the PID of the lock's holder, and is the lock of release 0.2.0. Any
+ * user can bind that socket, so it counts only if its owner is a user that lbtrafficd runs as. */
 #include "traffic/lock.h"
 
 #include <arpa/inet.h>
@@ -16,20 +16,20 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#define GROUP_ID 0x6c62 /* "lb". */
+#define GROUP_ID 0x6c62 /* "lb" in ASCII. */
 
-/* Too small for an EtherType, and none of the kernel's own numbers. */
+/* A protocol number that no frame has: too small for an EtherType, and unused by the kernel. */
 #define NO_PROTOCOL (ETH_P_802_3_MIN - 1)
 
 #define NAME      "\0lbtrafficd"
 #define NAME_SIZE (offsetof(struct sockaddr_un, sun_path) + sizeof NAME - 1)
 
-/* The user of the packages' service. */
+/* The user as whom the packaged systemd unit runs lbtrafficd. */
 #define SERVICE_USER "lbstate-traffic"
 
 static const struct sockaddr_un name = {.sun_family = AF_UNIX, .sun_path = NAME};
 
-/* False: no lbtrafficd has the name. *RET_PID is 0 for one in another namespace of processes. */
+/* True: an lbtrafficd has bound the abstract socket. *RET_PID is 0 for another PID namespace. */
 static bool find_daemon(pid_t *ret_pid)
 {
     const struct passwd *service = getpwnam(SERVICE_USER);
@@ -62,7 +62,7 @@ static int refuse(pid_t pid, struct error *error)
                      (long)pid);
 }
 
-/* A socket needs a protocol to join. No traffic has this one, so the lock costs packets nothing. */
+/* Only a socket with a protocol can join a fanout group. With NO_PROTOCOL it slows no packet. */
 static int join_group(struct lock *lock, struct error *error)
 {
     const struct fanout_args group = {

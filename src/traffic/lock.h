@@ -7,17 +7,16 @@
 struct lock {
     /* Private. */
     int group_fd;
-    int name_fd; /* -1: another user has the name. */
+    int name_fd; /* The abstract socket. -1: a user that lbtrafficd doesn't run as has bound it. */
 };
 
-/* The lock lasts until lock_release() or the end of the process. A user without CAP_NET_RAW can't
- * keep it from anybody. ERROR_CONFLICT names the other lbtrafficd. ERROR_FORBIDDEN: the process
- * lacks CAP_NET_RAW. ERROR_IO. */
+/* Takes the lock until lock_release() or the end of the process. Users without CAP_NET_RAW can't
+ * block the lock. ERROR_CONFLICT: another lbtrafficd runs, and the message names its process if
+ * possible. ERROR_FORBIDDEN: CAP_NET_RAW is missing. ERROR_IO: a socket call failed. */
 MUST_CHECK int lock_take(struct lock *ret_lock, struct error *error);
 void lock_release(struct lock *lock);
 
-/* True: an lbtrafficd is known to run. Unlike an attempt to take the lock, this can't make a start
- * fail. */
+/* True: an lbtrafficd is known to run. This test takes no lock, so it can't make a start fail. */
 bool lock_is_taken(void);
 
 #endif

@@ -26,23 +26,23 @@
 #define LEAVE_TIMEOUT_MS 2000
 #define STOP_LIMIT_MS    20000 /* Below TimeoutStopSec of the systemd unit. */
 
-/* The cluster moves the addresses of a stopped daemon after five seconds. */
+/* How long --end-forwarding waits for a new daemon. The cluster moves the addresses after 5 s. */
 #define RESTART_WAIT_MS 10000
 #define RESTART_POLL_MS 250
 
-/* One for each user of libuv's pool (doc/development/threads.md). Each has one job at a time, so a load of
- * the rules never waits for a reading of all flows. */
+/* One thread for each user of libuv's thread pool (doc/development/threads.md). Each user runs one
+ * job at a time, so a load of the rules never waits for a dump of the conntrack table. */
 #define N_POOL_THREADS "15"
 
-/* After a crash or END_TEMPORARY the systemd unit starts lbtrafficd again. */
+/* The exit codes. The systemd unit restarts lbtrafficd after END_TEMPORARY or a crash. */
 enum end {
     END_DONE = 0,
-    END_REFUSED = 1,   /* Starting again is useless until somebody acts. */
-    END_USAGE = 2,     /* Starting again is useless until the options are corrected. */
+    END_REFUSED = 1,   /* A restart is useless until an operator removes the cause. */
+    END_USAGE = 2,     /* A restart is useless until the options are corrected. */
     END_TEMPORARY = 75 /* EX_TEMPFAIL of sysexits.h. */
 };
 
-/* Returns the number of lacks. PATH may be NULL. */
+/* Returns 1, and adds a line to REPORT, if the program at PATH can't run. PATH may be NULL. */
 static unsigned check_notify(struct buffer *report, const char *path)
 {
     struct error error;
@@ -54,7 +54,7 @@ static unsigned check_notify(struct buffer *report, const char *path)
     return 1;
 }
 
-/* Many hosts balance only IPv4, so IPv6 forwarding that is off counts as no lack. */
+/* Many hosts balance only IPv4, so --check passes while IPv6 forwarding is off, but mentions it. */
 static const char *describe_success(void)
 {
     return sysctl_read("ipv6/conf/all/forwarding") == 0
@@ -76,7 +76,7 @@ static int check_host(const struct traffic_options *options)
     return n_lacks == 0 ? END_DONE : END_REFUSED;
 }
 
-/* Without this message the leader moves the addresses, too, but some seconds later. */
+/* Tells the leader that this node leaves, so that its addresses move some seconds sooner. */
 static void leave(const char *socket)
 {
     char body[64];
@@ -95,7 +95,8 @@ static void leave(const char *socket)
     lbstate_close(client);
 }
 
-/* Without a daemon, nobody would bring the filter back after a `flush ruleset`. */
+/* Undoes --forwarding=own unless a new daemon starts in time. Without a daemon, nothing would
+ * restore the filter of host/own_forwarding.h after `nft flush ruleset`. */
 static int end_forwarding(void)
 {
     struct error error;
@@ -132,7 +133,7 @@ static int clean_up(const char *socket)
     return rv == ERROR_NONE ? END_DONE : END_REFUSED;
 }
 
-/* Each running probe needs a descriptor. */
+/* Each running health probe needs a file descriptor. */
 static void raise_file_limit(void)
 {
     struct rlimit limit;
@@ -151,7 +152,7 @@ static int report_failure(const struct error *error)
                                                                            : END_TEMPORARY;
 }
 
-/* With exit(), OpenSSL would free what the thread for TLS still uses. */
+/* Uses _exit(), because exit() would make OpenSSL free memory that the TLS thread still uses. */
 static void give_up(const struct error *error)
 {
     int end = report_failure(error);
@@ -160,7 +161,7 @@ static void give_up(const struct error *error)
     _exit(end);
 }
 
-/* The descriptors end with the process. */
+/* Never releases the lock: its sockets close when the process ends. */
 static int run(const struct traffic_options *options, struct error *error)
 {
     int metrics_fd = -1;
@@ -168,12 +169,12 @@ static int run(const struct traffic_options *options, struct error *error)
     int rv = lock_take(&lock, error);
 
     if (rv == ERROR_NONE && options->metrics_address != NULL) {
-        /* A low port needs the privileges. metrics_start() tries again, and reports a failure. */
+        /* Bind while a port below 1024 is allowed. metrics_start() retries, and logs errors. */
         metrics_fd = metrics_listen(options->metrics_address, &(struct error){0});
     }
     raise_file_limit();
     process_shorten_time_slice();
-    /* Otherwise each thread of the pool keeps the megabytes that one load of the rules has needed. */
+    /* With an arena for each thread, each would keep the megabytes of one load of the rules. */
     mallopt(M_ARENA_MAX, 1);
     if (rv == ERROR_NONE && setenv("UV_THREADPOOL_SIZE", N_POOL_THREADS, 1) != 0) {
         rv = error_no_memory(error);
@@ -210,8 +211,7 @@ int main(int argc, char **argv)
         return END_USAGE;
     }
     signal(SIGPIPE, SIG_IGN);
-    signal(SIGCHLD,
-           SIG_DFL); /* If it were ignored, the status of --notify's program would be lost. */
+    signal(SIGCHLD, SIG_DFL); /* SIG_IGN would lose the --notify program's exit status. */
     log_configure(options.log_level, options.log_target, options.log_format);
     switch (options.action) {
     case TRAFFIC_HELP:
@@ -230,6 +230,6 @@ int main(int argc, char **argv)
         break;
     }
     end = serve(&options);
-    log_queue_stop(); /* After the last entry, because the log may hang. */
+    log_queue_stop(); /* Only after the last log entry: the log thread may outlive this call. */
     return end;
 }

@@ -181,7 +181,7 @@ int traffic_options_read(int argc, char **argv, struct traffic_options *ret_opti
     if (options.notify_repeat_s != 0 && options.notify == NULL) {
         return error_set(error, ERROR_INVALID, "--notify-repeat needs --notify");
     }
-    /* A check by hand is meant for the service, whose unit has this option. */
+    /* --check defaults to --forwarding=own, because the systemd unit runs the daemon that way. */
     options.has_own_forwarding |= options.action == TRAFFIC_CHECK && !has_mode;
     *ret_options = options;
     return ERROR_NONE;

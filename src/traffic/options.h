@@ -14,24 +14,24 @@ enum traffic_action {
     TRAFFIC_VERSION
 };
 
-/* The texts are in ARGV or in the environment. */
+/* The strings are borrowed from ARGV or from the environment. */
 struct traffic_options {
     enum traffic_action action;
     const char *socket;
-    const char *metrics_address; /* NULL: none. */
-    const char *notify;          /* The same. */
-    unsigned notify_repeat_s;    /* 0: never. */
-    bool has_own_forwarding;     /* See host/own_forwarding.h. */
+    const char *metrics_address; /* HOST:PORT. NULL: metrics aren't served over TCP. */
+    const char *notify;          /* The path of the --notify program. NULL: none. */
+    unsigned notify_repeat_s;    /* The interval of --notify-repeat. 0: no repetition. */
+    bool has_own_forwarding;     /* --forwarding=own; see host/own_forwarding.h. */
     enum log_level log_level;
     enum log_target log_target;
     enum log_format log_format;
 };
 
-/* ERROR_INVALID names the option. */
+/* Parses the command line. ERROR_INVALID: an option is wrong, and the message names it. */
 MUST_CHECK int traffic_options_read(int argc, char **argv, struct traffic_options *ret_options,
                                     struct error *error);
 
-/* For --help. */
+/* The text that --help prints. */
 extern const char traffic_help[];
 
 #endif

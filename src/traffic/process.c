@@ -12,14 +12,14 @@
 
 #define KEPT (1U << CAP_NET_ADMIN | 1U << CAP_NET_RAW)
 
-/* About the time that a change of one record takes. The default is 0.7 to 3 ms. */
+/* About the CPU time for applying a change of one record. The kernel's default is 0.7 to 3 ms. */
 #define TIME_SLICE_NS 500000
 
-/* The group of the packages' socket. */
+/* The group of lbstated's socket in a packaged installation. */
 #define SOCKET_GROUP "lbstate"
 
-/* The socket may not exist yet. A user namespace may forbid the change; if the group is needed
- * then, the log says that connections are denied. */
+/* Joins the group of SOCKET, or SOCKET_GROUP if SOCKET doesn't exist yet. A user namespace may
+ * forbid setgroups(). If that matters, the log later says that connections are denied. */
 static void join_socket_group(const char *socket)
 {
     const struct group *group = getgrnam(SOCKET_GROUP);
@@ -58,7 +58,7 @@ int process_drop_privileges(const char *socket, struct error *error)
     return ERROR_NONE;
 }
 
-/* The first version of the kernel's struct sched_attr, whose header conflicts with the C library's. */
+/* Version 0 of the kernel's struct sched_attr, whose header conflicts with the C library's. */
 struct scheduling {
     uint32_t size;
     uint32_t policy;
@@ -81,7 +81,7 @@ void process_shorten_time_slice(void)
     }
 }
 
-/* Without no_new_privs, a program of root would get the capabilities back. */
+/* Without no_new_privs, a program that runs as root would regain the capabilities at exec. */
 int process_demote_thread(struct error *error)
 {
     struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
@@ -94,7 +94,7 @@ int process_demote_thread(struct error *error)
 
         (void)syscall(SYS_sched_setattr, 0, &usual, 0);
     }
-    /* The kernel judges access to /proc/PID/mem by thread, and this one shares the others' memory. */
+    /* Else a child could reach the privileged threads' memory by this thread's /proc/PID/mem. */
     if (prctl(PR_SET_DUMPABLE, 0L, 0L, 0L, 0L) != 0 ||
         prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0 ||
         syscall(SYS_capset, &header, none) != 0) {

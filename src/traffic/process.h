@@ -4,17 +4,17 @@
 
 #include "base/error.h"
 
-/* Drops all capabilities but CAP_NET_ADMIN and CAP_NET_RAW for good. Root then no longer passes the
- * permissions of files, so it first joins the group of SOCKET. The process must have one thread.
- * ERROR_IO. */
+/* Permanently drops all capabilities but CAP_NET_ADMIN and CAP_NET_RAW. File permissions then bind
+ * root, too, so the process first joins the group of lbstated's SOCKET. The process must have only
+ * one thread. ERROR_IO: the kernel refused. */
 MUST_CHECK int process_drop_privileges(const char *socket, struct error *error);
 
-/* Lets this thread, and those that it starts, interrupt other programs when it wakes. It gets no
- * larger share of the processors. It is a hint, which Linux ignores before 6.12. */
+/* Asks for a short time slice, so that the calling thread and its future threads preempt other
+ * programs on waking. Their share of CPU time doesn't grow. Linux before 6.12 ignores the hint. */
 void process_shorten_time_slice(void);
 
-/* Leaves the calling thread, and the processes that it starts, no capability and no precedence over other
- * programs. The other threads keep theirs, so the process can no longer be traced, and dumps no core. ERROR_IO. */
+/* Takes all capabilities and any raised priority from the calling thread and its future children.
+ * Other threads keep theirs, so the process forbids tracing and core dumps. ERROR_IO: refused. */
 MUST_CHECK int process_demote_thread(struct error *error);
 
 #endif

@@ -39,7 +39,7 @@ struct run {
     uv_prepare_t prepare;
     uv_timer_t watchdog;
     uv_signal_t signals[N_SIGNALS];
-    size_t n_signals; /* Initialised ones. */
+    size_t n_signals; /* How many of SIGNALS are initialised. */
     bool is_ending;
     struct vips vips;
     struct session session;
@@ -104,7 +104,7 @@ static void on_signal(uv_signal_t *signal, int number)
     log_event(LOG_LEVEL_INFO, "daemon", "Stopping", LOG_INTEGER("signal", number));
     sd_notify(0, "STOPPING=1");
     if (run->is_ending) {
-        return; /* The first signal decides. */
+        return; /* The first signal has chosen between a plain stop and a handover. */
     }
     run->is_ending = true;
     if (number == SIGUSR1) {
@@ -209,7 +209,7 @@ static void start_notifier(struct run *run, const struct traffic_options *option
     }
 }
 
-/* The daemon is ready without lbstated, because it serves the adopted addresses. */
+/* Reports readiness without waiting for lbstated: the previous run's addresses are served. */
 static void serve(struct run *run)
 {
     uint64_t limit_us;
@@ -282,20 +282,20 @@ static void finish(struct run *run)
     share_watch_free(&run->share_watch);
     counters_close(&run->counters);
     uv_loop_close(&run->loop);
-    notifier_close(&run->notifier); /* So late that its program delays nothing else. */
+    notifier_close(&run->notifier); /* Late, because it waits for the --notify program. */
     shutdown_close(&run->shutdown);
 }
 
-/* A callback of the loop may be in the middle of a change, so finish() can't run. This does only
- * those of its steps whose effects outlast the process. */
+/* Called when an allocation fails. A callback of the loop may be in the middle of a change, so
+ * finish() can't run. Only those steps of finish() are done whose effects outlast the process. */
 static void on_no_memory(void *data)
 {
     struct run *run = data;
 
     stop_limit_begin();
     vips_part(&run->vips);
-    flow_copies_stop(&run->flow_copies); /* Its pass could outlast the limit. */
-    uv_library_shutdown(); /* Waits for the pool's threads, so that a load of rules is completed. */
+    flow_copies_stop(&run->flow_copies); /* A running pass could exceed the time limit of a stop. */
+    uv_library_shutdown(); /* Joins the thread pool, so that a running load of rules completes. */
     notifier_close(&run->notifier);
     error_no_memory(run->error);
     run->give_up(run->error);

@@ -1,7 +1,7 @@
-/* conn_sync.h - keeps the direct connections of all nodes in this node's kernel. It counts them,
- * ends those that must not go on, and finds the backends that are drained. Rounds run in libuv's
- * thread pool, one at a time, and only while there is a direct service. All functions and callbacks
- * run on the loop. */
+/* conn_sync.h - the *connection sync*: keeps the DSR connections of all nodes in this node's
+ * kernel, so that they survive a failover. It also counts them, ends those that must end, and finds
+ * the drained backends. Rounds (round.h) run one at a time in libuv's thread pool, and only while a
+ * service has direct return. All functions and callbacks run on the loop. */
 #ifndef LBSTATE_TRAFFIC_CONN_SYNC_H
 #define LBSTATE_TRAFFIC_CONN_SYNC_H
 
@@ -12,10 +12,10 @@
 
 struct conn_sync;
 
-/* Another node's question for the changes after CURSOR. Embedded in its owner. */
+/* Another node's request for the changes after CURSOR. The caller keeps it valid until DONE. */
 struct conn_sync_question {
     int64_t cursor;
-    struct json_writer *writer; /* Gets the members of the answer, maybe in another thread. */
+    struct json_writer *writer; /* Gets the answer's JSON members, maybe in another thread. */
     void *data;
     void (*done)(void *data);
 
@@ -24,36 +24,36 @@ struct conn_sync_question {
     bool has_notes;
 };
 
-/* Comes before the first vips_settle(). VIPS is borrowed. ERROR_IO, ERROR_NO_MEMORY. */
+/* Call it before the first vips_settle(). VIPS is borrowed. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int conn_sync_open(uv_loop_t *loop, struct vips *vips, struct conn_sync **ret_conn_sync,
                               struct error *error);
 
-/* Comes before vips_close(). CONN_SYNC may be NULL. Open questions are still done, while the loop
- * runs to its end. */
+/* Call it before vips_close(). CONN_SYNC may be NULL. Pending questions still get their DONE while
+ * the loop runs to its end. */
 void conn_sync_close(struct conn_sync *conn_sync);
 
-/* True: the kernel has a direct service. */
+/* True: a service with direct return is loaded in the kernel. */
 bool conn_sync_is_active(const struct conn_sync *conn_sync);
 
-/* Calls DONE once, maybe before it returns. */
+/* Writes the answer to QUESTION, and calls its DONE once, maybe before returning. */
 void conn_sync_ask(struct conn_sync *conn_sync, struct conn_sync_question *question);
 
-/* Takes the connections in another node's ANSWER. ERROR_INVALID, ERROR_NO_MEMORY. */
+/* Queues the connections in another node's ANSWER. ERROR_INVALID: malformed. ERROR_NO_MEMORY. */
 MUST_CHECK int conn_sync_receive(struct conn_sync *conn_sync, const json_t *answer,
                                  struct error *error);
 
-/* Returns how many of the received notes and targets aren't in the kernel yet. */
+/* Returns how many received notes and removed targets aren't in the kernel yet. */
 size_t conn_sync_count_waiting(const struct conn_sync *conn_sync);
 
-/* The connection sync has received all connections that other nodes have made with older rules than
- * those of REVISION. No later change of a backend counts as drained. */
+/* Declares that all connections have arrived that other nodes made with rules older than REVISION.
+ * No backend of a record with a later revision counts as drained. */
 void conn_sync_set_horizon(struct conn_sync *conn_sync, int64_t revision);
 
-/* No other node has told of later records than those of REVISION. Once this node has these, it drops the
- * connections of addresses that it doesn't know. */
+/* Sets the highest REVISION that another node has reported. Once this node has reached it, the
+ * connections of unknown addresses are dropped. */
 void conn_sync_set_newest(struct conn_sync *conn_sync, int64_t revision);
 
-/* Adds the open connections of all nodes to COUNTS, for the addresses of which this node is the holder. */
+/* Adds the open connections of all nodes to COUNTS, for the addresses that this node holds. */
 void conn_sync_add_open(const struct conn_sync *conn_sync, struct counts *counts);
 
 #endif

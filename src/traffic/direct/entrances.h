@@ -1,4 +1,4 @@
-/* entrances.h - the interfaces on which packets for direct return are taken. Pure functions. */
+/* entrances.h - the interfaces whose ingress the rules of direct return hook. Pure functions. */
 #ifndef LBSTATE_TRAFFIC_ENTRANCES_H
 #define LBSTATE_TRAFFIC_ENTRANCES_H
 
@@ -6,7 +6,7 @@
 
 #define ENTRANCES_MAX 256
 
-/* A zeroed list is empty. It has no padding. */
+/* A zeroed list is empty. The struct has no padding. */
 struct entrances {
     struct entrance {
         int index;
@@ -16,11 +16,11 @@ struct entrances {
     size_t n;
 };
 
-/* Adds INTERFACE if the list has room, and nft can quote its name. It may be NULL. */
+/* Adds INTERFACE, unless it is NULL or listed, the list is full, or nft can't quote its name. */
 void entrances_add(struct entrances *entrances, const struct interface *interface);
 
-/* True: a router may send clients to INTERFACE, although no route names it. A bridge is taken to have
- * guests, whose addresses the backends can't answer. */
+/* True: a router may send clients to INTERFACE, although no route names it. Bridges are excluded:
+ * they are assumed to have guests, which the backends can't answer directly. */
 bool entrances_may_be_uplink(const struct interface *interface);
 
 #endif

@@ -15,7 +15,7 @@
 /* A transaction holds up changes of the rules, and must fit the send buffer of a user namespace. */
 #define PART_NOTES 1024
 
-/* An element of MAP_FLOWS that expires sooner has had only one packet. */
+/* An element of MAP_FLOWS with at most this much time left counts as made by one stray packet. */
 #define STRAY_MS 60000
 
 #define READING_MAX   8192
@@ -111,7 +111,7 @@ int maps_read(struct maps *maps, enum map map, struct buffer *out, struct map_re
     return rv == ERROR_NONE && buffer_failed(out) ? error_no_memory(error) : rv;
 }
 
-/* The kernel ends a request at the first key that it lacks, so each key has its own. */
+/* Sends one request for each key, because the kernel aborts a request at the first missing key. */
 static int look_up(const struct maps *maps, enum map map, struct part part, struct buffer *out,
                    struct error *error)
 {
@@ -162,7 +162,7 @@ static int transact(const struct maps *maps, enum map map, enum raw_change chang
         const struct note *note = &part.notes[i];
         int64_t left_s = NOTE_LIFETIME_S - MAX(maps->now_s - note->seen_s, 0);
 
-        /* It must outlast its transaction, and the kernel's rounding must keep it below the timeout. */
+        /* Must outlast the transaction, and stay below the map's timeout if rounded up. */
         left_s = MIN(MAX(left_s, 60), NOTE_LIFETIME_S - 1);
         elements[i] =
             (struct raw_element){.family = note->family,
@@ -190,8 +190,8 @@ int maps_keep(const struct maps *maps, const struct buffer *notes, bool renews, 
     return rv;
 }
 
-/* One missing element fails a deletion, and packets delete elements at any time. So each is added
- * first. That fails if the map is full, or has another target; then only the present ones are deleted. */
+/* One missing element fails a deletion, and packets delete elements at any time. So each element is
+ * added first. If that fails (a full map, another target), the present ones are looked up. */
 static int delete_part(const struct maps *maps, enum map map, struct part part, struct error *error)
 {
     struct buffer present = {0};
@@ -209,9 +209,9 @@ static int delete_part(const struct maps *maps, enum map map, struct part part, 
     return rv;
 }
 
-/* During a transaction, a lookup and an update of the rules don't see the same elements. So a packet that
- * passes then adds its element again: after a deletion, or as a second one beside an addition. Each
- * attempt has fewer elements, and so leaves packets less time. */
+/* Repeats the deletion until the elements are gone. During a transaction the rules' lookup and
+ * update see different elements, so a packet may add its element again, or a second time. Each
+ * attempt has fewer elements, and so gives packets less time for that. */
 static int delete_kept_part(const struct maps *maps, struct part part, struct error *error)
 {
     struct buffer left = {0};

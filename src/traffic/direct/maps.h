@@ -1,5 +1,5 @@
-/* maps.h - reads and changes the kernel's maps of direct connections. The functions block, and have the
- * errors of nfnetlink.h. Lists are of struct note, of which the maps have the key, the target and SEEN_S. */
+/* maps.h - reads and changes the nftables maps of DSR connections. The functions block, and fail as
+ * in nfnetlink.h. Each buffer is a list of struct note; the maps store key, target and SEEN_S. */
 #ifndef LBSTATE_TRAFFIC_MAPS_H
 #define LBSTATE_TRAFFIC_MAPS_H
 
@@ -7,51 +7,50 @@
 #include "traffic/kernel/loader.h"
 #include "traffic/kernel/nfnetlink.h"
 
-/* Each load of the rules fills this set, because the maps may lack connections then (netdev.nft). */
+/* While this set has an element, as after a load of rules, netdev.nft drops unknown segments. */
 #define MAPS_RESTORING_SET "restoring"
 
 enum map {
-    MAP_FLOWS,   /* The rules add the connections that MAP_KEPT lacks. */
-    MAP_KEPT,    /* Only lbtrafficd adds to it. Each packet renews its element. */
-    MAP_ENDED,   /* The rules have moved these out of MAP_KEPT. */
-    MAP_CLOSING, /* Any connection whose client has just closed it. */
+    MAP_FLOWS,   /* New connections, which the rules add if MAP_KEPT lacks them. */
+    MAP_KEPT,    /* Connections that lbtrafficd has added. Each packet renews the element. */
+    MAP_ENDED,   /* Ended connections, which the rules have moved here from MAP_KEPT. */
+    MAP_CLOSING, /* Connections whose client has just sent a FIN or a reset. */
 };
 
 struct maps {
     struct loader *loader;
     struct mnl_socket *socket;
-    int64_t now_s; /* Monotonic. */
+    int64_t now_s; /* The current note_clock_s(). */
 };
 
-/* Gets a number that differs for each table that has had the maps. */
+/* Gets the handle of the nftables table, which changes when the table is created anew. */
 MUST_CHECK int maps_identify(const struct maps *maps, uint64_t *ret_table, struct error *error);
 
-/* Tells the rules that the maps have all connections (MAPS_RESTORING_SET). */
+/* Empties MAPS_RESTORING_SET, which tells the rules that the maps have all connections. */
 MUST_CHECK int maps_end_restoring(const struct maps *maps, struct error *error);
 
 struct map_reading {
-    size_t
-        n_strays; /* Elements of MAP_FLOWS that a single stray packet has made. They are left out. */
+    size_t n_strays; /* Skipped elements of MAP_FLOWS with one packet. */
     bool has_more;
 };
 
-/* Appends the elements of MAP to OUT, which is empty, each once. One may be missed while the map
- * changes. The kernel's time grows with the square of their number. So it ends after about 8,000 of each
- * family, unless it is of MAP_KEPT. It may replace the socket, which is NULL if that fails. */
+/* Fills the empty OUT with the elements of MAP, without duplicates. May miss some while the map
+ * changes. A dump takes quadratic time, so it stops after about 8,000 elements of each family,
+ * except for MAP_KEPT. May replace MAPS->socket, which is NULL if reopening fails. */
 MUST_CHECK int maps_read(struct maps *maps, enum map map, struct buffer *out,
                          struct map_reading *ret_reading, struct error *error);
 
-/* Appends the elements of MAP that have a key of WANTED to OUT, in that order. */
+/* Looks up each key of WANTED in MAP, and appends the elements found to OUT, in the same order. */
 MUST_CHECK int maps_look_up(const struct maps *maps, enum map map, const struct buffer *wanted,
                             struct buffer *out, struct error *error);
 
-/* Adds NOTES to MAP_KEPT, which must not have their keys with other targets. With RENEWS, those that it
- * has get their SEEN_S, and no packet misses them meanwhile. */
+/* Adds NOTES to MAP_KEPT, which must not have their keys with other targets. With RENEWS, existing
+ * elements are replaced atomically, so that they get the SEEN_S of NOTES. */
 MUST_CHECK int maps_keep(const struct maps *maps, const struct buffer *notes, bool renews,
                          struct error *error);
 
-/* MAP needn't have NOTES. No key may be among them twice. ERROR_CONFLICT: packets have added an
- * element of MAP_KEPT again and again. */
+/* Deletes NOTES from MAP, and ignores missing ones. NOTES must have no duplicate key.
+ * ERROR_CONFLICT: packets keep adding an element to MAP_KEPT again. */
 MUST_CHECK int maps_delete(const struct maps *maps, enum map map, const struct buffer *notes,
                            struct error *error);
 

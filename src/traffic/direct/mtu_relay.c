@@ -27,7 +27,7 @@ int mtu_relay_write(struct mnl_socket **socket, struct json_writer *w, struct er
     rv = rv != ERROR_NONE ? rv : too_big_read(*socket, write_one, w, error);
     json_write_array_end(w);
     if (rv != ERROR_NONE) {
-        nfnetlink_close(*socket); /* It may have the rest of a dump. */
+        nfnetlink_close(*socket); /* The socket may hold the unread rest of a dump. */
         *socket = NULL;
     }
     return rv;

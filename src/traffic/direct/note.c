@@ -8,15 +8,15 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define CLOSED 0x80U /* Beside the family. */
+#define CLOSED 0x80U /* A flag in KIND, whose other bits are the family. */
 
-/* The numbers are in network order. */
+/* A note as sent to other nodes, before base64. The numbers are in network order. */
 struct __attribute__((packed)) wire {
     uint8_t kind;
     struct map_key key;
     uint32_t target;
     uint64_t version;
-    uint32_t age_s; /* The nodes' clocks needn't agree. */
+    uint32_t age_s; /* An age instead of a time, so the nodes' clocks needn't agree. */
 };
 
 static_assert(sizeof(struct wire) * 4 == NOTE_TEXT_SIZE * 3, "base64 without padding");

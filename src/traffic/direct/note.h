@@ -1,5 +1,5 @@
-/* note.h - what a node knows of one direct connection, and its text between the nodes
- * (doc/development/direct-return.md). */
+/* note.h - a *note* is what a node knows about one connection of direct return. This module also
+ * encodes notes for other nodes (doc/development/direct-return.md). */
 #ifndef LBSTATE_TRAFFIC_NOTE_H
 #define LBSTATE_TRAFFIC_NOTE_H
 
@@ -8,14 +8,14 @@
 
 #include <stdint.h>
 
-/* A connection is forgotten after this silence, as connection tracking does by default. */
+/* A connection is forgotten after this much silence, which is also conntrack's default. */
 #define NOTE_LIFETIME_S (5 * 24 * 3600)
 
-#define NOTES_PAGE_MAX 4096 /* In one text. */
+#define NOTES_PAGE_MAX 4096 /* The most notes in one answer to another node. */
 #define NOTE_TEXT_SIZE 44
 
-/* The key of the kernel's maps. The addresses are results of direct_key_address(). The ports are in
- * network order. */
+/* The key of a connection in the kernel's maps. The addresses are results of direct_key_address().
+ * The ports are in network order. */
 struct map_key {
     uint8_t client[4];
     uint16_t client_port;
@@ -30,11 +30,11 @@ struct note {
     uint8_t family; /* 4 or 6. */
     bool is_closed;
     uint32_t target;  /* A result of direct_target_id(). */
-    uint64_t version; /* Of two notes with one key, the higher one is true. Below 2^63. */
-    int64_t seen_s;   /* The time of its last known packet, by this node's monotonic clock. */
+    uint64_t version; /* Of two notes with the same key, the higher version wins. Below 2^63. */
+    int64_t seen_s;   /* The time of the last known packet, by this node's note_clock_s(). */
 };
 
-/* Returns the time for SEEN_S. */
+/* Returns the monotonic clock in seconds, as used for SEEN_S and NOW_S. */
 int64_t note_clock_s(void);
 
 /* A list of notes is a struct buffer. */
@@ -56,10 +56,10 @@ static inline void notes_add(struct buffer *notes, const struct note *note)
 /* Orders notes by their families and keys, for qsort(). */
 int note_compare_keys(const void *a, const void *b);
 
-/* Appends NOTE_TEXT_SIZE characters of base64. */
+/* Appends NOTE to TEXT, as NOTE_TEXT_SIZE characters of base64. */
 void note_write(const struct note *note, int64_t now_s, struct buffer *text);
 
-/* Appends the notes in TEXT to NOTES, or none after an error. ERROR_INVALID, ERROR_NO_MEMORY. */
+/* Decodes TEXT, and appends to NOTES all or nothing. ERROR_INVALID: malformed. ERROR_NO_MEMORY. */
 MUST_CHECK int notes_read(const char *text, size_t size, int64_t now_s, struct buffer *notes,
                           struct error *error);
 

@@ -4,10 +4,10 @@
 
 #include <stdlib.h>
 
-/* Its connections reach the sync table well within this time. */
+/* A target is forgotten after this time without connections, which reach the sync table sooner. */
 #define UNUSED_S 60
 
-/* That also follows a new interface. */
+/* How often a target's elements are written again. A renewal also picks up a changed interface. */
 #define RENEW_S 60
 
 struct removed_target {
@@ -54,7 +54,7 @@ void removed_targets_close(struct removed_targets *removed_targets)
     hash_table_close(&removed_targets->table);
 }
 
-/* False: out of memory. */
+/* Adds TARGET of the listen ADDRESS. IS_NEW: the kernel lacks its elements. False: no memory. */
 static bool add(struct removed_targets *removed_targets, const struct ip *address,
                 const struct ip *target, bool is_new, int64_t now_s)
 {
@@ -73,7 +73,7 @@ static bool add(struct removed_targets *removed_targets, const struct ip *addres
                        sizeof removed->name);
     }
     removed->used_s = now_s;
-    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the table has it. */
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the hash table owns REMOVED. */
     return true;
 }
 
@@ -82,7 +82,7 @@ static int compare_addresses(const void *a, const void *b)
     return ip_compare(a, b);
 }
 
-/* The loader has given the kernel their elements. */
+/* The targets aren't due, because the loader has added their elements with the change. */
 bool removed_targets_note_change(struct removed_targets *removed_targets,
                                  const struct service *before, const struct service *after,
                                  int64_t now_s)

@@ -1,6 +1,6 @@
-/* removed_targets.h - the targets that a record has lost, while they have direct connections. A note names its
- * target only by an id. So a node that has never had the target needs its address from the others. All
- * functions run on the loop. */
+/* removed_targets.h - the targets that were removed from a record, but still have DSR connections.
+ * A note names its target only by an id, so a node that never had the target must learn its address
+ * from the other nodes. All functions run on the loop. */
 #ifndef LBSTATE_TRAFFIC_REMOVED_TARGETS_H
 #define LBSTATE_TRAFFIC_REMOVED_TARGETS_H
 
@@ -12,12 +12,11 @@
 
 #include <jansson.h>
 
-#define REMOVED_TARGETS_MAX 4096 /* In one list. */
+#define REMOVED_TARGETS_MAX 4096 /* The most targets in one answer to another node. */
 
-/* A zeroed one is empty. */
+/* A zeroed struct is empty. */
 struct removed_targets {
-    size_t
-        n_new; /* Read-only: received or marked ones that removed_targets_take_due() hasn't returned. */
+    size_t n_new; /* Read-only: the targets that are due at once. */
     struct hash_table table;
 };
 
@@ -28,21 +27,21 @@ bool removed_targets_note_change(struct removed_targets *removed_targets,
                                  const struct service *before, const struct service *after,
                                  int64_t now_s);
 
-/* ORPHANS are those of an audit. Targets that have had no connection for a while are forgotten. */
+/* Marks ORPHANS (audit.h) as in use, and forgets targets without a connection for a minute. */
 void removed_targets_note_use(struct removed_targets *removed_targets, const struct buffer *orphans,
                               int64_t now_s);
 
-/* Writes an array of those that have connections. */
+/* Writes a JSON array of the removed targets that have connections. */
 void removed_targets_write(const struct removed_targets *removed_targets, struct json_writer *w);
 
-/* Takes such an array, or NULL. ERROR_INVALID, ERROR_NO_MEMORY. */
+/* Adds a peer's LIST from removed_targets_write(), or NULL. ERROR_INVALID, ERROR_NO_MEMORY. */
 MUST_CHECK int removed_targets_read(struct removed_targets *removed_targets, const json_t *list,
                                     int64_t now_s, struct error *error);
 
-/* The kernel may have lost them. All are due. */
+/* Makes all targets due. Call it when the kernel may have lost their elements. */
 void removed_targets_mark_due(struct removed_targets *removed_targets);
 
-/* Appends the elements that the kernel should get, or get again because they expire. */
+/* Appends to OUT the set elements of the targets that are new, or that need a renewal. */
 void removed_targets_take_due(struct removed_targets *removed_targets, const struct link *link,
                               int64_t now_s, struct elements *out);
 

@@ -5,13 +5,13 @@
 #include "base/random.h"
 #include "traffic/flows/resets.h"
 
-/* An element of MAP_KEPT whose packets pass another node is renewed when it is so far behind. */
+/* An element of MAP_KEPT is renewed once it lags this far behind the packets at other nodes. */
 #define RENEW_S (NOTE_LIFETIME_S / 5)
 
-/* Half of the size of MAP_FLOWS. Expired elements take room, too, and aren't read. */
+/* This many strays, half the size of MAP_FLOWS, may fill it: expired elements take room unseen. */
 #define FLOODED 131072
 
-/* The notes of one run. */
+/* The temporary lists of notes in one round. */
 struct lists {
     struct buffer fresh;
     struct buffer ended;
@@ -45,7 +45,7 @@ void round_clear(struct round *round)
     round->audit.was_over_limit = false;
 }
 
-/* A full sync table is no failure: the connections that it lacks go on without it. */
+/* Clears ERROR_TOO_LARGE: connections that don't fit the sync table go on, only unsynchronised. */
 static int allow_full(int rv, struct error *error)
 {
     if (rv != ERROR_TOO_LARGE) {
@@ -71,8 +71,8 @@ static void distrust_entry(void *data, struct sync_table_entry *entry)
     entry->is_kept = false;
 }
 
-/* Reads MAP_KEPT after a start, a failure, or the loss of the table. Its notes have the version 0, so
- * what other nodes know of them is true. */
+/* Reads MAP_KEPT after a start, a failure, or the loss of the nftables table. The notes get the
+ * version 0, so any other node's note of the same connection wins. */
 static int adopt(struct round *round, struct buffer *found, struct error *error)
 {
     struct map_reading reading;
@@ -117,7 +117,7 @@ static int record_ends(struct round *round, const struct buffer *ended, struct e
     return rv != ERROR_NONE ? rv : maps_delete(&round->maps, MAP_KEPT, ended, error);
 }
 
-/* A connection that finds no room leaves MAP_FLOWS, too, because all addresses need that. */
+/* Records new connections. Refused ones also leave MAP_FLOWS later: all addresses need it. */
 static int record_fresh(struct round *round, const struct buffer *fresh, struct error *error)
 {
     int64_t wall_s = clock_wall_s();
@@ -132,7 +132,7 @@ static int record_fresh(struct round *round, const struct buffer *fresh, struct 
         struct sync_table_entry *entry = sync_table_find(&round->sync_table, note);
 
         if (entry != NULL) {
-            /* Its packets have missed MAP_KEPT. */
+            /* The connection was in MAP_FLOWS, so MAP_KEPT lacks an element with its target. */
             entry->is_kept &= entry->kept_target != note->target;
         }
         if ((entry == NULL || entry->note.is_closed) &&
@@ -147,8 +147,8 @@ static int record_fresh(struct round *round, const struct buffer *fresh, struct 
     return rv;
 }
 
-/* A client may use its port again. The end of the old connection is in MAP_ENDED before the new one is
- * in MAP_FLOWS. So that map is read last, and counts first. */
+/* A client may reuse its port. The old connection enters MAP_ENDED before the new one enters
+ * MAP_FLOWS. So MAP_ENDED is read last, and applied first. */
 static int read_news(struct round *round, struct lists *lists, struct error *error)
 {
     uint64_t start_us = clock_thread_cpu_us();
@@ -187,7 +187,7 @@ static void compare_entry(void *data, struct sync_table_entry *entry)
     }
 }
 
-/* Leaves in NOTES those that PRESENT lacks. Both have the same order. */
+/* Removes from NOTES the notes that are in PRESENT. Both lists must have the same order. */
 static void subtract(struct buffer *notes, const struct buffer *present)
 {
     size_t n_present = 0;
@@ -204,9 +204,9 @@ static void subtract(struct buffer *notes, const struct buffer *present)
     notes->size = n * sizeof(struct note);
 }
 
-/* The rules don't report the end of a connection that MAP_KEPT lacks. So those that have ended on their
- * way there are looked for afterwards. This node's own ones have left MAP_FLOWS. Those of other nodes are
- * in MAP_CLOSING, if they have moved here. */
+/* Writes the sync table's changes to MAP_KEPT. The rules report the end only of connections in that
+ * map, so one that ended before it got there is searched for afterwards: a local one has left
+ * MAP_FLOWS, and one that has moved here from another node is in MAP_CLOSING. */
 static int write_changes(struct round *round, struct lists *lists, struct error *error)
 {
     const struct maps *maps = &round->maps;
@@ -228,7 +228,7 @@ static int write_changes(struct round *round, struct lists *lists, struct error 
     return rv != ERROR_NONE ? rv : record_ends(round, &lists->found, error);
 }
 
-/* Takes the times of the last packets from the kernel, and gives it those of other nodes. */
+/* Merges the last-packet times of CHECKED between MAP_KEPT and the sync table, in both ways. */
 static int check_packets(struct round *round, const struct buffer *checked, struct buffer *found,
                          struct error *error)
 {
@@ -258,7 +258,7 @@ static int check_packets(struct round *round, const struct buffer *checked, stru
     return rv;
 }
 
-/* The next audit wouldn't find these connections, so a failure is only logged. */
+/* Only logs a failure, because the next audit wouldn't list these connections again. */
 static void provoke(const struct buffer *flows)
 {
     struct error error;
@@ -291,7 +291,7 @@ static int audit(struct round *round, struct buffer *found, struct error *error)
     return rv;
 }
 
-/* A table that has replaced the restored one meanwhile gets a run of its own. */
+/* Skipped if the nftables table was replaced during the round. The new table gets its own round. */
 static int end_restoring(const struct round *round, struct error *error)
 {
     uint64_t table;

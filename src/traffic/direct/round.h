@@ -1,5 +1,5 @@
-/* round.h - makes the sync table and the kernel's maps agree. It blocks, and one thread at a time
- * may use a round. */
+/* round.h - a *round* reconciles the sync table with the kernel's maps of DSR connections. The
+ * functions block. One thread at a time may use a struct round. */
 #ifndef LBSTATE_TRAFFIC_ROUND_H
 #define LBSTATE_TRAFFIC_ROUND_H
 
@@ -7,39 +7,39 @@
 #include "traffic/direct/maps.h"
 
 struct round {
-    /* Set by the owner for each run. */
-    struct buffer received;          /* Notes of other nodes. The run empties it. */
-    struct elements removed_targets; /* To be renewed in the kernel. The run empties it. */
-    bool reads;                      /* It also takes the kernel's news, and audits. */
-    bool restores;                   /* The table may be new, and gets all connections. */
-    bool ends_restoring; /* The sync table lacks none, so the rules needn't wait afterwards. */
+    /* Inputs, which the owner sets before each round_run(). */
+    struct buffer received;          /* Notes from other nodes. round_run() empties the list. */
+    struct elements removed_targets; /* To renew in the kernel; emptied by round_run(). */
+    bool reads;                      /* Also read new and ended connections, and audit if due. */
+    bool restores;                   /* The nftables table may be new, and needs all connections. */
+    bool ends_restoring; /* The sync table is complete: call maps_end_restoring() afterwards. */
     struct audited **services;
     size_t n_services;
     bool is_complete;      /* For audit_run(). */
-    bool has_new_services; /* An audit clears it. */
+    bool has_new_services; /* Forces an audit, which clears the flag. */
 
     /* Results. */
     struct sync_table sync_table;
-    bool has_more; /* The last reading has left some of the kernel's news. */
+    bool has_more; /* The last reading has left elements of the maps unread. */
     bool has_audited;
-    struct audit audit; /* The last one. */
-    bool is_flooded;    /* At the last reading, MAP_FLOWS may have had no room for a connection. */
-    uint64_t search_us; /* The CPU time of the last reading that even old connections cause. */
+    struct audit audit; /* The results of the last audit. */
+    bool is_flooded;    /* At the last reading, stray packets may have filled MAP_FLOWS. */
+    uint64_t search_us; /* The CPU time for reading MAP_FLOWS and for the audit; sets the pause. */
 
     /* Private. */
     struct maps maps;
-    uint64_t table;  /* 0: what MAP_KEPT has is unknown. */
-    int64_t written; /* Cursors of the sync table. */
-    int64_t audited;
+    uint64_t table;  /* From maps_identify(). 0: the contents of MAP_KEPT are unknown. */
+    int64_t written; /* The sync table's cursor at the last write to the kernel. */
+    int64_t audited; /* The sync table's cursor at the last audit. */
 };
 
-/* LOADER is borrowed. ERROR_IO. */
+/* LOADER is borrowed. ERROR_IO: random bytes aren't available. */
 MUST_CHECK int round_init(struct round *round, struct loader *loader, struct error *error);
 
 /* Forgets all connections, and frees all memory but SERVICES. ROUND can run again. */
 void round_clear(struct round *round);
 
-/* The next run that reads repairs what a failure has left. The errors are those of nfnetlink.h. */
+/* Runs one round. Fails as in nfnetlink.h; the next round with READS then repairs the maps. */
 MUST_CHECK int round_run(struct round *round, struct error *error);
 
 #endif

@@ -19,34 +19,34 @@
 #define ASK_US  (400 * 1000)
 #define LIST_US (5 * 1000 * 1000)
 
-/* For a member that has been silent for SILENT_US, such as one without lbtrafficd. */
+/* The polling interval for a member that has failed for SILENT_US, e.g. without lbtrafficd. */
 #define ASK_SILENT_US (1000 * 1000)
 
-/* For a node that needs only the open ports. */
+/* The polling interval while only the open ports of clients/shared_ports.h are needed. */
 #define ASK_PORTS_US (2000 * 1000)
 
-/* For one that needs only the answered ports. */
+/* The polling interval while only clients/answered_ports.h needs answers. */
 #define ASK_ANSWERED_US (4000 * 1000)
 
-/* Then a drain no longer waits for its connections. */
+/* After a member has failed for this long, drains no longer wait for its connections. */
 #define SILENT_US (5 * 1000 * 1000)
 
-/* Longer than the pause between two answers of a member without lbtrafficd. */
+/* The MSS is clamped after this long without a member's MTU errors. Above a polling interval. */
 #define UNRELAYED_US (3 * 1000 * 1000)
 
-/* A node that lacks flows waits for a member until a question fails that it has sent after this time.
- * Earlier ones may have met a link that wasn't up yet. */
+/* A resync gives up on a member when a request fails that was sent this long after the resync
+ * began. Earlier requests may have failed because a link wasn't up yet. */
 #define ANSWER_TIMEOUT_US (2500 * 1000)
 
-/* The other members' questions need room, too. */
+/* The most pending requests. lbstated needs room for the requests of the other members, too. */
 #define ASKED_MAX (FLOW_RPCS_MAX / 4)
 
-/* No member is asked while so many notes wait for the kernel. */
+/* Polling pauses while this many received notes wait to be written to the kernel. */
 #define WAITING_MAX (8 * NOTES_PAGE_MAX)
 
 #define PATH_SIZE 96
 
-/* One that has left the cluster stays, because its caller must live until the loop has ended. */
+/* Another member. Kept after it leaves the cluster: CALLER must live until the loop has ended. */
 struct sync_peer {
     struct sync_peers *peers;
     struct queue link;
@@ -56,16 +56,16 @@ struct sync_peer {
     char path[PATH_SIZE];
     uint64_t due_us;
     int64_t cursor;
-    int64_t revision;          /* The connection sync has its connections of older rules. */
-    int64_t newest_revision;   /* That of its last page, even if more follow. */
-    uint64_t failing_since_us; /* 0: the last question was answered. */
-    uint64_t relayed_us; /* Until then this node has lacked none of its errors about the MTU. */
+    int64_t revision;          /* The member's connections from older rules have all arrived. */
+    int64_t newest_revision;   /* The revision in the last answer, even if more pages follow. */
+    uint64_t failing_since_us; /* 0: the last request was answered. */
+    uint64_t relayed_us;       /* Up to this time, all of the member's MTU errors have arrived. */
     bool has_logged;
     bool has_relay_failed;
 
-    /* Since the last resync began. */
-    bool is_done;    /* It has told all, or is given up. */
-    bool is_current; /* It has told all, and lacks no flows itself. */
+    /* These two flags cover the time since the last resync began. */
+    bool is_done;    /* The member has sent all its connections, or was given up on. */
+    bool is_current; /* The member has sent all, and lacks no connections itself. */
 };
 
 static struct sync_peer *next_peer(const struct sync_peers *peers, const struct sync_peer *peer)
@@ -81,7 +81,7 @@ static bool is_silent(const struct sync_peer *peer)
            clock_monotonic_us() - peer->failing_since_us >= SILENT_US;
 }
 
-/* False: there are no flows in METADATA. */
+/* Passes one answer to the connection sync. False: METADATA has no valid connections. */
 static bool take_page(struct sync_peer *peer, const json_t *metadata)
 {
     struct error error;
@@ -120,7 +120,7 @@ static void take_too_big(struct sync_peer *peer, const json_t *metadata)
     }
 }
 
-/* A member that is cut off may go on offering addresses, and then gets errors for this node's flows. */
+/* True: a member's MTU errors are overdue. A cut-off member may still get errors for our flows. */
 static bool lacks_errors(struct sync_peers *peers, uint64_t now_us)
 {
     bool lacks = false;
@@ -178,7 +178,7 @@ static void on_page(void *data, const json_t *metadata)
     }
 }
 
-/* NULL: out of memory. */
+/* Finds or adds the peer with the member ID. NULL: out of memory. */
 static struct sync_peer *get_peer(struct sync_peers *peers, int64_t id)
 {
     struct sync_peer *added;
@@ -217,7 +217,7 @@ static void on_list(void *data, const json_t *metadata)
 {
     struct sync_peers *peers = data;
 
-    /* There may be no member to ask. */
+    /* Also here, because on_page() never runs if there is no other member. */
     missing_backends_compare(peers->vips, NULL, clock_monotonic_us());
     peers->has_list = json_is_array(metadata);
     for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
@@ -237,7 +237,7 @@ static void on_list(void *data, const json_t *metadata)
     peers->list_due_us = clock_monotonic_us() + (peers->has_list ? LIST_US : ASK_US);
 }
 
-/* The member that has waited longest goes first, so silent ones can't use up all questions. */
+/* The member that has waited longest is asked first, so silent members can't use up ASKED_MAX. */
 static void ask_due(struct sync_peers *peers, uint64_t now_us)
 {
     struct error error;
@@ -268,7 +268,7 @@ static void ask_due(struct sync_peers *peers, uint64_t now_us)
     }
 }
 
-/* Each member passes on what it has heard, so one that lacks nothing is enough. */
+/* True: the resync can end. Members relay each other's notes, so one complete member suffices. */
 static bool has_heard_all(const struct sync_peers *peers)
 {
     bool are_all_done = peers->has_list;
@@ -296,7 +296,7 @@ static int64_t get_horizon(const struct sync_peers *peers)
     return horizon;
 }
 
-/* Without the list of members, any of them may be ahead. */
+/* Returns the members' highest revision. Without their list it is INT64_MAX: any may be ahead. */
 static int64_t get_newest(const struct sync_peers *peers)
 {
     int64_t newest = peers->has_list ? 0 : INT64_MAX;
@@ -323,7 +323,7 @@ static void begin_resync(struct sync_peers *peers, uint64_t now_us)
     }
 }
 
-/* The connection sync forgets all without a direct service. */
+/* Resets the cursors, because the connection sync forgets everything without a DSR service. */
 static void rest(struct sync_peers *peers)
 {
     peers->asks_flows = false;
@@ -334,13 +334,13 @@ static void rest(struct sync_peers *peers)
     }
 }
 
-/* It only wakes the loop. */
+/* The timer only wakes the loop, which then calls sync_peers_advance(). */
 static void on_tick(uv_timer_t *timer)
 {
     (void)timer;
 }
 
-/* A new need doesn't wait for the end of a long pause. */
+/* On a switch to fast polling, all requests are due at once. */
 static void set_pace(struct sync_peers *peers, bool asks_often)
 {
     const uint64_t tick_ms = asks_often ? TICK_MS : SLOW_TICK_MS;
@@ -387,7 +387,7 @@ void sync_peers_advance(struct sync_peers *peers)
         begin_resync(peers, now_us);
     }
     if (vips->lacks_flows && has_heard_all(peers)) {
-        /* No further question is sent, so this ends even while connections change all the time. */
+        /* Send no requests meanwhile, so that the backlog empties even under constant changes. */
         if (conn_sync_count_waiting(peers->conn_sync) > 0) {
             return;
         }
@@ -401,7 +401,7 @@ int sync_peers_open(struct sync_peers *peers, uv_loop_t *loop, const char *socke
                     struct vips *vips, struct conn_sync *conn_sync,
                     struct answered_ports *answered_ports, struct error *error)
 {
-    /* The lease already logs that lbstated is away. */
+    /* Quiet, because the lease already logs when lbstated is unreachable. */
     const struct caller_options lister = {.loop = loop,
                                           .socket = socket,
                                           .method = "GET",

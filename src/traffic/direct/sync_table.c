@@ -5,12 +5,12 @@
 
 #define SLOTS_MIN 256
 
-/* So many versions of one key fit into a second of the wall clock. */
+/* A version is the wall clock's seconds times this, to leave room for changes within a second. */
 #define VERSIONS_PER_S 1000
 
 struct sync_table_slot {
     int64_t position;
-    struct sync_table_entry *entry; /* NULL: it has changed again, or is removed. */
+    struct sync_table_entry *entry; /* NULL: the entry has a later slot, or was removed. */
 };
 
 void sync_table_init(struct sync_table *sync_table, uint32_t salt, uint64_t seed)
@@ -45,7 +45,7 @@ struct sync_table_entry *sync_table_find(const struct sync_table *sync_table,
                              struct sync_table_entry, in_table);
 }
 
-/* Closes the gaps, and leaves as many slots free as are used. False: out of memory. */
+/* Compacts SLOTS into a new array that is half free. False: out of memory. */
 static bool make_room(struct sync_table *sync_table)
 {
     size_t capacity = MAX(2 * sync_table->table.n_entries, SLOTS_MIN);
@@ -94,7 +94,7 @@ void sync_table_remove(struct sync_table *sync_table, struct sync_table_entry *e
     free(entry);
 }
 
-/* Two nodes may give a key the same version. All must then choose the same note. */
+/* Two nodes may give a key the same version. The tie-breaks make all nodes choose the same note. */
 static int compare_versions(const struct note *a, const struct note *b)
 {
     if (a->version != b->version) {
@@ -106,7 +106,7 @@ static int compare_versions(const struct note *a, const struct note *b)
     return (a->target > b->target) - (a->target < b->target);
 }
 
-/* One that the kernel still has stays until its owner has deleted it there. */
+/* Drops the oldest closed entries, but waits at one that is still in MAP_KEPT. */
 static void limit_closed(struct sync_table *sync_table)
 {
     while (sync_table->table.n_entries - sync_table->n_open > SYNC_TABLE_CLOSED_MAX) {
@@ -160,7 +160,7 @@ int sync_table_merge(struct sync_table *sync_table, const struct note *note, str
     return ERROR_NONE;
 }
 
-/* The wall clock only orders the notes of nodes that haven't heard of each other's. */
+/* The wall clock matters only between nodes that haven't seen each other's note for the key. */
 int sync_table_record(struct sync_table *sync_table, struct note note, int64_t wall_s,
                       struct error *error)
 {
@@ -173,7 +173,7 @@ int sync_table_record(struct sync_table *sync_table, struct note note, int64_t w
     return sync_table_merge(sync_table, &note, error);
 }
 
-/* Returns the first slot after CURSOR. */
+/* Returns the index of the first slot after CURSOR. */
 static size_t find_slot(const struct sync_table *sync_table, int64_t cursor)
 {
     size_t low = 0;

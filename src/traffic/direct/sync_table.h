@@ -1,5 +1,5 @@
-/* sync_table.h - the direct connections of all nodes, as far as this one knows them, in the order
- * of their last changes. It does no I/O. One thread at a time may use it. */
+/* sync_table.h - the *sync table*: the DSR connections of all nodes, as far as this node knows
+ * them, ordered by their last change. No I/O. One thread at a time may use a table. */
 #ifndef LBSTATE_TRAFFIC_SYNC_TABLE_H
 #define LBSTATE_TRAFFIC_SYNC_TABLE_H
 
@@ -8,26 +8,26 @@
 #include "traffic/direct/note.h"
 
 #define SYNC_TABLE_OPEN_MAX   294912
-#define SYNC_TABLE_CLOSED_MAX 131072 /* The oldest ones make room. */
+#define SYNC_TABLE_CLOSED_MAX 131072 /* Beyond this, the oldest closed entries are dropped. */
 
-/* A later packet is news only after this time. It exceeds any delay between the nodes, so a note that
- * comes back never renews itself. */
+/* A note with an unchanged version counts as a change only if its packet is this much later. That
+ * exceeds any delay between the nodes, so a note that a peer echoes never renews itself. */
 #define SYNC_TABLE_NEWS_S 60
 
 struct sync_table_entry {
     struct note note;
 
-    /* For the owner. They are zero in a new entry. */
-    uint32_t kept_target; /* What the kernel has, if IS_KEPT. */
+    /* The table's user maintains the members up to PROVOKE_S. They are zero in a new entry. */
+    uint32_t kept_target; /* The target in MAP_KEPT, if IS_KEPT. */
     bool is_kept;
-    bool is_served; /* This node has had the rules of its address. */
-    bool is_cut;    /* This node has ended it. No page has it. */
+    bool is_served; /* This node has had rules for the connection's address. */
+    bool is_cut;    /* This node has ended the connection; it isn't sent to other nodes. */
     int64_t check_s;
     int64_t provoke_s;
 
     /* Private. */
     struct {
-        uint32_t salt; /* Clients choose the rest, and must not choose the bucket. */
+        uint32_t salt; /* Keeps clients, who choose the key, from choosing the hash bucket. */
         uint32_t family;
         struct map_key key;
     } name;
@@ -39,9 +39,9 @@ struct sync_table_entry {
 struct sync_table {
     /* Read-only. */
     size_t n_open;
-    int64_t last; /* The cursor after all changes. */
+    int64_t last; /* The cursor after the latest change. */
 
-    size_t n_open_peak; /* The highest N_OPEN. An audit sets it back to N_OPEN. */
+    size_t n_open_peak; /* The highest N_OPEN since the last audit, which resets it. */
 
     /* Private. */
     struct hash_table table;
@@ -52,39 +52,38 @@ struct sync_table {
     uint32_t salt;
 };
 
-/* The arguments are random, so a cursor of another run doesn't fit. */
+/* SALT and SEED must be random. SEED sets the first cursor, so another run's cursors don't fit. */
 void sync_table_init(struct sync_table *sync_table, uint32_t salt, uint64_t seed);
 
 /* Frees all memory. SYNC_TABLE can be used again. */
 void sync_table_clear(struct sync_table *sync_table);
 
-/* NULL: it has no note with the family and key of NOTE. */
+/* Returns the entry with the family and key of NOTE, or NULL. */
 struct sync_table_entry *sync_table_find(const struct sync_table *sync_table,
                                          const struct note *note);
 
-/* Takes NOTE if it is news: it has a higher version, or a later packet. A new version resets IS_CUT and
- * the times of its entry. ERROR_TOO_LARGE: SYNC_TABLE_OPEN_MAX are open. ERROR_NO_MEMORY. */
+/* Stores NOTE if it has a higher version, or a later packet. A higher version resets IS_CUT,
+ * CHECK_S and PROVOKE_S. ERROR_TOO_LARGE: SYNC_TABLE_OPEN_MAX are open. ERROR_NO_MEMORY. */
 MUST_CHECK int sync_table_merge(struct sync_table *sync_table, const struct note *note,
                                 struct error *error);
 
-/* As sync_table_merge(), for what this node has seen itself. That is true whatever the sync table
- * has. */
+/* As sync_table_merge(), for a start or end that this node has seen. NOTE gets a version above that
+ * of the stored note, so it always wins. WALL_S is the wall clock. */
 MUST_CHECK int sync_table_record(struct sync_table *sync_table, struct note note, int64_t wall_s,
                                  struct error *error);
 
-/* Other nodes don't learn of it. */
+/* Frees ENTRY. Other nodes aren't told. */
 void sync_table_remove(struct sync_table *sync_table, struct sync_table_entry *entry);
 
-/* A cursor is a place in the order of changes. One that isn't of this sync table, such as 0, is
- * before all.
+/* A cursor is a position in the order of changes. A foreign cursor, such as 0, means the start.
  *
- * Appends the text of up to NOTES_PAGE_MAX notes that have changed after *CURSOR, and moves that. True:
- * there are more. */
+ * Appends up to NOTES_PAGE_MAX notes that have changed after *CURSOR to TEXT, and advances *CURSOR.
+ * True: more notes follow. */
 bool sync_table_write_page(const struct sync_table *sync_table, int64_t *cursor, int64_t now_s,
                            struct buffer *text);
 
-/* Calls VISIT for all entries that have changed after CURSOR. It may remove its entry, and must change no
- * other. Returns the cursor after them. */
+/* Calls VISIT for each entry that has changed after CURSOR. VISIT may remove its entry, but must
+ * change no other. Returns the cursor after the latest change. */
 int64_t sync_table_visit(const struct sync_table *sync_table, int64_t cursor,
                          void (*visit)(void *data, struct sync_table_entry *entry), void *data);
 

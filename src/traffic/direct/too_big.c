@@ -11,7 +11,7 @@
 
 #define HEADER_SIZE 4
 
-/* netinet/ip_icmp.h has another struct ip. */
+/* Not from netinet/ip_icmp.h, whose struct ip conflicts with ours. */
 #define ICMP_DEST_UNREACH 3
 #define ICMP_FRAG_NEEDED  4
 
@@ -49,7 +49,7 @@ struct ip too_big_get_address(const struct too_big *too_big)
     return address;
 }
 
-/* The kernel makes the checksum of ICMPv6. */
+/* Only ICMPv4 needs a checksum here: the kernel computes that of ICMPv6. */
 static void send_one(int fd, const struct too_big *too_big)
 {
     const struct probe_target host = {.address = too_big_get_address(too_big)};

@@ -1,7 +1,8 @@
-/* transit.h - the answers of direct return that a node loses while it is the backends' gateway.
+/* transit.h - the replies of direct return that a node drops while it is the backends' gateway.
  *
- * The rules note a backend's SYN-ACK that arrives for another host, unless one of that listen address
- * has just left the node. The next one that leaves deletes the note. The functions don't block. */
+ * The rules record a backend's SYN-ACK that arrives for another host, unless one from that listen
+ * address has just left the node. The next one that leaves deletes the entry. Nothing here
+ * blocks. */
 #ifndef LBSTATE_TRAFFIC_TRANSIT_H
 #define LBSTATE_TRAFFIC_TRANSIT_H
 
@@ -9,17 +10,17 @@
 #include "rules/ip.h"
 
 #define TRANSIT_MEMORY_MS 30000U
-#define TRANSIT_MAX       256 /* Of each family. */
+#define TRANSIT_MAX       256 /* The most entries for each IP family. */
 
 struct mnl_socket;
 
 struct lost_answer {
     struct ip address;
-    uint32_t interface; /* The index of that on which it has arrived. */
-    uint32_t age_ms;    /* Of the last one. It is below 30 s, and 0 for one that is on its way. */
+    uint32_t interface; /* The index of the interface on which the SYN-ACK arrived. */
+    uint32_t age_ms; /* Since the last SYN-ACK; below 30 s. 0 may mean that it is still passing. */
 };
 
-/* Calls VISIT for each note. The errors are those of nfnetlink.h. */
+/* Calls VISIT for each entry of the map transit_lost. Fails with the errors of nfnetlink.h. */
 MUST_CHECK int transit_read(struct mnl_socket *socket,
                             void (*visit)(void *data, const struct lost_answer *lost), void *data,
                             struct error *error);

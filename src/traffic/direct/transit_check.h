@@ -1,23 +1,23 @@
-/* transit_check.h - the findings of a node that is the gateway of backends with direct return, and loses
- * their answers (direct/transit.h). All functions run on the loop. */
+/* transit_check.h - sets a finding when this node is the gateway of backends with direct return,
+ * and drops their replies (transit.h). All functions run on the loop. */
 #ifndef LBSTATE_TRAFFIC_TRANSIT_CHECK_H
 #define LBSTATE_TRAFFIC_TRANSIT_CHECK_H
 
 #include "traffic/core/vips.h"
 
-/* Private. */
+/* All members are private. */
 struct transit_check {
-    const struct vips *vips; /* NULL: it doesn't run. */
+    const struct vips *vips; /* NULL: the check is stopped. */
     uv_timer_t timer;
     struct mnl_socket *socket;
-    struct buffer losses; /* Of the last reading. */
+    struct buffer losses; /* Of struct dropped: the result of the last reading. */
     bool has_failed;
 };
 
-/* Reads the kernel's notes once a second while there is a direct record. VIPS is borrowed. */
+/* Calls transit_read() once a second while a record has direct return. VIPS is borrowed. */
 void transit_check_start(struct transit_check *check, uv_loop_t *loop, const struct vips *vips);
 
-/* CHECK may be zeroed. It must live until the loop has ended. */
+/* CHECK may be zeroed, and must stay allocated until the loop has ended. */
 void transit_check_stop(struct transit_check *check);
 
 #endif

@@ -4,13 +4,13 @@
 
 /* The kernel tries only some hundred ports for a flow, so clients fail before all are taken. */
 #define WARNING_PERCENT 80
-#define LASTING_PERCENT 70 /* A warning lasts down to this. */
+#define LASTING_PERCENT 70 /* An existing warning stays while the use is at least this high. */
 
-/* The growth counts from this use on. Below it, a short burst would warn. */
+/* From this use on, exhaustion within FORECAST_S warns, too. Below, short bursts would warn. */
 #define FORECAST_PERCENT 25
 #define FORECAST_S       30
 
-#define CALM_MS 30000 /* For so long a warning outlasts its cause. */
+#define CALM_MS 30000 /* How long a warning stays after its cause has ended. */
 
 #define TEXT_PAUSE_MS 10000
 
@@ -21,7 +21,7 @@ static bool is_near(const struct capacity_sample *sample, unsigned percent)
                                   sample->n_used + sample->growth * FORECAST_S >= sample->limit));
 }
 
-/* Keeps two digits. */
+/* Rounds N down to two significant digits. */
 static uint64_t round_down(uint64_t n)
 {
     uint64_t unit = 1;
@@ -32,7 +32,7 @@ static uint64_t round_down(uint64_t n)
     return n / unit * unit;
 }
 
-/* By more than a quarter, and more than small rates do by chance. */
+/* True: A and B differ by over a quarter, plus a margin for the noise in small rates. */
 static bool differs(uint64_t a, uint64_t b)
 {
     return MAX(a, b) > MIN(a, b) + MIN(a, b) / 4 + 20;

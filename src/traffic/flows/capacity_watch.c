@@ -10,33 +10,33 @@
 
 #define TICK_MS 1000
 
-/* Below so many flows no source ports can be short. */
+/* With fewer flows than this, source ports can't run out. */
 #define FEW_FLOWS (SOURCE_PORTS / 16)
 
-/* The totals take at most a fiftieth of a core, and the counts a thirtieth. */
-#define SAMPLE_PAUSE_MS     1500 /* So each second tick reads them. */
+/* Pauses are multiples of CPU time: samples take at most 1/50 of a core, and counts 1/30. */
+#define SAMPLE_PAUSE_MS     1500 /* So every second tick takes a sample. */
 #define SAMPLE_PAUSE_FACTOR 50
 #define COUNT_PAUSE_FACTOR  30
 
 #define WARNED_COUNT_PERIOD_MS 10000
 
-/* The address of a target, with the connections of all its ports and listen addresses. A counter may
- * vanish with its record, so a total may shrink. */
+/* One target address, with the connections of all its ports and listen addresses. A counter is
+ * deleted with its record, so a total may shrink. */
 struct watched_target {
     struct hash_entry entry;
     struct ip address;
-    bool is_listed; /* By the present reading, */
-    int64_t total;  /* with so many connections. */
+    bool is_listed; /* The latest reading of the counters has this target. */
+    int64_t total;  /* The target's connections in that reading. */
     int64_t sampled_total;
     uint64_t rate;
     int64_t counted_total;
-    uint64_t n_used; /* Of its fullest port, at the last count. */
+    uint64_t n_used; /* The source ports in use for the target's busiest port, at the last count. */
 };
 
 struct watched_port {
     struct hash_entry entry;
     struct port_use use;
-    bool is_listed; /* By the present count. */
+    bool is_listed; /* The current count has found flows for this port. */
     struct capacity capacity;
 };
 
@@ -84,7 +84,7 @@ static void add_total(struct capacity_watch *watch, const struct ip *ip, int64_t
     target->total += n;
 }
 
-/* A default target has no counter. It has got what the other targets of its address haven't. */
+/* A default target has no counter. Its total is the listen address' minus the other targets'. */
 static void add_count(struct capacity_watch *watch, const struct count *count)
 {
     const bool is_target = count->key.set == SET_SENT_PORTS || count->key.set == SET_SENT_HOSTS;
@@ -100,7 +100,7 @@ static void add_count(struct capacity_watch *watch, const struct count *count)
     }
 }
 
-/* Gives each target its total in COUNTS, and forgets the others. */
+/* Sets each target's total from COUNTS, and forgets the targets that COUNTS lacks. */
 static void take_totals(struct capacity_watch *watch, const struct counts *counts)
 {
     struct watched_target *next;
@@ -149,7 +149,7 @@ static void take_port(struct capacity_watch *watch, const struct port_use *use, 
     capacity_add_sample(&port->capacity, &sample, now_ms);
 }
 
-/* A port without flows stays until its warning has ended. */
+/* Updates the watched ports from COUNTS. A port without flows is kept until its warning ends. */
 static void take_ports(struct capacity_watch *watch, const struct counts *counts, uint64_t now_ms)
 {
     struct watched_port *next;
@@ -196,7 +196,7 @@ static void warn_of_port(const struct vip *vip, const struct watched_port *port)
                                        : ""));
 }
 
-/* An address has one finding, for the first of its ports. */
+/* Sets and clears the findings. A listen address gets one, for its first port that warns. */
 static void report_ports(struct capacity_watch *watch)
 {
     const struct ip *before = (const void *)watch->warned.data;
@@ -222,7 +222,7 @@ static void report_ports(struct capacity_watch *watch)
     watch->warned = warned;
 }
 
-/* The counters log a failure, and may answer with a reading that is known already. */
+/* counters.c has logged any FAILURE. COUNTS may be a cached reading that this watch has seen. */
 static void on_counted(void *data, const struct counts *counts, const char *failure)
 {
     struct capacity_watch *watch = data;
@@ -304,12 +304,12 @@ static void judge_table(struct capacity_watch *watch, long size, long n_flows, u
         .limit = (uint64_t)MAX(size, 0), .n_used = (uint64_t)MAX(n_flows, 0), .rate = watch->rate};
     struct findings *findings = watch->vips->findings;
 
-    /* A new size is the remedy, so the warning doesn't outlast it. */
+    /* Changing nf_conntrack_max is the remedy, so a new size ends the warning at once. */
     if (size != watch->table_size) {
         watch->table_size = size;
         watch->table = (struct capacity){0};
     }
-    /* A new warning waits for the rate that it names. */
+    /* The warning's text has the connection rate, so a new warning waits for the rate. */
     if (watch->has_rate || watch->table.warns) {
         capacity_add_sample(&watch->table, &sample, now_ms);
     }
@@ -329,7 +329,7 @@ static void on_tick(uv_timer_t *timer)
     const long n_flows = sysctl_read("netfilter/nf_conntrack_count");
     const uint64_t now_ms = get_now_ms();
 
-    /* The warning of a small table needs the rate, too. */
+    /* A small conntrack table is sampled from a quarter full: its warning needs the rate. */
     if (n_flows >= 0 && n_flows < (size > 0 ? MIN(size / 4, FEW_FLOWS) : FEW_FLOWS)) {
         forget_counts(watch, now_ms);
     } else if (!watch->reads_totals && now_ms >= watch->next_sample_ms) {

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* For each millisecond of CPU time beyond QUICK_MS, a reading is kept for KEEP_FACTOR. */
+/* A reading is cached for KEEP_FACTOR times the CPU time that it took beyond QUICK_MS. */
 #define QUICK_MS    50
 #define KEEP_FACTOR 9
 
@@ -46,7 +46,7 @@ static void add_count(void *data, const struct element *element, uint64_t n_pack
     buffer_append(data, &count, sizeof count);
 }
 
-/* A service with direct return has each counter in both tables. */
+/* A service with direct return has each counter in both nftables tables. Merges each such pair. */
 static void add_direct_totals(struct counts *counts)
 {
     size_t n = 0;
@@ -110,7 +110,7 @@ static int read_totals(struct counters *counters, struct error *error)
     return ERROR_NONE;
 }
 
-/* Finds the counter of FLOW as the rules do. */
+/* Adds FLOW to its target's count, which is looked up as in the rules: by port, then by host. */
 static bool count_flow(void *data, const struct flow *flow)
 {
     const struct element port = {.address = flow->address,

@@ -1,8 +1,8 @@
-/* counters.h - reads the counters of the nftables table, and counts the open connections and the source
- * ports of each target. The reading runs in libuv's thread pool; all functions and callbacks run on the loop.
+/* counters.h - reads the nftables counters, and counts the open connections and the source ports of
+ * each target. A reading runs in libuv's thread pool; functions and callbacks run on the loop.
  *
- * A reading passes over all flows of the node. So one runs at a time, requests share it, and a slow
- * one also serves later requests: slow readings take about a tenth of a CPU. */
+ * A reading dumps all flows of the node. So only one runs at a time, and waiting requests share it.
+ * A slow reading is cached for later requests, which limits readings to about a tenth of a core. */
 #ifndef LBSTATE_TRAFFIC_COUNTERS_H
 #define LBSTATE_TRAFFIC_COUNTERS_H
 
@@ -15,69 +15,68 @@
 #include <uv.h>
 
 struct count {
-    struct element key; /* Of a set that has counters. */
-    uint64_t n_total;   /* Connections since the kernel got the element. */
-    uint64_t n_open;    /* Only for targets. A UDP flow is open until it expires. */
+    struct element key; /* An element of an nftables set that has counters. */
+    uint64_t n_total;   /* Connections since the element was added. */
+    uint64_t n_open; /* Open connections; only for targets. A UDP flow is open until it expires. */
 };
 
 struct counts {
     struct count *all; /* In the order of elements_sort(), each key once. */
     size_t n;
     uint64_t read_ms;             /* When the reading began, on the monotonic clock. */
-    uint64_t cost_ms;             /* Its CPU time. */
-    const struct port_use *ports; /* As source_ports_finish() gives them. */
+    uint64_t cost_ms;             /* The CPU time of the reading. */
+    const struct port_use *ports; /* The result of source_ports_finish(). */
     size_t n_ports;
 };
 
-/* NULL: the kernel has no such element. */
+/* Returns the count of KEY, which COUNTS owns. NULL: the kernel has no such element. */
 const struct count *counts_find(const struct counts *counts, const struct element *key);
 
-/* Adds N_OPEN of OPEN to the count with its key, if there is one. */
+/* Adds OPEN->n_open to the count that has OPEN->key, if there is such a count. */
 void counts_add_open(struct counts *counts, const struct count *open);
 
-/* Embedded in its owner. */
+/* The caller owns the request, which must stay valid until DONE is called. */
 struct counters_request {
     void *data;
-    /* Exactly one of COUNTS and FAILURE isn't NULL. Both are valid during the call. */
+    /* Gets either COUNTS or the message FAILURE; the other is NULL. Valid only during the call. */
     void (*done)(void *data, const struct counts *counts, const char *failure);
 
     struct queue link; /* Private. */
 };
 
 struct counters {
-    /* Set by the owner; may be NULL. It adds the connections that aren't tracked to each reading. */
+    /* Set by the owner; may be NULL. Adds the connections that conntrack lacks to each reading. */
     void (*add_open)(void *data, struct counts *counts);
     void *data;
-    bool skips_flows; /* Set by the owner. The readings have only the totals. */
-    bool
-        skips_half_closed; /* Set by the owner. A connection that its target has closed isn't open. */
-    /* Set by the owner; may be NULL. The readings have only the targets of NAT, the open connections in this
-     * scope, and no source ports. It must not change during a reading. */
+    bool skips_flows;       /* Set by the owner. Readings dump no flows, and have only N_TOTAL. */
+    bool skips_half_closed; /* Set by the owner. A target's FIN ends a connection. */
+    /* Set by the owner; may be NULL. Limits readings to the counters of NAT targets and to the open
+     * connections in SCOPE, without source ports. Must not change during a reading. */
     const struct flows_scope *scope;
 
     /* Private. */
     uv_loop_t *loop;
-    struct queue waiting; /* For the next reading. */
-    struct queue served;  /* By the running one. */
+    struct queue waiting; /* The requests for the next reading. */
+    struct queue served;  /* The requests that the running reading will answer. */
     uint64_t kept_until_ms;
     bool has_failed;
     bool is_running;
 
-    /* While a reading runs, its thread owns these. */
+    /* While a reading runs, the worker thread owns the members below. */
     uv_work_t work;
     struct buffer buffer;
     struct source_ports source_ports;
     struct buffer ports;
-    struct counts counts; /* In BUFFER and PORTS. */
+    struct counts counts; /* Points into BUFFER and PORTS. */
     struct error error;
 };
 
 void counters_init(struct counters *counters, uv_loop_t *loop);
 
-/* No request may be left. A request keeps the loop running. */
+/* All requests must be done. A pending request keeps the loop running. */
 void counters_close(struct counters *counters);
 
-/* Calls DONE once, maybe before it returns. */
+/* Calls REQUEST->done once: before returning, if a cached reading serves the request. */
 void counters_read(struct counters *counters, struct counters_request *request);
 
 #endif

@@ -6,7 +6,7 @@
 
 #define LASTING_S 3600
 
-/* The kernel rounds the time that a flow has left down to seconds. */
+/* The tolerance for a flow's expiry: the kernel rounds the remaining time down to seconds. */
 #define EXPIRY_ERROR_MS 1500
 
 struct connection {
@@ -14,8 +14,8 @@ struct connection {
     uint16_t client_port;
     uint16_t port;
     bool has_answered;
-    unsigned n_probes;  /* To the client alone, since the flow's last packet. */
-    uint64_t expiry_ms; /* At the first of these. */
+    unsigned n_probes;  /* The probes sent only to the client since the flow's last packet. */
+    uint64_t expiry_ms; /* The flow's expiry at the first of those probes. */
     uint64_t due_ms;
 };
 
@@ -37,14 +37,14 @@ void drain_probes_close(struct drain_probes *probes)
     buffer_close(&probes->seen);
 }
 
-/* False: FLOW is meant to expire when it is idle, which the answers to repeated probes would prevent. */
+/* False: FLOW should expire when idle, so probes aren't repeated: their answers would renew it. */
 static bool is_lasting(const struct service *service, const struct flow *flow)
 {
     return flow->left_s > LASTING_S && (service->idle_timeout_s == 0 ||
                                         flow->left_s > idle_timeout_round(service->idle_timeout_s));
 }
 
-/* True: the client gets a probe now. A packet may also shorten the timeout, if it has data. */
+/* True: the client is due for a probe. Any change of expiry shows a packet; data may shorten it. */
 static bool advance(struct connection *connection, const struct service *service,
                     const struct flow *flow, uint64_t now_ms)
 {
@@ -92,7 +92,7 @@ bool drain_probes_visit(struct drain_probes *probes, const struct service *servi
         connection.due_ms = now_ms + (uint64_t)period_s * 1000;
     }
     buffer_append(&probes->seen, &connection, sizeof connection);
-    /* The latest probe has had no time for its answer. */
+    /* Not >=, because the latest probe has had no time for an answer. */
     return connection.n_probes > DRAIN_PROBES_UNANSWERED;
 }
 

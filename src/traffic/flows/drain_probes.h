@@ -1,14 +1,13 @@
-/* drain_probes.h - asks the ends of a draining backend's connections whether they still have them, and finds
- * the clients that have vanished.
+/* drain_probes.h - probes the connections of a draining backend, to end those that one side has
+ * lost, and to find clients that have vanished. Pure functions.
  *
- * A probe is that of resets.h, for a flow that stays. An end that has the connection acknowledges, and
- * that passes the flow. An end that has lost the connection answers this with a reset, which ends the flow.
+ * A probe is the SYN-ACK of resets.h, but the flow isn't deleted. A side that has the connection
+ * answers with an ACK, which the flow carries to the other side. If the other side has lost the
+ * connection, it answers with a reset, which ends the flow.
  *
- * The kernel doesn't tell who has sent a packet. But each packet restarts the flow's timeout. So only the
- * first probe also goes to the backend, and a flow whose expiry then stays the same has a silent client.
- * That flow isn't deleted: a firewall that checks sequence numbers drops the probes of a live connection.
- *
- * Pure functions. */
+ * Conntrack doesn't tell who sent a packet, but each packet restarts the flow's timeout. So only
+ * the first probe also goes to the backend. If the flow's expiry then stays the same, the client is
+ * silent. The flow still stays: a firewall that checks sequence numbers drops probes, too. */
 #ifndef LBSTATE_TRAFFIC_DRAIN_PROBES_H
 #define LBSTATE_TRAFFIC_DRAIN_PROBES_H
 
@@ -16,25 +15,25 @@
 
 #define DRAIN_PROBES_PERIOD_S 20
 
-/* A client has vanished after so many unanswered probes in a row. It is the default of TCP keepalive. */
+/* A client has vanished after this many unanswered probes in a row, as with TCP keepalive. */
 #define DRAIN_PROBES_UNANSWERED 9
 
-/* The probed connections of one listen address. Zero it. */
+/* The probed connections of one listen address. A zeroed struct is empty. */
 struct drain_probes {
-    struct buffer known; /* What the last complete sweep has seen, sorted. */
-    struct buffer seen;  /* By the running sweep. */
+    struct buffer known; /* The connections that the last complete sweep saw, sorted. */
+    struct buffer seen;  /* The connections that the running sweep has seen so far. */
 };
 
 void drain_probes_close(struct drain_probes *probes);
 
-/* A sweep calls this for each flow of the address, which it has read at NOW_MS. If a probe is due, this
- * appends a struct flow for resets_provoke() to OUT. True: the client has vanished. SERVICE may be NULL. */
+/* A sweep calls this for each FLOW of the address, read at NOW_MS. If a probe is due, appends a
+ * struct flow for resets_provoke() to OUT. True: the client has vanished. SERVICE may be NULL. */
 bool drain_probes_visit(struct drain_probes *probes, const struct service *service,
                         const struct flow *flow, uint64_t now_ms, uint32_t period_s,
                         struct buffer *out);
 
-/* Ends a sweep. One that IS_COMPLETE has visited all flows, so the others are forgotten. Any other sweep is
- * itself forgotten, and so is one that lacked memory. */
+/* Ends a sweep. If it IS_COMPLETE, the connections that it didn't visit are forgotten. The results
+ * of an incomplete sweep, or of one that ran out of memory, are discarded. */
 void drain_probes_finish(struct drain_probes *probes, bool is_complete);
 
 #endif

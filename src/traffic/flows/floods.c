@@ -10,24 +10,24 @@
 
 #define TICK_MS 200
 
-/* The last flows of a flood are too young to be deleted when its drops end. */
+/* Passes go on for this long after the last drop, when a flood's last flows are still too young. */
 #define AFTERMATH_MS 2000
 
-/* Drops have other causes, too. Passes that free nothing then take at most a tenth of a CPU.
- * With many flows that pause lasts for seconds, so a new flood ends it. */
+/* Drops have other causes than floods, too. So a pass that frees nothing is followed by a pause of
+ * this many times its duration. That pause can last for seconds, so a new flood ends it. */
 #define IDLE_PAUSE_FACTOR 9
 
-/* So many young ones will give a later pass something to free. */
+/* This many young half-open flows, or new flows, indicate a flood, and cancel the pause. */
 #define FLOOD_FLOWS_MIN 10000
 
 #define LOG_PAUSE_MS 60000
 
-/* While it runs, the thread owns it. */
+/* One pass over the conntrack table. The worker thread owns the struct while the pass runs. */
 struct pass {
     uv_work_t work;
     uint64_t start_ms;
     struct elements held;
-    uint32_t syn_sent_s; /* The timeouts that a packet gives a flow. */
+    uint32_t syn_sent_s; /* The host's conntrack timeouts for the two half-open states. */
     uint32_t syn_received_s;
     size_t n_young;
     size_t n_deleted;
@@ -39,16 +39,16 @@ struct floods {
     struct mnl_socket *socket;
     bool has_count;
     uint32_t n_drops;
-    uint64_t until_ms;  /* Passes follow each other until one starts after it, */
-    uint64_t rested_ms; /* but none starts before this time, */
-    long flood_flows;   /* unless the table has grown to so many flows. */
-    uint64_t quiet_ms;  /* Nothing is logged before it. */
+    uint64_t until_ms;  /* Passes repeat until one has started after this time. */
+    uint64_t rested_ms; /* No pass starts before this time, unless the table reaches FLOOD_FLOWS. */
+    long flood_flows;   /* The number of flows that indicates a new flood. */
+    uint64_t quiet_ms;  /* Nothing is logged before this time. */
     bool is_running;
     bool is_closing;
     struct pass pass;
 };
 
-/* Without /proc/sys it returns FALLBACK_S, the kernel's default. */
+/* Returns the conntrack timeout of a TCP STATE, or FALLBACK_S if the sysctl can't be read. */
 static uint32_t read_timeout(const char *state, uint32_t fallback_s)
 {
     long timeout_s = sysctl_read("netfilter/nf_conntrack_tcp_timeout_%s", state);
@@ -56,7 +56,7 @@ static uint32_t read_timeout(const char *state, uint32_t fallback_s)
     return timeout_s < 0 ? fallback_s : (uint32_t)timeout_s;
 }
 
-/* -1: it is unknown. */
+/* Returns the number of conntrack entries, or -1 if the sysctl can't be read. */
 static long count_flows(void)
 {
     return sysctl_read("netfilter/nf_conntrack_count");
@@ -71,7 +71,7 @@ static bool keeps_flow(void *data, const struct flow *flow)
         !elements_have_address(&pass->held, &flow->address)) {
         return true;
     }
-    /* The kernel rounds the time that is left down. */
+    /* Spare a flow with a packet in the last second. The kernel rounds LEFT_S down. */
     if (flow->left_s + 1 >= timeout_s) {
         pass->n_young++;
         return true;

@@ -15,30 +15,30 @@
 #include <sys/param.h>
 
 #define TICK_MS      250
-#define SLOW_TICK_MS 1000 /* Without conntrackd. */
+#define SLOW_TICK_MS 1000 /* The tick while conntrackd doesn't run. */
 
 #define REPORTS_PER_TIMEOUT 4
 
-/* A flow with unacknowledged data has at most 300 s left, and its copy then gets no more. */
+/* The longest time between reports: a flow with unacknowledged data, or its copy, lasts 300 s. */
 #define PERIOD_MAX_MS 30000
 
-/* For TCP without an idle timeout, whose flows last for days. */
+/* The longest time between reports for TCP without an idle timeout, whose flows last for days. */
 #define LASTING_PERIOD_MAX_MS 3600000
 
-/* At most 10,000 reports a second. A burst would overflow conntrackd's sockets, and new flows would be
- * lost with it. */
+/* At most 10,000 reports a second. A burst would overflow conntrackd's sockets, and conntrackd
+ * would then lose the events of new flows, too. */
 #define BURST_REPORTS  100
 #define BURST_PAUSE_MS 10
 
-/* Passes take at most a tenth of a core. */
+/* The pause after a pass, as a multiple of its CPU time: passes take at most a tenth of a core. */
 #define REST_FACTOR 9
 
-/* An address, and its flows that a pass reports. */
+/* A listen address, and which kinds of its flows a pass reports. */
 struct due {
-    struct ip address; /* First, for compare(). */
+    struct ip address; /* Must be first: compare() takes the struct for an address. */
     bool has_udp;
     bool has_tcp;
-    bool has_lasting_tcp; /* Only the flows that have over half of the host's timeout left. */
+    bool has_lasting_tcp; /* The TCP flows that have over half of the host's timeout left. */
     atomic_bool is_cancelled;
 };
 
@@ -56,14 +56,14 @@ static bool includes(const struct flow_copies *copies, const struct due *due,
                      const struct flow *flow)
 {
     if (flow->protocol != IPPROTO_TCP) {
-        /* IS_OPEN would leave out the sessions of clients that have a port of trial_mark.h. */
+        /* Ignore is_open: it is false for UDP clients that happen to use a port of trial_mark.h. */
         return due->has_udp && flow->protocol == IPPROTO_UDP;
     }
     return flow->is_open &&
            (due->has_tcp || (due->has_lasting_tcp && flow->left_s > copies->established_s / 2));
 }
 
-/* Runs in the thread. */
+/* Runs in the worker thread, which it slows down to the rate that BURST_REPORTS sets. */
 static bool reports_flow(void *data, const struct flow *flow)
 {
     struct flow_copies *copies = data;
@@ -117,7 +117,7 @@ static void finish_pass(uv_work_t *work, int status)
     buffer_close(&copies->addresses);
 }
 
-/* NULL: VIP has no flows to report. VIP may be NULL. */
+/* Returns the service of VIP if this node must report its flows, else NULL. VIP may be NULL. */
 static const struct service *get_service(const struct vip *vip)
 {
     const struct service *service =
@@ -142,7 +142,7 @@ static uint32_t read_timeout(const char *name, uint32_t default_s)
     return timeout_s < 0 ? default_s : (uint32_t)timeout_s;
 }
 
-/* A flow keeps the idle timeout with which it began. So the shortest one that VIP has had counts. */
+/* A flow keeps the idle timeout with which it began, so remember the shortest that VIP has had. */
 static void note_idle_timeout(const struct vip *vip, const struct service *service)
 {
     if (service->idle_timeout_s != 0) {
@@ -180,8 +180,8 @@ static void list_addresses(struct flow_copies *copies)
     copies->listed_ms = uv_now(copies->timer.loop);
 }
 
-/* After a move, this node's flows are outdated, and must not replace those of the new holder. The pass goes
- * on for the other addresses. */
+/* Stops the running pass from reporting addresses that this node no longer holds. Their flows are
+ * outdated, and must not replace those of the new holder. */
 static void cancel_lost_addresses(struct flow_copies *copies)
 {
     struct due *all = (void *)copies->addresses.data;

@@ -14,14 +14,14 @@
 
 enum change { CHANGE_DELETE, CHANGE_LOOSEN, CHANGE_NOTHING };
 
-/* Each function may be NULL. */
+/* The callbacks for one dump of the flows. Each callback may be NULL. */
 struct filter {
     bool (*keeps)(void *data, const struct flow *flow);
     bool (*loosens)(void *data, const struct flow *flow);
     bool (*reports)(void *data, const struct flow *flow);
     void *data;
-    struct mnl_socket *deleter; /* The other socket is busy with the reading. */
-    struct error *error;        /* The first one. */
+    struct mnl_socket *deleter; /* For changes, because the dump occupies the other socket. */
+    struct error *error;        /* The first error of the dump's callbacks. */
 };
 
 static struct ip get_address(const struct nf_conntrack *entry, enum nf_conntrack_attr ipv4,
@@ -69,7 +69,7 @@ static struct flow get_flow(const struct nf_conntrack *entry)
 static void put_liberal_flags(struct nlmsghdr *request)
 {
     const uint8_t flags[] = {IP_CT_TCP_FLAG_BE_LIBERAL,
-                             IP_CT_TCP_FLAG_BE_LIBERAL}; /* And their mask. */
+                             IP_CT_TCP_FLAG_BE_LIBERAL}; /* Value and mask. */
     struct nlattr *info = mnl_attr_nest_start(request, CTA_PROTOINFO);
     struct nlattr *tcp = mnl_attr_nest_start(request, CTA_PROTOINFO_TCP);
 
@@ -79,8 +79,8 @@ static void put_liberal_flags(struct nlmsghdr *request)
     mnl_attr_nest_end(request, info);
 }
 
-/* The id saves a new flow that has the same tuple from deletion. The kernel reports even a change of
- * nothing. */
+/* Applies CHANGE to the flow in MESSAGE. CTA_ID protects a newer flow with the same tuple from
+ * deletion. CHANGE_NOTHING is an empty update, for which the kernel still sends an event. */
 static void change_flow(struct filter *filter, const struct nlmsghdr *message, enum change change)
 {
     const bool deletes = change == CHANGE_DELETE;
@@ -159,7 +159,7 @@ static int dump(unsigned type, void (*on_message)(void *data, const struct nlmsg
     return code;
 }
 
-/* Linux 6.1 inverts the comparison of IPv6 addresses in a filter, so only their family is selected. */
+/* Linux 6.1 inverts a filter's comparison of IPv6 addresses, so IPv6 is selected as a whole. */
 void flows_scope_add(struct flows_scope *scope, const struct ip *address)
 {
     if (address->family == 6) {
@@ -185,7 +185,7 @@ static void put_destination_filter(struct nlmsghdr *request, const struct ip *ip
     mnl_attr_nest_end(request, part);
 }
 
-/* IPV4 is the flows' destination, or NULL. */
+/* Dumps the flows of FAMILY through FILTER. If IPV4 isn't NULL, only flows to that address. */
 static int read_flows(struct mnl_socket *socket, uint8_t family, const struct ip *ipv4,
                       struct filter *filter, struct error *error)
 {
@@ -262,7 +262,7 @@ static void put_tuple(struct nlmsghdr *request, const struct flow *key)
     mnl_attr_nest_end(request, tuple);
 }
 
-/* A flow that doesn't exist is no error. */
+/* Passes the flow with the tuple of KEY through FILTER. A missing flow is no error. */
 static int look_up(struct mnl_socket *socket, const struct flow *key, struct filter *filter,
                    struct error *error)
 {

@@ -25,14 +25,14 @@ struct end {
     uint16_t port;
 };
 
-/* The ends of a flow's replies. */
+/* The reply tuple of a flow. */
 struct tuple {
     bool is_ipv4;
     struct end source;
     struct end destination;
 };
 
-/* Each field of a key is padded to four bytes. */
+/* Appends the tuple in ELEMENT to the buffer DATA. nftables pads each field of a key to 4 bytes. */
 static void collect(void *data, const struct raw_element *element)
 {
     struct tuple tuple = {.is_ipv4 = element->family == 4};
@@ -49,7 +49,7 @@ static void collect(void *data, const struct raw_element *element)
     buffer_append(data, &tuple, sizeof tuple);
 }
 
-/* It succeeds also if the flow is gone. */
+/* A flow that is gone already is no error. */
 static int delete_flow(struct mnl_socket *socket, const struct tuple *tuple, struct error *error)
 {
     alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];

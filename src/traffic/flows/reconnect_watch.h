@@ -1,7 +1,7 @@
-/* reconnect_watch.h - deletes the flows that the rules of reconnects.h have noted.
+/* reconnect_watch.h - deletes the flows that reconnects.nft has put into RECONNECTS_SET.
  *
- * It names each flow to the kernel, so its cost doesn't grow with the node's other flows. All of it runs
- * on the loop. */
+ * Each flow is deleted by its tuple, so the cost doesn't grow with the node's other flows.
+ * Everything runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_RECONNECT_WATCH_H
 #define LBSTATE_TRAFFIC_RECONNECT_WATCH_H
 
@@ -11,11 +11,11 @@
 
 struct reconnect_watch;
 
-/* Errors of nfnetlink.h. */
+/* Starts polling the set. ERROR_NO_MEMORY, or an error of nfnetlink_open(). */
 MUST_CHECK int reconnect_watch_open(uv_loop_t *loop, struct reconnect_watch **ret_watch,
                                     struct error *error);
 
-/* The loop frees the memory. WATCH may be NULL. */
+/* Stops polling. WATCH may be NULL, and is freed later by the loop. */
 void reconnect_watch_close(struct reconnect_watch *watch);
 
 #endif

@@ -18,14 +18,14 @@ static void put_16(uint8_t *out, uint32_t value)
     out[1] = (uint8_t)value;
 }
 
-/* Returns the size of the packet in OUT, which is zeroed. The kernel completes an IPv4 header. */
+/* Writes a SYN-ACK to the zeroed OUT, and returns its size. The kernel completes an IPv4 header. */
 static size_t write_packet(uint8_t *out, const struct probe_target *from,
                            const struct probe_target *to)
 {
     bool is_ipv4 = to->address.family == 4;
     size_t address_size = is_ipv4 ? 4 : 16;
     uint8_t *segment = out + (is_ipv4 ? IPV4_HEADER_SIZE : IPV6_HEADER_SIZE);
-    uint8_t *addresses = segment - 2 * address_size; /* They end both headers. */
+    uint8_t *addresses = segment - 2 * address_size; /* The last fields of either IP header. */
 
     if (is_ipv4) {
         out[0] = 0x45;
@@ -74,7 +74,7 @@ static int provoke_family(int family, const struct flow *flows, size_t n_flows, 
             if (fd < 0) {
                 return error_errno(error, ERROR_IO, errno, "Can't open a socket for resets");
             }
-            (void)probe_socket_enlarge(fd); /* Else only a dead backend's queue is shorter. */
+            (void)probe_socket_enlarge(fd); /* Optional. Packets waiting for ARP take room. */
         }
         provoke(fd, (struct probe_target){flow->address, flow->port},
                 (struct probe_target){flow->client, flow->client_port});

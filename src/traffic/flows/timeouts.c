@@ -10,12 +10,12 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* A backend with Linux keeps a closed connection for 60 s, and its timer may be late. Until then it
- * refuses most SYNs of other clients from the same source port. */
+/* A Linux backend keeps a connection in TIME_WAIT for 60 s, and its timer may be late. Until then
+ * it refuses most SYNs from that source port, so the flow must keep the port from other clients. */
 #define TIME_WAIT_S 63
 
-/* Resolvers wait 5 s for an answer. The kernel takes a flow for replied only if it has packets after
- * two seconds, so this time must hold for unanswered queries, too. */
+/* The timeout of DNS flows. Resolvers wait 5 s for an answer. The kernel uses the timeout `replied`
+ * only for a flow with packets after two seconds, so DNS_S replaces `unreplied`, too. */
 #define DNS_S 6
 
 enum state {
@@ -29,15 +29,15 @@ enum state {
     STATE_CLOSE,
     STATE_RETRANS,
     STATE_UNACK,
-    STATE_UNREPLIED, /* The last two are those of UDP. */
+    STATE_UNREPLIED, /* This state and the next belong to UDP. */
     STATE_REPLIED,
 };
 
 static_assert(STATE_REPLIED + 1 == TIMEOUTS_N_STATES, "each state has a time");
 
 static const struct {
-    const char *name;   /* In nft's syntax. */
-    const char *sysctl; /* After "nf_conntrack_". */
+    const char *name;   /* The state's name in nft's syntax. */
+    const char *sysctl; /* The sysctl's name after "nf_conntrack_". */
     uint32_t default_s;
 } states[TIMEOUTS_N_STATES] = {
     [STATE_SYN_SENT] = {"syn_sent", "tcp_timeout_syn_sent", 120},
@@ -54,15 +54,15 @@ static const struct {
     [STATE_REPLIED] = {"replied", "udp_timeout_stream", 120},
 };
 
-/* The flows that an object is for. */
+/* The kinds of flows that have their own `ct timeout` objects. */
 enum kind { KIND_TCP, KIND_DNS, KIND_UDP };
 
 static const char *const kind_names[] = {"tcp", "dns", "udp"};
 
-/* One object. Only the times from FIRST to LAST count. */
+/* One `ct timeout` object. Only the states from FIRST to LAST apply to its protocol. */
 struct policy {
     enum kind kind;
-    uint32_t idle_s; /* 0: none. */
+    uint32_t idle_s; /* The idle timeout. 0: the host's timeouts apply. */
     enum state first;
     enum state last;
     uint32_t times_s[TIMEOUTS_N_STATES];
@@ -100,10 +100,11 @@ static void shorten(struct policy *policy, enum state state, uint32_t max_s)
     policy->times_s[state] = MIN(policy->times_s[state], max_s);
 }
 
-/* A single exchange of UDP gets no longer time, so that a key that is meant for TCP takes no ports.
+/* Applies the idle timeout to POLICY. The state `unreplied` is never lengthened, so that a long
+ * timeout that is meant for TCP doesn't make single UDP exchanges hold source ports.
  *
- * nft lists only the times that differ from its defaults, and can't load a policy without any. So a
- * saved ruleset needs a difference. */
+ * nft omits default times from a listing, and can't load an empty policy. So `replied` gets one
+ * second more if it equals the default, which keeps a saved ruleset loadable. */
 static void apply_idle(struct policy *policy)
 {
     const uint32_t idle_s = policy->idle_s;

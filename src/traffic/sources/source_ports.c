@@ -45,7 +45,7 @@ void source_ports_add(struct source_ports *ports, const struct flow *flow)
     }
     port->use.n_used++;
     port->use.n_lasting += flow->left_s > SOURCE_PORTS_BRIEF_S;
-    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the table has the port. */
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the hash table owns PORT. */
 }
 
 static int compare_fullest_first(const void *left, const void *right)
@@ -64,7 +64,7 @@ static int compare_keys_first(const void *left, const void *right)
     return order != 0 ? order : compare_fullest_first(left, right);
 }
 
-/* Returns how many of the N USES stay. */
+/* Keeps each key's busiest target port, sorts by falling use, and returns how many USES stay. */
 static size_t keep_fullest(struct port_use *uses, size_t n)
 {
     size_t n_kept = 0;

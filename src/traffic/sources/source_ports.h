@@ -1,8 +1,8 @@
-/* source_ports.h - counts the source ports that translated flows take. Pure functions.
+/* source_ports.h - counts the source ports that flows with SNAT occupy. Pure functions.
  *
  * The flows from one source address to one port of a target need different source ports, whichever
- * listen address they have. A closed flow keeps its port until it expires. A flow that keeps its client's
- * address takes none of the node's ports. */
+ * listen address they have. A closed flow keeps its port until it expires. A flow that keeps its
+ * client's address as the source occupies no port of the node. */
 #ifndef LBSTATE_TRAFFIC_SOURCE_PORTS_H
 #define LBSTATE_TRAFFIC_SOURCE_PORTS_H
 
@@ -13,26 +13,26 @@
 
 #define SOURCE_PORTS_LISTED_MAX 1000
 
-/* A flow that expires within this time, as after a reset, soon gives its port back. */
+/* A flow that expires within this time, as after a reset, is left out of n_lasting below. */
 #define SOURCE_PORTS_BRIEF_S 10
 
-/* There is no padding. */
+/* Compared byte by byte, so the struct must have no padding. */
 struct port_key {
     struct ip source;
     struct ip target;
     uint32_t protocol;
 };
 
-/* The source ports for the port of a target that has the most flows. */
+/* The use of source ports for one KEY, at the target port that has the most flows. */
 struct port_use {
     struct port_key key;
-    uint32_t target_port; /* It follows KEY, so that both together are a key, too. */
-    struct ip address;    /* The lowest listen address of the flows. */
+    uint32_t target_port; /* Directly after KEY, because both together form a hash key. */
+    struct ip address;    /* The lowest listen address among the flows. */
     uint32_t n_used;
-    uint32_t n_lasting; /* Those of N_USED whose flows aren't brief. */
+    uint32_t n_lasting; /* The flows of N_USED that have more than SOURCE_PORTS_BRIEF_S left. */
 };
 
-/* A zeroed one is empty. All members are private. */
+/* The counts of one dump of the flows. A zeroed struct is empty. All members are private. */
 struct source_ports {
     struct hash_table ports;
     bool has_failed;
@@ -40,8 +40,8 @@ struct source_ports {
 
 void source_ports_add(struct source_ports *ports, const struct flow *flow);
 
-/* Fills OUT, which is empty, with a struct port_use for each key: the fullest first, and at most
- * SOURCE_PORTS_LISTED_MAX. Leaves PORTS empty. False: memory was short, now or for a flow. */
+/* Fills the empty buffer OUT with a struct port_use for each key, by falling N_USED, up to
+ * SOURCE_PORTS_LISTED_MAX. Empties PORTS. False: out of memory, here or in source_ports_add(). */
 MUST_CHECK bool source_ports_finish(struct source_ports *ports, struct buffer *out);
 
 #endif

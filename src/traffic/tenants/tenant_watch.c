@@ -11,22 +11,22 @@
 
 #define TICK_MS 200
 
-/* Counts take at most a tenth of a core, unless the table is filling up. */
+/* The pause after a count, as a multiple of its CPU time. A table that fills up ends the pause. */
 #define REST_FACTOR 9
 
 #define TRIMMED_PART 8
 
-/* The flows that an address loses in a pass. */
+/* Which flows of an address a pass over the conntrack table deletes. */
 enum trimming {
     TRIM_NONE,
     TRIM_CLOSED,
-    TRIM_OPEN /* The closed ones, and one in TRIMMED_PART of the others. */
+    TRIM_OPEN /* All closed flows, and one in TRIMMED_PART of the open flows. */
 };
 
 struct counted {
-    struct ip address; /* First, for compare(). */
+    struct ip address; /* Must be first: compare() takes the struct for an address. */
     uint64_t tenant;
-    size_t n_open; /* These two count the flows that the last pass has left. */
+    size_t n_open; /* N_OPEN and N_CLOSED count the flows that the last pass has kept. */
     size_t n_closed;
     enum trimming trimming;
 };
@@ -71,7 +71,7 @@ static bool keeps_flow(void *data, const struct flow *flow)
     return true;
 }
 
-/* Errors of flows_filter(). */
+/* Counts all flows, and deletes those that plan_trimming() chose. Fails as flows_filter() does. */
 static int run_pass(struct tenant_watch *watch)
 {
     struct counted *all = (void *)watch->addresses.data;
@@ -92,7 +92,7 @@ static void count_tenants(const struct tenant_watch *watch, struct usage_counts 
     }
 }
 
-/* Returns the tenant with the most flows. 0: none has more than N_FLOWS. */
+/* Returns the tenant with the most flows, or 0 if no tenant has more than N_FLOWS. */
 static uint64_t find_largest(const struct tenant_watch *watch, size_t n_flows)
 {
     struct usage_counts counts = {0};
@@ -110,7 +110,7 @@ static uint64_t find_largest(const struct tenant_watch *watch, size_t n_flows)
     return largest;
 }
 
-/* Chooses the flows that the next pass deletes. False: none. */
+/* Chooses the flows that the next pass deletes. False: no flow needs to be deleted. */
 static bool plan_trimming(struct tenant_watch *watch)
 {
     struct counted *all = (void *)watch->addresses.data;
@@ -132,7 +132,7 @@ static bool plan_trimming(struct tenant_watch *watch)
     needs_open = watch->n_assured - n_closed > n_usable && n_open > reserve;
     for (size_t i = 0; i < count_addresses(watch); i++) {
         if (all[i].tenant == tenant) {
-            /* The quiet addresses together have less than half of the open flows. */
+            /* Quiet: below half of the mean. Such addresses have under half of the open flows. */
             const bool is_quiet = 2 * all[i].n_open * n_in_use < n_open;
 
             all[i].trimming = needs_open && !is_quiet ? TRIM_OPEN : TRIM_CLOSED;
@@ -212,7 +212,7 @@ static void list_addresses(struct tenant_watch *watch)
     xalloc_check_buffer(&watch->addresses);
 }
 
-/* Begins a count if one is due. */
+/* Starts a count if one is due. The conntrack table has room for SIZE flows, and holds N_FLOWS. */
 static void watch_flows(struct tenant_watch *watch, size_t size, size_t n_flows)
 {
     const bool has_over_limit = watch->tenants->at[BOUND_FLOWS].table.n_entries > 0;
@@ -249,7 +249,7 @@ static void on_tick(uv_timer_t *timer)
         const long size = sysctl_read("netfilter/nf_conntrack_max");
         const long n_flows = sysctl_read("netfilter/nf_conntrack_count");
 
-        /* A size of 0 means no limit. */
+        /* nf_conntrack_max=0 means no limit. */
         if (size > 0 && n_flows >= 0) {
             watch_flows(watch, (size_t)size, (size_t)n_flows);
             return;

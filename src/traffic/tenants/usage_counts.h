@@ -1,8 +1,8 @@
-/* usage_counts.h - counts what each tenant has of something that all share, and says how much it may have.
+/* usage_counts.h - counts each tenant's use of a shared resource, and computes its quota. No I/O.
  *
- * To lbtrafficd a *tenant* is a network with traffic.targets in a project with restricted=true. A restricted
- * client can change neither key, and can name no target without the first one. A tenant's number is a hash of
- * the network's names, and is never 0. No I/O. */
+ * To lbtrafficd a *tenant* is a network with traffic.targets in a project with restricted=true. A
+ * restricted client can change neither key, and can't name targets without traffic.targets. A
+ * tenant's number is a hash of the network's names, and is never 0. */
 #ifndef LBSTATE_TRAFFIC_USAGE_COUNTS_H
 #define LBSTATE_TRAFFIC_USAGE_COUNTS_H
 
@@ -19,28 +19,28 @@ struct usage_counts_item {
     struct hash_entry entry; /* Private. */
 };
 
-/* A zeroed one is empty. */
+/* A map from a key, such as a tenant's number, to a count. A zeroed struct is empty. */
 struct usage_counts {
     struct hash_table table; /* Read-only: N_ENTRIES is the number of keys. */
 };
 
-/* Leaves USAGE_COUNTS empty. */
+/* Frees all counts. USAGE_COUNTS is then empty, and can be used again. */
 void usage_counts_close(struct usage_counts *usage_counts);
 
-/* Without memory the process ends (base/xalloc.h). */
+/* Adds N to the count of KEY. Without memory the process ends (base/xalloc.h). */
 void usage_counts_add(struct usage_counts *usage_counts, uint64_t key, size_t n);
 
-/* The count of KEY must be at least 1. */
+/* Subtracts 1 from the count of KEY, which must be at least 1. */
 void usage_counts_remove_one(struct usage_counts *usage_counts, uint64_t key);
 
 size_t usage_counts_get(const struct usage_counts *usage_counts, uint64_t key);
 
-/* Returns the count after COUNT, or the first one for NULL, in no order. NULL: there is none. */
+/* Iterates in no order: returns the item after COUNT, or the first item for NULL. NULL: no more. */
 const struct usage_counts_item *usage_counts_next(const struct usage_counts *usage_counts,
                                                   const struct usage_counts_item *count);
 
-/* Returns how many of SIZE places a tenant may have, while all users together have N_USED: as many as are
- * free, but at least one of USAGE_COUNTS_QUOTAS. So one tenant gets a half, two get a third each, and room is left. */
+/* Returns a tenant's quota in a table with N_USED of SIZE entries: the number of free entries, but
+ * at least SIZE / USAGE_COUNTS_QUOTAS. So one tenant can fill a half, and two a third each. */
 size_t usage_counts_bound(size_t size, size_t n_used);
 
 #endif
