@@ -7,9 +7,17 @@
 
 static enum balance read_method(const char *value)
 {
-    return strcmp(value, "single") == 0              ? BALANCE_SINGLE
-           : strcmp(value, "least-connections") == 0 ? BALANCE_LEAST_CONNECTIONS
-                                                     : BALANCE_RANDOM;
+    const char *word = BALANCE_WORDS;
+
+    for (enum balance method = 0; method < N_BALANCE_METHODS; method++) {
+        const size_t size = strcspn(word, " ");
+
+        if (strncmp(word, value, size) == 0 && value[size] == '\0') {
+            return method;
+        }
+        word += size + 1;
+    }
+    return BALANCE_RANDOM;
 }
 
 void balance_config_init(struct balance_config *config)

@@ -21,7 +21,9 @@
 #define AFFINITY_TIMEOUT_KEY   "traffic.affinity_timeout"
 #define AFFINITY_TIMEOUT_MAX_S 1000000
 
-enum balance { BALANCE_RANDOM, BALANCE_SINGLE, BALANCE_LEAST_CONNECTIONS };
+/* The values of BALANCE_KEY, in the same order. lbtrafficd has a row of functions for each. */
+#define BALANCE_WORDS "random single least-connections"
+enum balance { BALANCE_RANDOM, BALANCE_SINGLE, BALANCE_LEAST_CONNECTIONS, N_BALANCE_METHODS };
 
 struct balance_setting {
     const char *key;      /* BALANCE_KEY, or a port form of it. */

@@ -44,8 +44,8 @@ const struct config_rule keys_of_traffic[] = {
                                                   "with commas",
      .meaning = "Further source addresses for SNAT (a SNAT pool), each with source ports of its "
                 "own."},
-    {BALANCE_KEY, OF_LOAD_BALANCER, .words = "random single least-connections",
-     .hints = balance_hints, .fallback = "random",
+    {BALANCE_KEY, OF_LOAD_BALANCER, .words = BALANCE_WORDS, .hints = balance_hints,
+     .fallback = "random",
      .meaning = "Which backend gets a new connection: any by its weight (random), the same for all "
                 "clients until it fails or is drained (single), or more often one with few open "
                 "connections."},

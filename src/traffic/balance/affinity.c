@@ -4,8 +4,6 @@
  * then give up or take single slots. */
 #include "traffic/balance/affinity.h"
 
-#include "traffic/balance/slots.h"
-
 #include <assert.h>
 #include <sys/param.h>
 
@@ -30,7 +28,7 @@ struct share {
 };
 
 struct table {
-    const struct service *service;
+    const struct spread *spread;
     const struct service_port *port;
     uint32_t n_slots;
     uint32_t *owners;
@@ -147,7 +145,7 @@ static uint32_t find_winner(const struct table *table, uint32_t cell, enum candi
         /* 1 - x is below the logarithm, which most losers therefore don't need. */
         if ((~x >> 8) * best_weight >= limit ||
             (candidates == NOT_FULL && share->n_slots == share->most) ||
-            (candidates == USABLE && !service_target_gets_clients(table->service, target))) {
+            (candidates == USABLE && !spread_takes(table->spread, i))) {
             continue;
         }
         draw = negative_log(x);
@@ -220,8 +218,7 @@ static void replace_unusable(struct table *table)
         if (starts_cell(table, slot)) {
             winner = NOBODY;
         }
-        if (!service_target_gets_clients(table->service,
-                                         &table->port->targets[table->owners[slot]])) {
+        if (!spread_takes(table->spread, table->owners[slot])) {
             if (winner == NOBODY) {
                 winner = find_winner(table, cell_of(table, slot), USABLE);
             }
@@ -230,13 +227,13 @@ static void replace_unusable(struct table *table)
     }
 }
 
-void affinity_fill(const struct service *service, const struct service_port *port, uint32_t n_slots,
-                   uint32_t *out_targets)
+void affinity_fill(const struct spread *spread, uint32_t n_slots, uint32_t *out_targets)
 {
+    const struct service_port *port = &spread->port;
     struct table table; /* Not zeroed: few of its shares are used. */
 
     assert(port->n_targets > 0 && port->n_targets <= n_slots && n_slots <= SLOTS_MAX);
-    table.service = service;
+    table.spread = spread;
     table.port = port;
     table.n_slots = n_slots;
     table.owners = out_targets;

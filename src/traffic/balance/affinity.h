@@ -8,14 +8,13 @@
 #ifndef LBSTATE_TRAFFIC_AFFINITY_H
 #define LBSTATE_TRAFFIC_AFFINITY_H
 
-#include "traffic/catalog/service.h"
+#include "traffic/balance/slots.h"
 
 /* Returns how many slots PORT should have. That doesn't depend on the targets' states. */
 size_t affinity_count_slots(const struct service_port *port);
 
-/* Writes the index of a usable target for each slot. PORT has one. N_SLOTS is a power of two, at
+/* Writes the index of a usable target for each slot. SPREAD has one. N_SLOTS is a power of two, at
  * least the number of targets, and at most SLOTS_MAX. */
-void affinity_fill(const struct service *service, const struct service_port *port, uint32_t n_slots,
-                   uint32_t *out_targets);
+void affinity_fill(const struct spread *spread, uint32_t n_slots, uint32_t *out_targets);
 
 #endif

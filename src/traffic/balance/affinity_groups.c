@@ -1,7 +1,7 @@
 #include "traffic/balance/affinity_groups.h"
 
 #include "base/fnv.h"
-#include "traffic/health/diversion.h"
+#include "traffic/plan/diversion.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -79,33 +79,34 @@ static bool assign_ids(const struct service_port *port, uint32_t group, struct a
     return true;
 }
 
-static void mark_active(const struct service *service, const struct service_port *port,
+static void mark_active(const struct plan *plan, const struct service_port *port,
                         struct affinity_target *targets)
 {
-    const struct service_port in_use = service_port_in_use(service, port);
+    const bool uses_backups = plan_uses_backups(plan, port);
 
     for (size_t i = 0; i < port->n_targets; i++) {
         targets[i].is_active |= port->targets[i].state == TARGET_ACTIVE &&
-                                !service_target_has_error(service, &port->targets[i]) &&
-                                (!port->targets[i].is_backup || service_port_has_backups(&in_use));
+                                plan_condition(plan, &port->targets[i]) != CONDITION_ERROR &&
+                                (!port->targets[i].is_backup || uses_backups);
     }
 }
 
 /* False: out of memory. */
-static bool form_groups(struct affinity_groups *groups, const struct service *service)
+static bool form_groups(struct affinity_groups *groups, const struct plan *plan)
 {
     size_t first_ports[AFFINITY_GROUPS_MAX];
     uint32_t n_groups = 0;
     size_t n_translations = 0;
 
-    for (size_t i = 0; i < service->n_ports; i++) {
-        const struct service_port *port = &service->ports[i];
+    for (size_t i = 0; i < plan->service->n_ports; i++) {
+        const struct service_port *port = &plan->service->ports[i];
         uint32_t group = 0;
 
-        if (port->n_targets == 0 || !affinity_is_remembered(service, port)) {
+        if (port->n_targets == 0 || !affinity_is_remembered(plan->service, port)) {
             continue;
         }
-        while (group < n_groups && !have_same_hosts(&service->ports[first_ports[group]], port)) {
+        while (group < n_groups &&
+               !have_same_hosts(&plan->service->ports[first_ports[group]], port)) {
             group++;
         }
         n_translations += count_translations(port);
@@ -121,22 +122,17 @@ static bool form_groups(struct affinity_groups *groups, const struct service *se
             }
         }
         groups->of_port[i] = groups->of_port[first_ports[group]];
-        mark_active(service, port, groups->of_port[i]);
+        mark_active(plan, port, groups->of_port[i]);
     }
     return true;
 }
 
-bool affinity_groups_init(struct affinity_groups *groups, const struct service *service)
+bool affinity_groups_init(struct affinity_groups *groups, const struct plan *plan)
 {
-    size_t n_targets = 0;
-
-    for (size_t i = 0; i < service->n_ports; i++) {
-        n_targets += service->ports[i].n_targets;
-    }
     *groups = (struct affinity_groups){
-        .targets = calloc(n_targets + 1, sizeof(struct affinity_target)),
-        .of_port = calloc(service->n_ports + 1, sizeof(struct affinity_target *))};
-    if (groups->targets == NULL || groups->of_port == NULL || !form_groups(groups, service)) {
+        .targets = calloc(plan->service->n_targets + 1, sizeof(struct affinity_target)),
+        .of_port = calloc(plan->service->n_ports + 1, sizeof(struct affinity_target *))};
+    if (groups->targets == NULL || groups->of_port == NULL || !form_groups(groups, plan)) {
         affinity_groups_close(groups);
         return false;
     }
@@ -152,34 +148,35 @@ void affinity_groups_close(struct affinity_groups *groups)
 
 /* A target that is slow, or has just fallen silent, may only pause. One that refuses has lost its server.
  * But another port's refusal says nothing about a range: FTP's sessions outlive their listener. */
-static bool has_stopped(const struct service *service, const struct service_port *port,
+static bool has_stopped(const struct plan *plan, const struct service_port *port,
                         const struct target *target)
 {
-    const struct service_check *check = service_check_of(service, target);
+    const struct service_check *check = service_check_of(plan->service, target);
+    const enum target_condition condition = plan_condition(plan, target);
 
-    if (check != NULL && check->stays_silent) {
-        return target->is_diverted || diversion_leaves(service, port, target);
+    if (condition == CONDITION_STILL_SILENT || condition == CONDITION_IGNORES_LISTEN) {
+        return plan_is_diverted(plan, target) || diversion_leaves(plan, port, target);
     }
-    return target->is_diverted && check != NULL && check->symptom == SYMPTOM_REFUSING &&
+    return plan_is_diverted(plan, target) && condition_is_refusing(condition) &&
            (check->first == check->last || !check->is_elsewhere);
 }
 
-bool affinity_groups_keep_clients(const struct affinity_groups *groups,
-                                  const struct service *service, const struct service_port *port,
-                                  size_t index)
+bool affinity_groups_keep_clients(const struct affinity_groups *groups, const struct plan *plan,
+                                  const struct service_port *port, size_t index)
 {
-    const struct affinity_target *of_port = groups->of_port[port - service->ports];
+    const struct affinity_target *of_port = groups->of_port[port - plan->service->ports];
     const struct target *target = &port->targets[index];
-    const bool has_error = service_target_has_error(service, target);
+    const bool has_error = plan_condition(plan, target) == CONDITION_ERROR;
 
     assert(of_port != NULL && index < port->n_targets);
-    if (target->state == TARGET_OFF || (service_target_has_failed(service, target) && !has_error) ||
-        has_stopped(service, port, target)) {
+    if (target->state == TARGET_OFF ||
+        (condition_has_failed(plan_condition(plan, target)) && !has_error) ||
+        has_stopped(plan, port, target)) {
         return false;
     }
     if (target->state == TARGET_DRAIN || has_error) {
         /* New clients would otherwise come through another port, and the drain would never end. */
         return !of_port[index].is_active;
     }
-    return of_port[index].is_active || !service->closes_offline;
+    return of_port[index].is_active || !plan->service->closes_offline;
 }

@@ -6,7 +6,7 @@
 #ifndef LBSTATE_TRAFFIC_AFFINITY_GROUPS_H
 #define LBSTATE_TRAFFIC_AFFINITY_GROUPS_H
 
-#include "traffic/catalog/service.h"
+#include "traffic/balance/methods.h"
 
 /* From the port that exceeds one of these, ports have no group, so the hash chooses their targets. */
 #define AFFINITY_GROUPS_MAX 256
@@ -34,20 +34,19 @@ static inline bool affinity_is_remembered(const struct service *service,
                                           const struct service_port *port)
 {
     return service->affinity_timeout_s != 0 && !service->is_direct &&
-           port->balance != BALANCE_SINGLE;
+           !method_of(port)->is_exclusive;
 }
 
 /* False: out of memory, and GROUPS is empty. */
-MUST_CHECK bool affinity_groups_init(struct affinity_groups *groups, const struct service *service);
+MUST_CHECK bool affinity_groups_init(struct affinity_groups *groups, const struct plan *plan);
 void affinity_groups_close(struct affinity_groups *groups);
 
 /* True: the clients whose entry names the target with INDEX in PORT go there. PORT has a group.
  *
  * That includes a drained target, a backup that isn't in use, and a target that sends error replies: a full
  * FTP server still needs the data connections of its sessions. affinity_sweep.h ends their entries. */
-bool affinity_groups_keep_clients(const struct affinity_groups *groups,
-                                  const struct service *service, const struct service_port *port,
-                                  size_t index);
+bool affinity_groups_keep_clients(const struct affinity_groups *groups, const struct plan *plan,
+                                  const struct service_port *port, size_t index);
 
 /* Returns how many listen ports of PORT, from FIRST on, one element translates to TARGET: 1 or 256. */
 uint32_t affinity_translation_size(const struct service_port *port, const struct target *target,

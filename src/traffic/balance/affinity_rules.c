@@ -3,7 +3,7 @@
 #include "rules/keys/idle_timeout.h"
 #include "traffic/balance/affinity_groups.h"
 #include "traffic/balance/slots.h"
-#include "traffic/health/diversion.h"
+#include "traffic/plan/diversion.h"
 #include "traffic/kernel/nat.h"
 
 #include <assert.h>
@@ -13,7 +13,7 @@
 
 uint32_t affinity_rules_timeout_s(const struct service *service)
 {
-    return service == NULL || service->affinity_timeout_s == 0
+    return service->affinity_timeout_s == 0
                ? 0
                : idle_timeout_round(MAX(service->affinity_timeout_s, AFFINITY_TIMEOUT_MIN_S));
 }
@@ -36,30 +36,30 @@ static void add_slot_table(const struct service *service, uint32_t protocol, uin
 
 /* The hash places new clients, so that another holder finds the same target for most. Adapted weights
  * change too often for that. A SYN that avoids silent targets makes no entry. */
-static void add_slots(const struct service *service, const struct service_port *port,
-                      const struct affinity_target *targets, size_t slots_per_target,
-                      struct elements *out)
+static void add_slots(const struct plan *plan, const struct service_port *port,
+                      const struct affinity_target *targets, struct elements *out)
 {
-    const struct service_port in_use = service_port_in_use(service, port);
+    const struct service *service = plan->service;
+
     const uint32_t group = targets->id >> AFFINITY_GROUP_SHIFT << AFFINITY_GROUP_SHIFT;
-    struct service placing = *service;
+    struct spread spread = slots_spread(plan, port);
     struct element slot = {.set = SET_AFFINITY_SLOTS};
     uint32_t chosen[SLOTS_MAX];
     unsigned picker;
 
     assert(port - service->ports < 1 << AFFINITY_PICKER_SHIFT);
-    placing.has_affinity = port->targets->adapted_weight == 0;
-    picker = slots_choose_picker(&placing, &in_use, slots_per_target * in_use.n_targets);
+    spread.is_by_client = plan->adapted_weights[port->targets->index] == 0;
+    picker = slots_choose_picker(&spread);
     slot.classid = group | picker << AFFINITY_PICKER_SHIFT | (uint32_t)(port - service->ports);
     add_slot_table(service, port->protocol, port->first, slot.classid, out);
-    if (diversion_leaves_some(service, &in_use)) {
+    if (diversion_leaves_some(plan, port)) {
         add_slot_table(service, NAT_SPARE_PROTOCOL, port->first, group, out);
     }
     if (picker == PICKER_NONE) {
         return;
     }
-    slots_fill(&placing, &in_use, picker_get(picker), chosen);
-    targets += in_use.targets - port->targets;
+    slots_fill(&spread, picker_get(picker), chosen);
+    targets += spread.port.targets - port->targets;
     for (; slot.slot < picker_get(picker).n_slots; slot.slot++) {
         add_number(service, slot, targets[chosen[slot.slot]].id, out);
     }
@@ -89,31 +89,31 @@ static void add_translations(const struct service *service, const struct service
     }
 }
 
-void affinity_rules_add_elements(const struct service *service, struct elements *out)
+void affinity_rules_add_elements(const struct plan *plan, struct elements *out)
 {
+    const struct service *service = plan->service;
     struct affinity_groups groups;
-    size_t slots_per_target;
 
     if (service->affinity_timeout_s == 0) {
         return;
     }
-    if (!affinity_groups_init(&groups, service)) {
+    if (!affinity_groups_init(&groups, plan)) {
         elements_fail(out);
         return;
     }
     elements_add(out, &(struct element){.address = service->address,
                                         .set = SET_AFFINITY_TIMEOUTS,
                                         .slot = affinity_rules_timeout_s(service)});
-    slots_per_target = nat_slots_per_target(service);
+
     for (size_t i = 0; i < service->n_ports; i++) {
         const struct service_port *port = &service->ports[i];
 
         if (groups.of_port[i] == NULL) {
             continue;
         }
-        add_slots(service, port, groups.of_port[i], slots_per_target, out);
+        add_slots(plan, port, groups.of_port[i], out);
         for (size_t j = 0; j < port->n_targets; j++) {
-            if (affinity_groups_keep_clients(&groups, service, port, j)) {
+            if (affinity_groups_keep_clients(&groups, plan, port, j)) {
                 add_translations(service, port, &port->targets[j], groups.of_port[i][j].id, out);
             }
         }

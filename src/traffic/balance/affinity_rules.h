@@ -7,7 +7,7 @@
 #ifndef LBSTATE_TRAFFIC_AFFINITY_RULES_H
 #define LBSTATE_TRAFFIC_AFFINITY_RULES_H
 
-#include "traffic/catalog/service.h"
+#include "traffic/plan/plan.h"
 #include "traffic/kernel/element.h"
 
 /* Each family has both. The second has the listen addresses that get no new entries. */
@@ -23,9 +23,9 @@
 #define AFFINITY_PICKER_SHIFT 16
 
 /* Appends the elements to OUT, unsorted. Check elements_failed(). */
-void affinity_rules_add_elements(const struct service *service, struct elements *out);
+void affinity_rules_add_elements(const struct plan *plan, struct elements *out);
 
-/* Returns the timeout that is in effect. 0: SERVICE has none, or is NULL. */
+/* Returns the timeout that is in effect. 0: SERVICE has none. */
 uint32_t affinity_rules_timeout_s(const struct service *service);
 
 #endif

@@ -26,7 +26,7 @@ struct entries {
 struct address {
     struct ip ip;
     uint32_t key;
-    const struct service *service;
+    const struct plan *plan;
     struct affinity_groups groups;
     bool *busy_backends;
     bool is_skipped;
@@ -69,25 +69,25 @@ void affinity_sweep_close(struct affinity_sweep *sweep)
     buffer_close(&sweep->full);
 }
 
-static uint32_t get_timeout_ms(const struct service *service)
+static uint32_t get_timeout_ms(const struct plan *plan)
 {
-    return affinity_rules_timeout_s(service) * 1000;
+    return plan == NULL ? 0 : affinity_rules_timeout_s(plan->service) * 1000;
 }
 
-uint32_t affinity_sweep_period_ms(const struct service *service)
+uint32_t affinity_sweep_period_ms(const struct plan *plan)
 {
-    return MIN(get_timeout_ms(service) / SWEEPS_PER_TIMEOUT, PERIOD_MAX_MS);
+    return MIN(get_timeout_ms(plan) / SWEEPS_PER_TIMEOUT, PERIOD_MAX_MS);
 }
 
 void affinity_sweep_add_address(struct affinity_sweep *sweep, const struct ip *address,
-                                const struct service *service, bool *busy_backends)
+                                const struct plan *plan, bool *busy_backends)
 {
     struct address added = {.ip = *address, .key = direct_key_address(address)};
 
     added.busy_backends = busy_backends;
-    if (get_timeout_ms(service) != 0) {
-        added.service = service;
-        sweep->has_failed |= !affinity_groups_init(&added.groups, service);
+    if (get_timeout_ms(plan) != 0) {
+        added.plan = plan;
+        sweep->has_failed |= !affinity_groups_init(&added.groups, plan);
     }
     buffer_append(&sweep->addresses, &added, sizeof added);
     if (buffer_failed(&sweep->addresses)) {
@@ -101,15 +101,15 @@ void affinity_sweep_add_address(struct affinity_sweep *sweep, const struct ip *a
 static const struct affinity_target *find_target(const struct address *address,
                                                  const struct flow *flow)
 {
-    const struct service *service = address->service;
-    const struct service_port *port = service == NULL ? NULL : nat_find_port(service, flow);
+    const struct plan *plan = address->plan;
+    const struct service_port *port = plan == NULL ? NULL : nat_find_port(plan->service, flow);
     const struct affinity_target *targets =
-        port == NULL ? NULL : address->groups.of_port[port - service->ports];
+        port == NULL ? NULL : address->groups.of_port[port->index];
 
     for (size_t i = 0; targets != NULL && i < port->n_targets; i++) {
         if (nat_flow_goes_to(flow, &port->targets[i]) &&
             (targets[i].is_active || flow->protocol == IPPROTO_TCP) &&
-            affinity_groups_keep_clients(&address->groups, service, port, i)) {
+            affinity_groups_keep_clients(&address->groups, plan, port, i)) {
             return &targets[i];
         }
     }
@@ -131,7 +131,7 @@ void affinity_sweep_add_flow(struct affinity_sweep *sweep, size_t number, const 
             .key = {target->id >> AFFINITY_GROUP_SHIFT << AFFINITY_GROUP_SHIFT, address->key,
                     direct_key_address(&flow->client)},
             .target = target->id,
-            .left_ms = get_timeout_ms(address->service),
+            .left_ms = get_timeout_ms(address->plan),
             .action = flow->is_assured ? AFFINITY_ADD : AFFINITY_KEEP};
 
         buffer_append(&sweep->flows, &entry, sizeof entry);
@@ -247,8 +247,8 @@ static void match_flows(const struct address *address)
 
 static void mark_busy(const struct address *address, const struct leaving *leaving, size_t n)
 {
-    for (size_t i = 0; i < address->service->n_ports; i++) {
-        const struct service_port *port = &address->service->ports[i];
+    for (size_t i = 0; i < address->plan->service->n_ports; i++) {
+        const struct service_port *port = &address->plan->service->ports[i];
         const struct affinity_target *targets = address->groups.of_port[i];
 
         for (size_t j = 0; targets != NULL && j < port->n_targets; j++) {
@@ -265,7 +265,7 @@ static void mark_busy(const struct address *address, const struct leaving *leavi
 /* False: out of memory. */
 static bool judge_entries(const struct address *address)
 {
-    const uint32_t timeout_ms = get_timeout_ms(address->service);
+    const uint32_t timeout_ms = get_timeout_ms(address->plan);
     struct leaving *leaving = calloc(address->groups.n_targets + 1, sizeof *leaving);
     size_t n = 0;
 
@@ -285,7 +285,7 @@ static bool judge_entries(const struct address *address)
         if (found != NULL) {
             found->has_entry = true;
         }
-        if (address->service == NULL || (found != NULL && !entry->has_flow)) {
+        if (address->plan == NULL || (found != NULL && !entry->has_flow)) {
             entry->action = AFFINITY_DELETE;
         } else if (entry->left_ms > timeout_ms || /* The timeout was lowered. */
                    (entry->has_flow && entry->left_ms < timeout_ms / 2)) {
@@ -293,7 +293,7 @@ static bool judge_entries(const struct address *address)
             entry->left_ms = timeout_ms;
         }
     }
-    if (address->service != NULL) {
+    if (address->plan != NULL) {
         mark_busy(address, leaving, n);
     }
     free(leaving);
@@ -302,7 +302,7 @@ static bool judge_entries(const struct address *address)
 
 static uint64_t get_owner(const struct address *address)
 {
-    return address->service->tenant != 0 ? address->service->tenant : address->key;
+    return address->plan->service->tenant != 0 ? address->plan->service->tenant : address->key;
 }
 
 /* The owner has filled the table between two sweeps. Its newest entries are those beyond its share. */
@@ -355,7 +355,7 @@ static void apply_shares(struct affinity_sweep *sweep, struct entries entries, i
     for (size_t i = 0; i < count_addresses(sweep); i++) {
         const struct address *address = address_at(sweep, i);
 
-        if (address->service != NULL && address->ip.family == family) {
+        if (address->plan != NULL && address->ip.family == family) {
             usage_counts_add(&usage.by_owner, get_owner(address), address->entries.n);
             usage.n_of_largest =
                 MAX(usage.n_of_largest, usage_counts_get(&usage.by_owner, get_owner(address)));
@@ -364,7 +364,7 @@ static void apply_shares(struct affinity_sweep *sweep, struct entries entries, i
     for (size_t i = 0; i < count_addresses(sweep); i++) {
         const struct address *address = address_at(sweep, i);
 
-        if (address->service != NULL && address->ip.family == family) {
+        if (address->plan != NULL && address->ip.family == family) {
             apply_share(sweep, address, &usage, added);
         }
     }

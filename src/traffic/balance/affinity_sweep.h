@@ -45,14 +45,14 @@ struct affinity_sweep {
 void affinity_sweep_close(struct affinity_sweep *sweep);
 
 /* Returns the time within which the next sweep of SERVICE must come. It has an affinity timeout. */
-uint32_t affinity_sweep_period_ms(const struct service *service);
+uint32_t affinity_sweep_period_ms(const struct plan *plan);
 
 /* Adds the next address. They are numbered from 0. Entries of other addresses stay as they are.
  *
- * SERVICE is borrowed; NULL: all entries end. The decision sets the flags in BUSY_BACKENDS
+ * PLAN is borrowed; NULL: all entries end. The decision sets the flags in BUSY_BACKENDS
  * (nat_keeps_flow()) of the drained backends that had an entry, so that a drain ends only after those. */
 void affinity_sweep_add_address(struct affinity_sweep *sweep, const struct ip *address,
-                                const struct service *service, bool *busy_backends);
+                                const struct plan *plan, bool *busy_backends);
 
 /* FLOW goes on, and belongs to the address with NUMBER. */
 void affinity_sweep_add_flow(struct affinity_sweep *sweep, size_t number, const struct flow *flow);

@@ -4,10 +4,12 @@
 
 #include <linux/netfilter/nfnetlink_log.h>
 
-void connection_events_add_elements(const struct service *service, struct elements *out)
+void connection_events_add_elements(const struct plan *plan, struct elements *out)
 {
+    const struct service *service = plan->service;
+
     for (size_t i = 0; i < service->n_ports; i++) {
-        if (service->ports[i].is_long_lived) {
+        if (plan->is_long_lived[i]) {
             elements_add(out, &(struct element){.address = service->address,
                                                 .set = SET_LONG_LIVED,
                                                 .port = service->ports[i].first});

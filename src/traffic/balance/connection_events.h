@@ -5,14 +5,14 @@
 #ifndef LBSTATE_TRAFFIC_CONNECTION_EVENTS_H
 #define LBSTATE_TRAFFIC_CONNECTION_EVENTS_H
 
-#include "traffic/catalog/service.h"
 #include "traffic/kernel/element.h"
 #include "traffic/kernel/nflog.h"
+#include "traffic/plan/plan.h"
 
 #define CONNECTION_EVENTS_GROUP 27747
 
 /* Appends the elements to OUT, unsorted. Check elements_failed(). Pure. */
-void connection_events_add_elements(const struct service *service, struct elements *out);
+void connection_events_add_elements(const struct plan *plan, struct elements *out);
 
 /* Gets the listen address and port from a MESSAGE of that group. False: it has none. Pure. */
 bool connection_events_parse(const struct nlmsghdr *message, struct ip *ret_address,

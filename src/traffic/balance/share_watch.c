@@ -5,6 +5,7 @@
 #include "traffic/balance/connection_events.h"
 #include "traffic/balance/shares.h"
 #include "traffic/balance/slots.h"
+#include "traffic/core/vip_update.h"
 #include "traffic/kernel/nat.h"
 
 static void begin_round(uv_timer_t *timer);
@@ -22,15 +23,13 @@ static struct target_count count_target(const void *data, const struct service *
                : (struct target_count){.n_open = count->n_open, .n_total = count->n_total};
 }
 
-static size_t count_slots(const struct service *service)
+static size_t count_slots(const struct plan *plan)
 {
-    const size_t slots_per_target = nat_slots_per_target(service);
     size_t n = 0;
 
-    for (size_t i = 0; i < service->n_ports; i++) {
-        const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
-        const unsigned picker =
-            slots_choose_picker(service, &in_use, slots_per_target * in_use.n_targets);
+    for (size_t i = 0; i < plan->service->n_ports; i++) {
+        const struct spread spread = slots_spread(plan, &plan->service->ports[i]);
+        const unsigned picker = slots_choose_picker(&spread);
 
         n += picker == PICKER_NONE ? 0 : picker_get(picker).n_slots;
     }
@@ -55,18 +54,14 @@ static void end_round(struct share_watch *watch, const struct shares_reading *re
     size_t n_slots = 0;
 
     for (struct queue *i = vips->adapted.next; i != &vips->adapted; i = i->next) {
-        const struct vip *vip = queue_object(i, struct vip, in_adapted);
+        struct vip *vip = queue_object(i, struct vip, in_adapted);
         const bool is_read = reading != NULL && shares_need_readings(vip->shares);
 
         if (is_read) {
             shares_observe(vip->shares, reading);
         }
-        /* Stale rules get their weights in the next vips_settle(), with their other changes. */
-        if ((is_read || shares_are_rising(vip->shares)) && !vip->are_rules_stale &&
-            shares_set_weights(vip->shares, now_ms)) {
-            forwarding_set_weights(vips->forwarding, vip->health->service);
-            n_slots += count_slots(vip->health->service);
-            vips->needs_commit = true;
+        if ((is_read || shares_are_rising(vip->shares)) && vip_adapt_weights(vip, now_ms)) {
+            n_slots += count_slots(vip->plan);
         }
     }
     uv_timer_start(&watch->timer, begin_round,

@@ -1,19 +1,10 @@
-/* shares.h - the controller of least connections and slow start. It sets the adapted weights of one
- * service. Pure functions; test/unit/traffic/balance/test_shares_simulation.c runs them against simulated servers.
- *
- * The kernel chooses targets at random, and the open connections are known only at each reading. If the
- * emptiest target got all new connections, it would be the fullest one at the next reading. So this is a
- * proportional-integral controller. A target's share is the sum of
- *
- * - its base share, which follows the recent shares, and so learns how fast the target is;
- * - the connections that it lacks, divided by the *horizon*: the number of new connections over which
- *   the difference is made up. The horizon grows with the arrivals, which keeps the loop stable.
- *
- * A slow start lowers the weight from which both are derived. Times are monotonic. */
+/* shares.h - adapts the weights of one service's targets: a slow start lowers a weight, and the port's
+ * balancing method may correct it (methods.h). A target's *share* is its part of the new connections.
+ * Pure functions. Times are monotonic. */
 #ifndef LBSTATE_TRAFFIC_SHARES_H
 #define LBSTATE_TRAFFIC_SHARES_H
 
-#include "traffic/catalog/service.h"
+#include "traffic/plan/plan.h"
 
 struct shares;
 
@@ -30,18 +21,18 @@ struct shares_reading {
                                  const struct service_port *port, const struct target *target);
 };
 
-/* Call it for each new version of SERVICE, and after each change of its targets' health or of IS_HELD.
- * It frees BEFORE, and returns the new state; NULL if SERVICE needs none. If BEFORE is NULL, no slow start
- * begins. The result borrows SERVICE until the next call.
+/* Call it for each new PLAN, and after each change of IS_HELD or IS_TOO_SLOW (struct health). It frees
+ * BEFORE, and returns the new state; NULL if the service needs none. If BEFORE is NULL, no slow start
+ * begins. The result borrows the plan's service until the next call.
  *
  * A node that doesn't hold the address notes the slow starts, too, so that they go on after a move. */
-struct shares *shares_follow(struct shares *before, struct service *service, bool is_held,
-                             uint64_t now_ms);
+struct shares *shares_follow(struct shares *before, const struct plan *plan,
+                             const bool *is_too_slow, bool is_held, uint64_t now_ms);
 
 /* SHARES may be NULL. */
 void shares_free(struct shares *shares);
 
-/* True: a port has least connections. */
+/* True: the address is held, and a port's method needs the open connections. */
 bool shares_need_readings(const struct shares *shares);
 
 /* True: a slow start runs, so the weights change with time. */
@@ -54,8 +45,8 @@ void shares_observe(struct shares *shares, const struct shares_reading *reading)
  * Notes that a TCP connection of one has opened or closed. True: so many have that a reading is due. */
 bool shares_note_event(struct shares *shares, uint16_t listen_port);
 
-/* Sets the adapted weights, and marks the long-lived ports. True: that has changed the service. The weights are 0 if
- * the address isn't held, and for a port without a slow start that has needed no correction yet. */
-bool shares_set_weights(struct shares *shares, uint64_t now_ms);
+/* Sets the adapted weights and the long-lived ports in PLAN, which has one reference. The weights are 0
+ * if the address isn't held, and for a port without a slow start that has needed no correction yet. */
+void shares_set_weights(struct shares *shares, struct plan *plan, uint64_t now_ms);
 
 #endif

@@ -2,6 +2,39 @@
 
 #include <assert.h>
 
+void single_port_choose_targets(const struct service_port *port, const uint8_t *conditions,
+                                struct plan_port *planned)
+{
+    (void)conditions;
+    if (planned->choice.target != NULL && !planned->choice.is_switching) {
+        planned->first_in_use = (uint32_t)(planned->choice.target - port->targets);
+        planned->n_in_use = 1;
+    }
+}
+
+const char *single_port_find_refusal(const struct service *service)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+
+        if (!single_port_has_choice(port)) {
+            continue;
+        }
+        if (service->is_bgp || service->is_direct) {
+            return BALANCE_KEY "=single works neither behind BGP nor with DSR";
+        }
+        if (port->n_targets > 0 && !service_port_is_checked(service, port)) {
+            return BALANCE_KEY "=single needs a health check";
+        }
+        if (++n > BALANCE_SINGLE_PORTS_MAX) {
+            return "It has too many ports with " BALANCE_KEY "=single";
+        }
+    }
+    return NULL;
+}
+
 static uint32_t next_generation(uint32_t generation)
 {
     return generation == UINT32_MAX ? 1 : generation + 1;
@@ -61,7 +94,7 @@ static const struct target *find_successor(const struct single_facts *facts,
     for (size_t i = 0; i < facts->port->n_targets; i++) {
         const struct target *target = &facts->port->targets[i];
 
-        if (target->state == TARGET_ACTIVE && !service_target_is_offline(facts->service, target) &&
+        if (target->state == TARGET_ACTIVE && !target_is_offline(facts->conditions, target) &&
             facts->get_probe(facts->data, target) != SINGLE_PROBE_FAILED &&
             (first == NULL || rank_of(target, preferred) < rank_of(first, preferred))) {
             first = target;
@@ -80,9 +113,8 @@ static bool have_all_failed(const struct single_facts *facts)
 
         if (target->state == TARGET_ACTIVE &&
             (probe == SINGLE_PROBE_PASSED ||
-             service_target_has_other_role(facts->service, target) ||
-             (probe == SINGLE_PROBE_PENDING &&
-              !service_target_is_offline(facts->service, target)))) {
+             target_condition(facts->conditions, target) == CONDITION_OTHER_ROLE ||
+             (probe == SINGLE_PROBE_PENDING && !target_is_offline(facts->conditions, target)))) {
             return false;
         }
     }
@@ -105,7 +137,7 @@ static enum single_state judge(enum single_state state, const struct target *cho
     if (chosen == NULL || chosen->state != TARGET_ACTIVE) {
         return SINGLE_SEARCHING;
     }
-    if (service_target_is_usable(facts->service, chosen)) {
+    if (target_is_usable(facts->conditions, chosen)) {
         return SINGLE_SERVING;
     }
     probe = facts->get_probe(facts->data, chosen);
@@ -169,7 +201,7 @@ enum single_action single_port_advance(struct single_port *single, const struct 
     next =
         find_successor(facts, chosen == NULL && has_host(facts->port, choice) ? &choice->target
                                                                               : facts->preferred);
-    if (next == NULL || !service_target_is_usable(facts->service, next)) {
+    if (next == NULL || !target_is_usable(facts->conditions, next)) {
         return SINGLE_NOTHING;
     }
     return switch_to(single, facts, next);
@@ -181,7 +213,7 @@ const struct target *single_port_find_at_host(const struct single_facts *facts,
     const struct target *target = find_successor(facts, host);
 
     return target != NULL && ip_compare(&target->address, host) == 0 &&
-                   service_target_is_usable(facts->service, target)
+                   target_is_usable(facts->conditions, target)
                ? target
                : NULL;
 }

@@ -10,8 +10,8 @@
 #ifndef LBSTATE_TRAFFIC_SINGLE_PORT_H
 #define LBSTATE_TRAFFIC_SINGLE_PORT_H
 
-#include "traffic/catalog/service.h"
 #include "traffic/net/single_target.h"
+#include "traffic/plan/plan.h"
 
 enum single_state {
     SINGLE_FOLLOWING, /* Another node chooses. */
@@ -34,6 +34,7 @@ enum single_probe { SINGLE_PROBE_PENDING, SINGLE_PROBE_PASSED, SINGLE_PROBE_FAIL
 
 struct single_facts {
     const struct service *service;
+    const uint8_t *conditions;       /* As for target_condition(). */
     const struct service_port *port; /* It is checked, or has no targets. */
     bool may_choose;                 /* This node has the address, and probes. */
     const struct ip *preferred;      /* The host that comes first in a search, or NULL. */
@@ -52,6 +53,17 @@ enum single_action {
     SINGLE_SAVE,   /* The same, and save it: it has a new generation. */
     SINGLE_SWITCH, /* The same, and end the flows of all other targets. */
 };
+
+/* The functions of struct method. */
+void single_port_choose_targets(const struct service_port *port, const uint8_t *conditions,
+                                struct plan_port *planned);
+const char *single_port_find_refusal(const struct service *service);
+
+/* True: PORT has a choice of its own. The ports that continue its range share that choice. */
+static inline bool single_port_has_choice(const struct service_port *port)
+{
+    return port->balance == BALANCE_SINGLE && !port->continues;
+}
 
 /* To be called after each change of the facts, and after each other change of SINGLE. */
 enum single_action single_port_advance(struct single_port *single,

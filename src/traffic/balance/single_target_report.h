@@ -4,13 +4,14 @@
 
 #include "base/json_writer.h"
 #include "traffic/catalog/catalog_record.h"
+#include "traffic/plan/plan.h"
 
 /* Writes the member "choices" of the target of CHECK, if a port has chosen it. */
-void single_target_report_write(const struct service *service, const struct service_check *check,
+void single_target_report_write(const struct plan *plan, const struct service_check *check,
                                 struct json_writer *w);
 
 /* True: that member differs from that of STORED, which is a target of HEALTH. */
-bool single_target_report_differs(const struct service *service, const struct service_check *check,
+bool single_target_report_differs(const struct plan *plan, const struct service_check *check,
                                   const struct stored_health *health,
                                   const struct stored_target *stored);
 

@@ -26,10 +26,11 @@ struct vip_single_ports {
     struct vip *vip;
     struct queue in_all;
     struct queue in_news;
-    int64_t version;         /* Of the record. */
-    int interface;           /* The index of that for the frames. 0: none. */
-    uint32_t switch_number;  /* Of the switch that awaits the kernel. 0: none does. */
-    uint64_t established_us; /* CLOCK_NEVER_US: this node doesn't choose. */
+    int64_t version;             /* Of the record. */
+    int interface;               /* The index of that for the frames. 0: none. */
+    uint32_t switch_number;      /* Of the switch that awaits the kernel. 0: none does. */
+    uint64_t established_us;     /* CLOCK_NEVER_US: this node doesn't choose. */
+    struct port_choice *choices; /* For each port of the service. They follow PORTS. */
     size_t n_ports;
     struct chosen_port ports[];
 };
@@ -87,42 +88,14 @@ void single_target_sync_list(const struct single_target_sync *choices, struct bu
     }
 }
 
-static bool has_choice(const struct service_port *port)
-{
-    return port->balance == BALANCE_SINGLE && !port->continues;
-}
-
 static size_t count_ports(const struct service *service)
 {
     size_t n = 0;
 
     for (size_t i = 0; i < service->n_ports; i++) {
-        n += has_choice(&service->ports[i]);
+        n += single_port_has_choice(&service->ports[i]);
     }
     return n;
-}
-
-const char *single_target_sync_find_refusal(const struct service *service)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; i < service->n_ports; i++) {
-        const struct service_port *port = &service->ports[i];
-
-        if (!has_choice(port)) {
-            continue;
-        }
-        if (service->is_bgp || service->is_direct) {
-            return BALANCE_KEY "=single works neither behind BGP nor with DSR";
-        }
-        if (port->n_targets > 0 && !service_port_is_checked(service, port)) {
-            return BALANCE_KEY "=single needs a health check";
-        }
-        if (++n > BALANCE_SINGLE_PORTS_MAX) {
-            return "It has too many ports with " BALANCE_KEY "=single";
-        }
-    }
-    return NULL;
 }
 
 /* OWN may be NULL. */
@@ -200,12 +173,14 @@ static void follow_record(struct vip *vip)
         single_target_sync_forget(vip);
         return;
     }
-    own = xcalloc(1, sizeof *own + n * sizeof *own->ports);
+    own =
+        xcalloc(1, sizeof *own + n * sizeof *own->ports + service->n_ports * sizeof *own->choices);
+    own->choices = (void *)(own->ports + n);
     own->vip = vip;
     own->version = vip->health->version;
     own->established_us = CLOCK_NEVER_US;
     for (size_t i = 0; i < service->n_ports; i++) {
-        if (has_choice(&service->ports[i])) {
+        if (single_port_has_choice(&service->ports[i])) {
             own->ports[own->n_ports++] = (struct chosen_port){recall(vip, &service->ports[i]), i};
         }
     }
@@ -301,8 +276,9 @@ static enum single_probe get_probe(const void *data, const struct target *target
     const struct probe_subscriber *probe = health_get_subscriber(health, target->check);
 
     if (probe->freshness == PROBE_BLOCKED) {
-        return service_target_has_failed(health->service, target) ? SINGLE_PROBE_FAILED
-                                                                  : SINGLE_PROBE_PASSED;
+        return condition_has_failed(target_condition(health->conditions, target))
+                   ? SINGLE_PROBE_FAILED
+                   : SINGLE_PROBE_PASSED;
     }
     if (probe->freshness == PROBE_AWAITED || probe->outcome == PROBE_UNKNOWN) {
         return probe_is_slow(probe->responsiveness) ? SINGLE_PROBE_FAILED : SINGLE_PROBE_PENDING;
@@ -321,7 +297,7 @@ static void probe_anew(const struct single_port *single, const struct single_fac
 
         if (single->state == SINGLE_VERIFYING
                 ? target == chosen
-                : !service_target_is_offline(facts->service, target) &&
+                : !target_is_offline(facts->conditions, target) &&
                       get_probe(facts->data, target) != SINGLE_PROBE_FAILED) {
             prober_renew(health_get_subscriber(facts->data, target->check));
         }
@@ -353,6 +329,7 @@ static struct single_facts get_facts(const struct vip_single_ports *own,
     const struct health *health = own->vip->health;
 
     return (struct single_facts){.service = health->service,
+                                 .conditions = health->conditions,
                                  .port = &health->service->ports[port->index],
                                  .may_choose = own->established_us != CLOCK_NEVER_US,
                                  .get_probe = get_probe,
@@ -421,29 +398,25 @@ static void join_ports(struct vip_single_ports *own, const struct chosen_port *f
     }
 }
 
-/* True: the rules of SERVICE change. */
-static bool apply(const struct chosen_port *chosen, struct service *service)
+/* Notes the choice of CHOSEN for its port, and for the ports that continue its range. */
+static void note_choices(struct vip_single_ports *own, const struct chosen_port *chosen)
 {
-    struct service_port *port = &service->ports[chosen->index];
+    const struct service *service = own->vip->health->service;
+    const struct service_port *port = &service->ports[chosen->index];
     const struct target *target = single_port_find_target(&chosen->single, service, port);
-    const bool is_switching = chosen->single.state == SINGLE_CLOSING;
-    bool has_changed = false;
 
-    port->generation = chosen->single.choice.generation;
-    if (target != NULL) {
-        service->checks[target->check].is_chosen = true;
-    }
     do {
-        has_changed |= port->is_switching != is_switching;
-        port->is_switching = is_switching;
-        for (size_t i = 0; i < port->n_targets; i++) {
-            const bool is_chosen = target != NULL && port->targets[i].backend == target->backend;
+        struct port_choice *choice = &own->choices[port->index];
 
-            has_changed |= port->targets[i].is_chosen != is_chosen;
-            port->targets[i].is_chosen = is_chosen;
+        *choice = (struct port_choice){.generation =
+                                           port->continues ? 0 : chosen->single.choice.generation,
+                                       .is_switching = chosen->single.state == SINGLE_CLOSING};
+        for (size_t i = 0; target != NULL && choice->target == NULL && i < port->n_targets; i++) {
+            if (port->targets[i].backend == target->backend) {
+                choice->target = &port->targets[i];
+            }
         }
     } while (++port < service->ports + service->n_ports && port->continues);
-    return has_changed;
 }
 
 /* A node that joins the link tells its choices, so that the others correct the outdated ones. */
@@ -467,9 +440,8 @@ static void follow_address(struct vip_single_ports *own, const char *parent)
 }
 
 void single_target_sync_update(struct vip *vip, const struct catalog_record *record,
-                               const char *parent)
+                               const char *parent, struct plan_inputs *inputs)
 {
-    struct service *service = vip->health->service;
     const bool is_new = vip->single_ports == NULL;
     struct vip_single_ports *own;
 
@@ -487,9 +459,6 @@ void single_target_sync_update(struct vip *vip, const struct catalog_record *rec
     if (is_new && !vip->vips->has_committed) {
         end_switch(own); /* A restart refuses no client. */
     }
-    for (size_t i = 0; i < service->n_checks; i++) {
-        service->checks[i].is_chosen = false;
-    }
     for (size_t i = 0; i < own->n_ports; i++) {
         advance(own, &own->ports[i]);
     }
@@ -497,10 +466,10 @@ void single_target_sync_update(struct vip *vip, const struct catalog_record *rec
         if (own->established_us != CLOCK_NEVER_US) {
             join_ports(own, &own->ports[i]);
         }
-        vip->are_rules_stale |= apply(&own->ports[i], service);
+        note_choices(own, &own->ports[i]);
     }
-    vip->are_rules_stale |= service->switch_number != own->switch_number;
-    service->switch_number = own->switch_number;
+    inputs->choices = own->choices;
+    inputs->node.switch_number = own->switch_number;
 }
 
 /* Returns the number of frames. */

@@ -10,6 +10,7 @@
 #include "base/queue.h"
 #include "traffic/catalog/catalog_record.h"
 #include "traffic/link/frame.h"
+#include "traffic/plan/plan.h"
 
 struct vip;
 struct vips;
@@ -45,13 +46,10 @@ void single_target_sync_restore(struct single_target_sync *choices,
 /* Appends each struct saved_single_target to OUT. Check buffer_failed(). */
 void single_target_sync_list(const struct single_target_sync *choices, struct buffer *out);
 
-/* Returns why no one node could choose for SERVICE, or NULL. Only SQL can store such a record. */
-const char *single_target_sync_find_refusal(const struct service *service);
-
-/* VIP has the health of RECORD. Sets the choices in its service, and notes if that outdates its rules.
+/* VIP has the health of RECORD. Advances the choices, and lends them to INPUTS.
  * PARENT is that of its route, or NULL if it has no working interface. */
 void single_target_sync_update(struct vip *vip, const struct catalog_record *record,
-                               const char *parent);
+                               const char *parent, struct plan_inputs *inputs);
 
 /* Does nothing if VIP has no choices. */
 void single_target_sync_forget(struct vip *vip);

@@ -16,6 +16,9 @@ enum { EXACT_MAX = 32, FIRST_BY_CLIENT = 42 };
 /* The controller of adapted weights makes up for that error, and each slot costs it time. */
 #define SLOTS_PER_ADAPTED_TARGET 16
 
+/* The slots of one service, without those for repeated SYNs. Beyond this, weights become less exact. */
+#define SERVICE_SLOTS_MAX (4 * SERVICE_TARGETS_MAX)
+
 struct usable {
     uint32_t n_targets;
     uint32_t weight;     /* The sum of the present weights, */
@@ -46,14 +49,15 @@ static uint32_t common_divisor(uint32_t a, uint32_t b)
     return a;
 }
 
-static struct usable sum_usable(const struct service *service, const struct service_port *port)
+static struct usable sum_usable(const struct spread *spread)
 {
+    const struct service_port *port = &spread->port;
     struct usable usable = {0};
 
     for (size_t i = 0; i < port->n_targets; i++) {
-        if (service_target_gets_clients(service, &port->targets[i])) {
+        if (spread_takes(spread, i)) {
             usable.n_targets++;
-            usable.weight += service_target_weight(&port->targets[i]);
+            usable.weight += plan_weight(spread->plan, &port->targets[i]);
             usable.configured += port->targets[i].weight;
             usable.divisor = common_divisor(usable.divisor, port->targets[i].weight);
         }
@@ -74,17 +78,29 @@ static unsigned find_picker(unsigned first, unsigned last, size_t n_wanted, size
     return number;
 }
 
-unsigned slots_choose_picker(const struct service *service, const struct service_port *port,
-                             size_t max_slots)
+struct spread slots_spread(const struct plan *plan, const struct service_port *port)
 {
-    struct usable usable = sum_usable(service, port);
+    const struct service_port in_use = plan_port_in_use(plan, port);
+    const size_t slots_per_target = (size_t)SERVICE_SLOTS_MAX / MAX(plan->service->n_targets, 1);
+
+    return (struct spread){.plan = plan,
+                           .port = in_use,
+                           .is_by_client = plan->service->has_affinity,
+                           .max_slots = slots_per_target * in_use.n_targets};
+}
+
+unsigned slots_choose_picker(const struct spread *spread)
+{
+    const struct service_port *port = &spread->port;
+    const size_t max_slots = spread->max_slots;
+    struct usable usable = sum_usable(spread);
     size_t n_wanted;
 
     assert(max_slots >= 4 * port->n_targets);
     if (usable.n_targets <= 1) {
         return usable.n_targets;
     }
-    if (service->has_affinity) {
+    if (spread->is_by_client) {
         return find_picker(FIRST_BY_CLIENT, PICKER_LAST, affinity_count_slots(port), max_slots);
     }
     n_wanted = usable.configured / usable.divisor;
@@ -93,7 +109,7 @@ unsigned slots_choose_picker(const struct service *service, const struct service
         n_wanted = (size_t)usable.n_targets * SLOTS_PER_TARGET;
     }
     /* The picker doesn't depend on the adapted weights, so their changes replace only a few slots. */
-    if (port->targets[0].adapted_weight != 0) {
+    if (spread->plan->adapted_weights[port->targets[0].index] != 0) {
         n_wanted = MAX(n_wanted, (size_t)usable.n_targets * SLOTS_PER_ADAPTED_TARGET);
     }
     return find_picker(1, FIRST_BY_CLIENT - 1, n_wanted, max_slots);
@@ -101,31 +117,29 @@ unsigned slots_choose_picker(const struct service *service, const struct service
 
 /* A light target, whose share is below a slot, gets one. Each other target takes its share of the
  * remaining slots, and leaves one for each later target. */
-static void fill_by_share(const struct service *service, const struct service_port *port,
-                          uint32_t n_slots, uint32_t *out_targets)
+static void fill_by_share(const struct spread *spread, uint32_t n_slots, uint32_t *out_targets)
 {
-    struct usable left = sum_usable(service, port);
+    const struct service_port *port = &spread->port;
+    struct usable left = sum_usable(spread);
     uint32_t light_below = (left.weight + n_slots - 1) / n_slots;
     uint32_t slot = 0;
 
     assert(left.n_targets > 0 && left.n_targets <= n_slots);
     for (uint32_t i = 0; i < port->n_targets; i++) {
-        const struct target *target = &port->targets[i];
-        const uint32_t weight = service_target_weight(target);
+        const uint32_t weight = plan_weight(spread->plan, &port->targets[i]);
 
-        if (service_target_gets_clients(service, target) && weight < light_below) {
+        if (spread_takes(spread, i) && weight < light_below) {
             out_targets[slot++] = i;
             left.weight -= weight;
             left.n_targets--;
         }
     }
     for (uint32_t i = 0; left.weight > 0; i++) {
-        const struct target *target = &port->targets[i];
-        const uint32_t weight = service_target_weight(target);
+        const uint32_t weight = plan_weight(spread->plan, &port->targets[i]);
         uint32_t n_free = n_slots - slot;
         uint32_t n;
 
-        if (!service_target_gets_clients(service, target) || weight < light_below) {
+        if (!spread_takes(spread, i) || weight < light_below) {
             continue;
         }
         n = (n_free * weight + left.weight / 2) / left.weight;
@@ -140,12 +154,11 @@ static void fill_by_share(const struct service *service, const struct service_po
     assert(slot == n_slots);
 }
 
-void slots_fill(const struct service *service, const struct service_port *port,
-                struct picker picker, uint32_t *out_targets)
+void slots_fill(const struct spread *spread, struct picker picker, uint32_t *out_targets)
 {
     if (picker.is_by_client) {
-        affinity_fill(service, port, picker.n_slots, out_targets);
+        affinity_fill(spread, picker.n_slots, out_targets);
     } else {
-        fill_by_share(service, port, picker.n_slots, out_targets);
+        fill_by_share(spread, picker.n_slots, out_targets);
     }
 }

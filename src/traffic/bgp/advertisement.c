@@ -57,10 +57,10 @@ static enum offer_rank get_usual_rank(const struct vip *vip, const struct catalo
                              .is_stale = is_stale(vip->vips)});
 }
 
-static bool has_online_target(const struct service *service)
+static bool has_online_target(const struct health *health)
 {
-    for (size_t i = 0; i < service->n_checks; i++) {
-        if (service->checks[i].status == CHECK_ONLINE) {
+    for (size_t i = 0; i < health->service->n_checks; i++) {
+        if (health_get_status(health, i) == CHECK_ONLINE) {
             return true;
         }
     }
@@ -154,8 +154,7 @@ static void update_outage(struct vip *vip, const struct catalog_record *record)
 {
     struct outage *outage = &vip->advertisement.outage;
 
-    if (record == NULL || record->service->n_checks == 0 ||
-        !open_ports_are_none(vip->health->service)) {
+    if (record == NULL || record->service->n_checks == 0 || !open_ports_are_none(vip->plan)) {
         queue_remove(&outage->link);
         outage->better_us = 0;
         outage->gives_way = false;
@@ -229,7 +228,7 @@ static enum fitness judge(const struct vip *vip, const struct catalog_record *re
     if (!lacks_port(vip, record)) {
         return FITNESS_FULL;
     }
-    return has_online_target(vip->health->service) ? FITNESS_PARTIAL : FITNESS_DOWN;
+    return has_online_target(vip->health) ? FITNESS_PARTIAL : FITNESS_DOWN;
 }
 
 /* True: lo has the address, too. FRR prefers that route to a bridge's; FRR 8 confuses the two. */
@@ -359,7 +358,8 @@ static bool report_dissent(struct vip *vip, const struct catalog_record *record)
             ? NULL
             : health_find_dissent(vip->health, record, CHECK_OFFLINE);
 
-    if (check == NULL || check->has_other_role) {
+    if (check == NULL ||
+        vip->health->conditions[check - vip->health->service->checks] == CONDITION_OTHER_ROLE) {
         return false;
     }
     findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_BACKEND_FAILS_ONLY_HERE,
@@ -387,7 +387,7 @@ static enum drain find_drain(const struct vip *vip, const struct catalog_record 
         for (size_t k = 0; k < service->ports[i].n_targets; k++) {
             const struct target *target = &service->ports[i].targets[k];
 
-            if (target->state != TARGET_DRAIN || service_target_is_offline(service, target)) {
+            if (target->state != TARGET_DRAIN || target_is_offline(vip->plan->conditions, target)) {
                 continue;
             }
             if (!health_is_drained(vip->health, record, target->backend, trusts_store)) {
@@ -407,7 +407,7 @@ static enum drain find_drain(const struct vip *vip, const struct catalog_record 
 static void update_withdrawal(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *own = &vip->advertisement;
-    bool is_idle = record != NULL && record->withdraws && open_ports_are_none(vip->health->service);
+    bool is_idle = record != NULL && record->withdraws && open_ports_are_none(vip->plan);
     enum drain drain = is_idle && !is_withdrawn(vip) ? find_drain(vip, record) : DRAIN_NONE;
 
     own->withdrawal = drain == DRAIN_ELSEWHERE         ? WITHDRAWAL_AWAITS_OTHERS

@@ -26,11 +26,12 @@ static void count_target(struct vip *vip, const struct target *target)
     const struct health *health = vip->health;
     const struct service_check *check = service_check_of(health->service, target);
     const struct check_settings *settings = &health->service->settings[check->settings];
+    enum check_status status = health_get_status(health, target->check);
     enum probe_outcome outcome = health_get_outcome(health, target->check);
 
-    missing_backends->n_uncertain += check->status != CHECK_ONLINE || outcome != PROBE_ANSWERED;
-    missing_backends->n_offline += check->status == CHECK_OFFLINE;
-    if (check->status == CHECK_OFFLINE && outcome != PROBE_ANSWERED) {
+    missing_backends->n_uncertain += status != CHECK_ONLINE || outcome != PROBE_ANSWERED;
+    missing_backends->n_offline += status == CHECK_OFFLINE;
+    if (status == CHECK_OFFLINE && outcome != PROBE_ANSWERED) {
         missing_backends->n_failing++;
         missing_backends->confirm_ms =
             MAX(missing_backends->confirm_ms,

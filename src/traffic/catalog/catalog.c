@@ -357,11 +357,13 @@ static bool has_other_defaults(const struct service *service, bool is_lan)
 }
 
 /* Gives the record of ENTRY the settings that follow from its keys and its
- * network. Each version has a service of its own, because a health may share the earlier service. */
+ * network. A service is constant, so a change makes a new one. */
 static void follow_network(struct catalog *catalog, struct entry *entry)
 {
     bool is_lan = entry->network->type == LBSTATE_NETWORK_TYPE_LAN;
-    struct service *service = entry->record.service;
+    const struct service *service = entry->record.service;
+    struct check_settings *settings;
+    struct service draft;
     enum service_source source;
     bool lends_address;
 
@@ -393,17 +395,21 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
         !has_other_defaults(service, is_lan)) {
         return;
     }
-    service = service_copy(service);
+    settings = xcalloc(service->n_settings + 1U, sizeof *settings);
     for (size_t i = 0; i < service->n_settings; i++) {
-        check_settings_set_defaults(&service->settings[i], is_lan);
-        service->settings[i].tenant = entry->network->tenant;
+        settings[i] = service->settings[i];
+        check_settings_set_defaults(&settings[i], is_lan);
+        settings[i].tenant = entry->network->tenant;
     }
-    service->tenant = entry->network->tenant;
-    service->source = source;
-    service->is_bgp = entry->network->is_bgp;
-    service->lends_address = lends_address;
-    service_release(entry->record.service);
-    entry->record.service = service;
+    draft = *service;
+    draft.settings = settings;
+    draft.tenant = entry->network->tenant;
+    draft.source = source;
+    draft.is_bgp = entry->network->is_bgp;
+    draft.lends_address = lends_address;
+    entry->record.service = service_new(&draft);
+    service_unref(service);
+    free(settings);
     entry->record.version = ++catalog->last_version;
 }
 

@@ -14,7 +14,7 @@ void catalog_record_clear_service(struct catalog_record *record)
     free(record->fault);
     free(record->own_check);
     free(record->client_ports);
-    service_release(record->service);
+    service_unref(record->service);
     record->n_backends = 0;
     record->backends = NULL;
     record->fault = NULL;
@@ -104,27 +104,29 @@ void catalog_record_read_client_ports(struct catalog_record *record,
     }
 }
 
-static struct service_check read_check(const struct lbstate_health_target *target)
+static struct stored_target read_target(const struct lbstate_health_target *target)
 {
-    struct service_check check = {
-        .protocol = strcmp(target->protocol, "tcp") == 0 ? IPPROTO_TCP : IPPROTO_UDP,
-        .first = (uint16_t)target->port,
-        .last = (uint16_t)target->last_port,
-        .listen_port = (uint16_t)target->listen_port,
+    struct stored_target stored = {
+        .check = {.protocol = strcmp(target->protocol, "tcp") == 0 ? IPPROTO_TCP : IPPROTO_UDP,
+                  .first = (uint16_t)target->port,
+                  .last = (uint16_t)target->last_port,
+                  .listen_port = (uint16_t)target->listen_port},
         .status = target->status == LBSTATE_HEALTH_STATUS_ONLINE    ? CHECK_ONLINE
                   : target->status == LBSTATE_HEALTH_STATUS_OFFLINE ? CHECK_OFFLINE
                                                                     : CHECK_UNKNOWN,
         .has_other_role = target->other_role,
+        .is_late = target->late,
+        .since = target->since,
     };
 
     if (probe_cause_parse(target->cause) == CAUSE_SLOW) {
-        check.status = CHECK_ONLINE;
-        check.is_too_slow = true;
+        stored.status = CHECK_ONLINE;
+        stored.is_too_slow = true;
     }
-    if (!ip_parse(target->address, &check.address)) {
-        check.address = (struct ip){0};
+    if (!ip_parse(target->address, &stored.check.address)) {
+        stored.check.address = (struct ip){0};
     }
-    return check;
+    return stored;
 }
 
 /* Appends the choices of TARGET to those of HEALTH, and notes them in STORED. */
@@ -174,11 +176,9 @@ void catalog_record_read_health(struct catalog_record *record, const struct lbst
         enum probe_cause cause = probe_cause_parse(target->cause);
 
         cause = cause != CAUSE_NONE ? cause : probe_cause_of_old_reason(target->reason);
-        stored->targets[i] = (struct stored_target){.check = read_check(target),
-                                                    .cause = (uint8_t)cause,
-                                                    .is_late = target->late,
-                                                    .since = target->since,
-                                                    .reason = append_text(&next, target->reason)};
+        stored->targets[i] = read_target(target);
+        stored->targets[i].cause = (uint8_t)cause;
+        stored->targets[i].reason = append_text(&next, target->reason);
         read_choices(stored, &stored->targets[i], target);
     }
     for (size_t i = 0; i < health->n_drained; i++) {

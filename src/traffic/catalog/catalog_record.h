@@ -14,9 +14,12 @@ struct catalog_backend {
 };
 
 struct stored_target {
-    struct service_check check; /* With the status. An invalid address has the family 0. */
-    uint8_t cause;              /* An enum probe_cause. */
-    uint8_t first_choice;       /* These two name its part of the choices of its health. */
+    struct service_check check; /* An invalid address has the family 0. */
+    uint8_t status;             /* An enum check_status. */
+    bool has_other_role;
+    bool is_too_slow;     /* As in struct health. The status is then CHECK_ONLINE. */
+    uint8_t cause;        /* An enum probe_cause. */
+    uint8_t first_choice; /* These two name its part of the choices of its health. */
     uint8_t n_choices;
     bool is_late;
     int64_t since;
@@ -41,8 +44,8 @@ struct catalog_record {
     int64_t revision;
     int64_t version; /* Differs whenever SERVICE may differ; SQL keeps the revision. */
 
-    struct service *service; /* NULL: the address floats, or there is a FAULT. */
-    char *fault;             /* Why the record can't be served. */
+    const struct service *service; /* NULL: the address floats, or there is a FAULT. */
+    char *fault;                   /* Why the record can't be served. */
     bool is_floating;
     bool needs_ports; /* It is a load balancer of a lan network. A forward may be just a gateway. */
     bool has_bounded_targets; /* Its network has traffic.targets. */

@@ -35,37 +35,12 @@ const char *service_config_get(const struct lbstate_pair *config, size_t n_confi
     return "";
 }
 
-struct service_check *service_find_check(const struct service *service,
-                                         const struct service_check *key)
+const struct service_check *service_find_check(const struct service *service,
+                                               const struct service_check *key)
 {
     return service->n_checks == 0 ? NULL
                                   : bsearch(key, service->checks, service->n_checks, sizeof *key,
                                             service_compare_checks);
-}
-
-struct service_port service_port_in_use(const struct service *service,
-                                        const struct service_port *port)
-{
-    struct service_port in_use = *port;
-    bool has_usable = false;
-    size_t n = 0;
-
-    if (port->balance == BALANCE_SINGLE) {
-        struct target *chosen = port->is_switching ? NULL : service_port_find_chosen(port);
-
-        in_use.targets = chosen != NULL ? chosen : port->targets;
-        in_use.n_targets = chosen != NULL;
-        return in_use;
-    }
-    if (port->n_targets == 0 || !port->targets[port->n_targets - 1].is_backup) {
-        return in_use;
-    }
-    for (; !port->targets[n].is_backup; n++) {
-        has_usable |= service_target_is_usable(service, &port->targets[n]);
-    }
-    in_use.targets += has_usable ? 0 : n;
-    in_use.n_targets = has_usable ? n : port->n_targets - n;
-    return in_use;
 }
 
 /* Copies SIZE bytes to *NEXT, which it advances. Returns the copy. */
@@ -80,24 +55,6 @@ static void *append(char **next, const void *data, size_t size)
     return copy;
 }
 
-bool service_set_parent(struct service *service, const char *parent)
-{
-    static const char safe[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-+@";
-    size_t size = strlen(parent);
-
-    if (size >= sizeof service->parent || strspn(parent, safe) != size) {
-        parent = "";
-        size = 0;
-    }
-    if (strcmp(service->parent, parent) == 0) {
-        return false;
-    }
-    memset(service->parent, 0, sizeof service->parent);
-    memcpy(service->parent, parent, size);
-    return true;
-}
-
 /* Returns the index of the first settings that have the very text of those at INDEX. */
 static size_t find_first_user(const struct service *service, size_t index, size_t text)
 {
@@ -109,9 +66,9 @@ static size_t find_first_user(const struct service *service, size_t index, size_
     return i;
 }
 
-/* Copies the texts of the settings to NEXT for COPY, unless that is NULL. Returns their size. That of
+/* Copies the texts of the settings to NEXT, unless their COPY is NULL. Returns their size. That of
  * a general key counts once for all ports. */
-static size_t copy_texts(const struct service *service, struct service *copy, char *next)
+static size_t copy_texts(const struct service *service, struct check_settings *copy, char *next)
 {
     size_t total_size = 0;
 
@@ -123,50 +80,72 @@ static size_t copy_texts(const struct service *service, struct service *copy, ch
 
             total_size += size;
             if (copy != NULL && text != NULL) {
-                copy->settings[i].texts[k] =
-                    first == i ? append(&next, text, size) : copy->settings[first].texts[k];
+                copy[i].texts[k] = first == i ? append(&next, text, size) : copy[first].texts[k];
             }
         }
     }
     return total_size;
 }
 
-struct service *service_copy(const struct service *service)
+/* A service is one allocation, which begins with this. */
+struct block {
+    unsigned n_references;
+    struct service service;
+};
+
+/* Appends the targets of PORTS, which are those of SERVICE, and numbers both. */
+static void append_targets(char **next, struct service *service, struct service_port *ports)
 {
-    size_t settings_size = service->n_settings * sizeof *service->settings;
-    size_t ports_size = service->n_ports * sizeof *service->ports;
-    size_t checks_size = service->n_checks * sizeof *service->checks;
-    size_t allowed_size = service->allowed.n_subnets * sizeof *service->allowed.subnets;
-    size_t sources_size = service->source_pool.n * sizeof *service->source_pool.addresses;
-    size_t size = sizeof *service + allowed_size + sources_size + ports_size + checks_size +
-                  settings_size + copy_texts(service, NULL, NULL);
-    struct service *copy;
-    char *next;
+    service->n_targets = 0;
+    for (uint32_t i = 0; i < service->n_ports; i++) {
+        struct target *targets =
+            append(next, ports[i].targets, ports[i].n_targets * sizeof *targets);
 
-    for (size_t i = 0; i < service->n_ports; i++) {
-        size += service->ports[i].n_targets * sizeof(struct target);
+        ports[i].index = i;
+        ports[i].targets = targets;
+        for (size_t k = 0; k < ports[i].n_targets; k++) {
+            targets[k].index = (uint32_t)service->n_targets++;
+            targets[k].check = service->n_checks == 0 ? SERVICE_NO_CHECK : targets[k].check;
+        }
     }
-    next = xmalloc(size);
-    /* The parts are in the order of their alignment. */
-    copy = append(&next, service, sizeof *service);
-    copy->n_shares = 0;
-    copy->settings = append(&next, service->settings, settings_size);
-    copy->ports = append(&next, service->ports, ports_size);
-    for (size_t i = 0; i < service->n_ports; i++) {
-        const struct service_port *port = &service->ports[i];
-
-        copy->ports[i].targets =
-            append(&next, port->targets, port->n_targets * sizeof *port->targets);
-    }
-    copy->allowed.subnets = append(&next, service->allowed.subnets, allowed_size);
-    copy->source_pool.addresses = append(&next, service->source_pool.addresses, sources_size);
-    copy->checks = append(&next, service->checks, checks_size);
-    copy_texts(service, copy, next);
-    return copy;
 }
 
-struct service *service_from_floating(const struct ip *address, const struct client_ports *ports,
-                                      bool is_guessed)
+const struct service *service_new(const struct service *draft)
+{
+    size_t settings_size = draft->n_settings * sizeof *draft->settings;
+    size_t ports_size = draft->n_ports * sizeof *draft->ports;
+    size_t checks_size = draft->n_checks * sizeof *draft->checks;
+    size_t allowed_size = draft->allowed.n_subnets * sizeof *draft->allowed.subnets;
+    size_t sources_size = draft->source_pool.n * sizeof *draft->source_pool.addresses;
+    size_t size = sizeof(struct block) + allowed_size + sources_size + ports_size + checks_size +
+                  settings_size + copy_texts(draft, NULL, NULL);
+    struct check_settings *settings;
+    struct service_port *ports;
+    struct service *service;
+    struct block *block;
+    char *next;
+
+    for (size_t i = 0; i < draft->n_ports; i++) {
+        size += draft->ports[i].n_targets * sizeof(struct target);
+    }
+    block = xmalloc(size);
+    *block = (struct block){1, *draft};
+    service = &block->service;
+    service->n_references = &block->n_references;
+    /* The parts are in the order of their alignment. */
+    next = (char *)(block + 1);
+    service->settings = settings = append(&next, draft->settings, settings_size);
+    service->ports = ports = append(&next, draft->ports, ports_size);
+    append_targets(&next, service, ports);
+    service->allowed.subnets = append(&next, draft->allowed.subnets, allowed_size);
+    service->source_pool.addresses = append(&next, draft->source_pool.addresses, sources_size);
+    service->checks = append(&next, draft->checks, checks_size);
+    copy_texts(draft, settings, next);
+    return service;
+}
+
+const struct service *service_from_floating(const struct ip *address,
+                                            const struct client_ports *ports, bool is_guessed)
 {
     struct target target = {.address = *address, .weight = 1, .check = SERVICE_NO_CHECK};
     struct service_port all[CLIENT_PORTS_MAX];
@@ -178,12 +157,12 @@ struct service *service_from_floating(const struct ip *address, const struct cli
                                        .targets = &target,
                                        .n_targets = 1};
     }
-    return service_copy(&(struct service){.address = *address,
-                                          .is_floating = true,
-                                          .is_guessed = is_guessed,
-                                          .source = SOURCE_LISTEN,
-                                          .ports = all,
-                                          .n_ports = ports->n});
+    return service_new(&(struct service){.address = *address,
+                                         .is_floating = true,
+                                         .is_guessed = is_guessed,
+                                         .source = SOURCE_LISTEN,
+                                         .ports = all,
+                                         .n_ports = ports->n});
 }
 
 const struct ip *service_find_source(const struct service *service, const struct ip *address)
@@ -196,18 +175,16 @@ const struct ip *service_find_source(const struct service *service, const struct
     return NULL;
 }
 
-struct service *service_share(struct service *service)
+const struct service *service_ref(const struct service *service)
 {
-    service->n_shares++;
+    ++*service->n_references;
     return service;
 }
 
-void service_release(struct service *service)
+void service_unref(const struct service *service)
 {
-    if (service != NULL && service->n_shares > 0) {
-        service->n_shares--;
-    } else {
-        free(service);
+    if (service != NULL && --*service->n_references == 0) {
+        free(service->n_references);
     }
 }
 
@@ -228,25 +205,4 @@ uint16_t service_backend_weight(const struct lbstate_backend *backend)
 const char *service_state_name(enum target_state state)
 {
     return state == TARGET_ACTIVE ? "active" : state == TARGET_DRAIN ? "drain" : "off";
-}
-
-size_t service_port_count_usable(const struct service *service, const struct service_port *port)
-{
-    const struct service_port in_use = service_port_in_use(service, port);
-    size_t n = 0;
-
-    for (size_t i = 0; i < in_use.n_targets; i++) {
-        n += service_target_is_usable(service, &in_use.targets[i]);
-    }
-    return n;
-}
-
-bool service_has_least_connections(const struct service *service)
-{
-    for (size_t i = 0; i < service->n_ports; i++) {
-        if (service->ports[i].balance == BALANCE_LEAST_CONNECTIONS) {
-            return true;
-        }
-    }
-    return false;
 }

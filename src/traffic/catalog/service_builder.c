@@ -31,6 +31,7 @@ struct destination {
 struct builder {
     struct source_pool source_pool;
     struct service service;
+    struct check_settings *settings; /* Those of SERVICE. */
     /* What the checks of the port entry that is added have in common. NULL: it has none. */
     const struct service_check *check;
     enum balance balance; /* Of that port entry. */
@@ -237,15 +238,15 @@ static void index_checks(struct builder *b, struct target *targets)
 {
     const struct service_check *of_target = (void *)b->checks.data;
     size_t n = b->checks.size / sizeof *of_target;
+    struct service_check *checks = xalloc_check(arena_memdup(&b->arena, of_target, b->checks.size));
     struct service *service = &b->service;
 
-    service->checks = xalloc_check(arena_memdup(&b->arena, of_target, b->checks.size));
-    qsort(service->checks, n, sizeof *service->checks, service_compare_checks);
+    qsort(checks, n, sizeof *checks, service_compare_checks);
+    service->checks = checks;
     service->n_checks = 1;
     for (size_t i = 1; i < n; i++) {
-        if (service_compare_checks(&service->checks[i], &service->checks[service->n_checks - 1]) !=
-            0) {
-            service->checks[service->n_checks++] = service->checks[i];
+        if (service_compare_checks(&checks[i], &checks[service->n_checks - 1]) != 0) {
+            checks[service->n_checks++] = checks[i];
         }
     }
     for (size_t i = 0; i < b->n_targets; i++) {
@@ -294,10 +295,11 @@ static int check_direct(const struct service_port *port, struct error *error)
     return ERROR_NONE;
 }
 
-static int finish(struct builder *b, struct service **ret_service, struct error *error)
+static int finish(struct builder *b, const struct service **ret_service, struct error *error)
 {
     struct target *targets = (void *)b->targets.data;
     struct service *service = &b->service;
+    struct service_port *ports = (void *)b->ports.data;
 
     xalloc_check_buffer(&b->ports);
     xalloc_check_buffer(&b->targets);
@@ -305,9 +307,9 @@ static int finish(struct builder *b, struct service **ret_service, struct error 
     if (b->checks.size > 0) {
         index_checks(b, targets);
     }
-    service->ports = (void *)b->ports.data;
+    service->ports = ports;
     for (size_t i = 0; i < service->n_ports; i++) {
-        struct service_port *port = &service->ports[i];
+        struct service_port *port = &ports[i];
 
         if (port->n_targets > 0) {
             port->targets = targets;
@@ -319,7 +321,7 @@ static int finish(struct builder *b, struct service **ret_service, struct error 
         }
     }
     if (service->n_ports > 1) {
-        qsort(service->ports, service->n_ports, sizeof *service->ports, compare_ports);
+        qsort(ports, service->n_ports, sizeof *service->ports, compare_ports);
     }
     for (size_t i = 1; i < service->n_ports; i++) {
         const struct service_port *port = &service->ports[i];
@@ -328,7 +330,7 @@ static int finish(struct builder *b, struct service **ret_service, struct error 
             return error_set(error, ERROR_INVALID, "It has the listen port %u twice", port->first);
         }
     }
-    *ret_service = service_copy(service);
+    *ret_service = service_new(service);
     return ERROR_NONE;
 }
 
@@ -401,8 +403,7 @@ static void read_config(struct builder *b, const struct lbstate_load_balancer *r
 
 /* The service has room for the settings of the general keys, and for those of each port in CONFIG.
  * Makes those of PORT, and returns what its checks have in common in *CHECK. NULL: it has none. */
-static const struct service_check *read_check(struct service *service,
-                                              const struct check_config *config,
+static const struct service_check *read_check(struct builder *b, const struct check_config *config,
                                               const struct lbstate_load_balancer_port *port,
                                               struct service_check *check)
 {
@@ -416,8 +417,8 @@ static const struct service_check *read_check(struct service *service,
         return NULL;
     }
     settings = check_config_read(config, own);
-    service->settings[index] = settings;
-    service->n_settings = (uint8_t)(config->n_ports + 1);
+    b->settings[index] = settings;
+    b->service.n_settings = (uint8_t)(config->n_ports + 1);
     *check = (struct service_check){
         .protocol = protocol,
         .listen_port = own == NULL ? 0 : own->listen_port,
@@ -497,7 +498,8 @@ static int add_load_balancer(struct builder *b, const struct lbstate_load_balanc
         balance_config_add(&balance, record->config[i].key, record->config[i].value);
         check_config_add(&checks, record->config[i].key, record->config[i].value);
     }
-    b->service.settings = arena_calloc(&b->arena, checks.n_ports + 1, sizeof *b->service.settings);
+    b->service.settings = b->settings =
+        arena_calloc(&b->arena, checks.n_ports + 1, sizeof *b->service.settings);
     if (backends == NULL || chosen == NULL || b->service.settings == NULL) {
         xalloc_die();
     }
@@ -511,7 +513,7 @@ static int add_load_balancer(struct builder *b, const struct lbstate_load_balanc
         rv = choose_backends(record, port, backends, chosen, &n_chosen, error);
         if (rv == ERROR_NONE) {
             b->balance = balance_config_find(&balance, port->protocol, port->listen_port)->method;
-            b->check = read_check(&b->service, &checks, port, &check);
+            b->check = read_check(b, &checks, port, &check);
             rv = add_ports(b, port->protocol, port->listen_port, chosen, n_chosen, error);
         }
     }
@@ -546,7 +548,7 @@ static int add_forward(struct builder *b, const struct lbstate_forward *record, 
 }
 
 int service_from_load_balancer(const struct lbstate_load_balancer *record,
-                               struct service **ret_service, struct error *error)
+                               const struct service **ret_service, struct error *error)
 {
     struct builder b;
     int rv = builder_init(&b, record->listen_address, record->config, record->n_config, error);
@@ -557,7 +559,7 @@ int service_from_load_balancer(const struct lbstate_load_balancer *record,
     return rv;
 }
 
-int service_from_forward(const struct lbstate_forward *record, struct service **ret_service,
+int service_from_forward(const struct lbstate_forward *record, const struct service **ret_service,
                          struct error *error)
 {
     struct builder b;

@@ -7,8 +7,8 @@
 /* These return one block of memory, for free(). ERROR_INVALID: the record can't be served;
  * ERROR_TOO_LARGE. */
 MUST_CHECK int service_from_load_balancer(const struct lbstate_load_balancer *record,
-                                          struct service **ret_service, struct error *error);
+                                          const struct service **ret_service, struct error *error);
 MUST_CHECK int service_from_forward(const struct lbstate_forward *record,
-                                    struct service **ret_service, struct error *error);
+                                    const struct service **ret_service, struct error *error);
 
 #endif

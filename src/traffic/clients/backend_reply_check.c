@@ -69,7 +69,7 @@ bool backend_reply_check_is_idle(const struct backend_reply_check *check)
 
 /* A port that this check covers at present, with its service and VIP. */
 struct judged_port {
-    const struct service *service;
+    const struct plan *plan;
     const struct service_port *port;
     const struct vip *vip;
 };
@@ -88,18 +88,18 @@ static bool find_judged(const struct vips *vips, const struct port_backend *key,
         return false;
     }
     service = vip->health->service;
-    if (service->is_over_flow_limit ||
-        !obstacles_find_port_index(service, key->protocol, key->port, &index) ||
+    if (vip->plan->node.is_over_flow_limit ||
+        !obstacles_find_port_index(vip->plan, key->protocol, key->port, &index) ||
         index >= service->n_ports || service->ports[index].n_targets < 2) {
         return false;
     }
-    *ret_judged = (struct judged_port){service, &service->ports[index], vip};
+    *ret_judged = (struct judged_port){vip->plan, &service->ports[index], vip};
     return true;
 }
 
 static bool has_failed_probe(const struct judged_port *judged, const struct target *target)
 {
-    const enum probe_outcome outcome = service_check_of(judged->service, target) == NULL
+    const enum probe_outcome outcome = service_check_of(judged->plan->service, target) == NULL
                                            ? PROBE_UNKNOWN
                                            : health_get_outcome(judged->vip->health, target->check);
 
@@ -109,13 +109,11 @@ static bool has_failed_probe(const struct judged_port *judged, const struct targ
 /* True if BACKEND gets clients, and neither a probe nor the second try is about to remove it. */
 static bool is_trusted(const struct judged_port *judged, const struct ip *backend)
 {
-    const struct service_port in_use = service_port_in_use(judged->service, judged->port);
+    const struct service_port in_use = plan_port_in_use(judged->plan, judged->port);
 
     for (const struct target *i = in_use.targets; i < in_use.targets + in_use.n_targets; i++) {
-        if (ip_compare(&i->address, backend) == 0 &&
-            service_target_gets_clients(judged->service, i) &&
-            service_target_symptom(judged->service, i) == SYMPTOM_NONE &&
-            !has_failed_probe(judged, i)) {
+        if (ip_compare(&i->address, backend) == 0 && plan_gets_clients(judged->plan, i) &&
+            plan_condition(judged->plan, i) < CONDITION_SLOW && !has_failed_probe(judged, i)) {
             return true;
         }
     }
@@ -170,7 +168,7 @@ static struct port *get_port(struct backend_reply_check *check, const struct por
     }
     port = check->ports[check->n_ports++] = xcalloc(1, sizeof *port);
     port->key = *key;
-    port->key.is_direct = judged->service->is_direct;
+    port->key.is_direct = judged->plan->service->is_direct;
     port->version = judged->vip->health->version;
     return port;
 }
@@ -223,13 +221,13 @@ static int find_backend(struct mnl_socket *socket, const struct judged_port *jud
     const struct transfer_key key = {attempt->address, attempt->client, attempt->port,
                                      attempt->client_port};
     uint32_t id = 0;
-    int rv = judged->service->is_direct
+    int rv = judged->plan->service->is_direct
                  ? transfers_find_opening_id(socket, &key, &id, error)
                  : transfers_find_backend(socket, attempt->protocol, &key, ret_backend, error);
 
     if (rv == ERROR_NOT_FOUND) {
         error_clear(error);
-        return judged->service->is_direct || attempt->protocol != IPPROTO_TCP
+        return judged->plan->service->is_direct || attempt->protocol != IPPROTO_TCP
                    ? ERROR_NONE
                    : find_refuser(socket, judged, attempt, ret_backend, error);
     }

@@ -93,13 +93,14 @@ static const struct vip *find_vip(const struct reply_check *check, const struct 
 
 /* A port of a range may be closed on purpose, and the clients of a tenant over its limit are
  * refused on purpose. */
-static bool should_be_answered(const struct service *service, const struct open_attempt *attempt)
+static bool should_be_answered(const struct plan *plan, const struct open_attempt *attempt)
 {
     size_t index;
 
-    return !service->is_over_flow_limit && allow_has(&service->allowed, &attempt->client) &&
-           obstacles_find_port_index(service, attempt->protocol, attempt->port, &index) &&
-           index < service->n_ports && service->ports[index].first == service->ports[index].last;
+    return !plan->node.is_over_flow_limit && allow_has(&plan->service->allowed, &attempt->client) &&
+           obstacles_find_port_index(plan, attempt->protocol, attempt->port, &index) &&
+           index < plan->service->n_ports &&
+           plan->service->ports[index].first == plan->service->ports[index].last;
 }
 
 static bool counts(const struct vip *vip, const struct catalog_record *record,
@@ -110,7 +111,7 @@ static bool counts(const struct vip *vip, const struct catalog_record *record,
                client_ports_have(record->client_ports, attempt->protocol, attempt->port);
     }
     return vip->health != NULL &&
-           (attempt->stage != ATTEMPT_ARRIVED || should_be_answered(vip->health->service, attempt));
+           (attempt->stage != ATTEMPT_ARRIVED || should_be_answered(vip->plan, attempt));
 }
 
 static struct hop find_route(const struct vip *vip, const struct ip *client)

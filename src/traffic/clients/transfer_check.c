@@ -71,14 +71,15 @@ static const struct catalog_record *find_record(const struct transfer_check *che
                : NULL;
 }
 
-static struct ip find_direct_target(const struct service *service, uint16_t port, uint32_t id)
+static struct ip find_direct_target(const struct plan *plan, uint16_t port, uint32_t id)
 {
     size_t index;
 
-    if (obstacles_find_port_index(service, IPPROTO_TCP, port, &index) && index < service->n_ports) {
-        for (size_t i = 0; i < service->ports[index].n_targets; i++) {
-            if (direct_target_id(&service->ports[index].targets[i].address) == id) {
-                return service->ports[index].targets[i].address;
+    if (obstacles_find_port_index(plan, IPPROTO_TCP, port, &index) &&
+        index < plan->service->n_ports) {
+        for (size_t i = 0; i < plan->service->ports[index].n_targets; i++) {
+            if (direct_target_id(&plan->service->ports[index].targets[i].address) == id) {
+                return plan->service->ports[index].targets[i].address;
             }
         }
     }
@@ -107,7 +108,7 @@ static struct ip find_backend(struct transfer_check *check, const struct followe
                   LOG_TEXT("error", error.message));
     }
     check->has_failed = has_failed;
-    return id != 0 ? find_direct_target(vip->health->service, first->key.port, id) : backend;
+    return id != 0 ? find_direct_target(vip->plan, first->key.port, id) : backend;
 }
 
 static void begin_connection(struct transfer_check *check, const struct followed_segment *first)

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "rules/keys/mode.h"
+#include "traffic/balance/methods.h"
 #include "traffic/direct/dsr_backends.h"
 #include "traffic/health/health_report.h"
 #include "traffic/core/record_warnings.h"
@@ -49,14 +50,6 @@ static void enqueue(struct queue *queue, struct queue *link, bool is_wanted)
 static void on_vip_changed(void *data)
 {
     vips_mark(data);
-}
-
-static void on_health_changed(void *data)
-{
-    struct vip *vip = data;
-
-    vip->are_rules_stale = true;
-    vips_mark(vip);
 }
 
 struct vip *vip_add(struct vips *vips, const struct ip *address)
@@ -116,7 +109,7 @@ void vip_remove(struct vip *vip)
     queue_remove(&vip->in_marked); /* Last, because the end of a finding may mark VIP. */
     hash_table_remove(&vip->vips->table, &vip->entry);
     health_free(vip->health);
-    free(vip->traced);
+    plan_unref(vip->plan);
     free(vip->kernel_refusal);
     free(vip->refusal);
     free(vip->notes);
@@ -282,7 +275,7 @@ static struct facts gather(const struct vips *vips, const struct vip *vip)
     ban = find_owner(vips, &vip->address, facts.record);
     ban = ban != NULL ? ban : find_trespass(vips, facts.record);
     if (ban == NULL && facts.record->service != NULL) {
-        ban = single_target_sync_find_refusal(facts.record->service);
+        ban = methods_find_refusal(facts.record->service);
     }
     facts.is_assigned =
         vips->member_id == 0 ? vip->is_adopted : facts.record->holder == vips->member_id;
@@ -312,17 +305,15 @@ static void update_health(struct vip *vip, const struct catalog_record *record, 
         struct health *health = health_new(record, before);
 
         health->data = vip;
-        health->on_changed = on_health_changed;
-        health->on_outcome = on_vip_changed;
+        health->on_changed = on_vip_changed;
         vip->health = health;
-        vip->are_rules_stale = true;
     }
     if (was_probed && record->is_bgp && !vip->is_assigned) {
         advertisement_follow_holder(vip, record);
     }
     if (!is_probed || !was_probed) {
         health_stop_probes(vip->health);
-        vip->are_rules_stale |= health_follow_store(vip->health, record);
+        health_follow_store(vip->health, record);
     }
     if (is_probed && !was_probed && vip->vips->rechecks_health) {
         health_recheck_all(vip->health);
@@ -334,6 +325,14 @@ static void update_health(struct vip *vip, const struct catalog_record *record, 
     if (vip->health != before) {
         health_free(before);
     }
+}
+
+/* Takes the reference to PLAN, which may be NULL. */
+static void replace_plan(struct vip *vip, const struct plan *plan)
+{
+    plan_unref(vip->plan);
+    vip->plan = plan;
+    vip->vips->needs_commit = true;
 }
 
 static void remove_rules(struct vip *vip)
@@ -352,7 +351,7 @@ static void remove_rules(struct vip *vip)
     health_free(vip->health);
     vip->health = NULL;
     set_text(&vip->kernel_refusal, NULL);
-    vip->vips->needs_commit = true;
+    replace_plan(vip, NULL);
     forwarding_remove(vip->vips->forwarding, &vip->address);
 }
 
@@ -399,47 +398,106 @@ static bool may_be_neighbour(const struct vip *vip)
 }
 
 /* Only the nodes have sources in a whole route, and release 0.3.0 gave their IPv4 clients one of its
- * addresses. True: SERVICE has changed. */
-static bool note_allowed_route(struct service *service, const struct route *route)
+ * addresses. */
+static bool allows_route(const struct service *service, const struct route *route)
 {
-    bool allowed = service->allows_route;
+    bool is_allowed = false;
 
-    service->allows_route = false;
     for (size_t i = 0;
          route->is_whole && service->address.family == 4 && i < service->allowed.n_subnets; i++) {
-        service->allows_route |= ip_subnet_overlaps(&service->allowed.subnets[i], &route->subnet);
+        is_allowed |= ip_subnet_overlaps(&service->allowed.subnets[i], &route->subnet);
     }
-    return service->allows_route != allowed;
+    return is_allowed;
 }
 
 /* Clients come to this node until the next holder has announced the address. If the node has the
  * address as a backend of direct return, it would reset the other backends' connections meanwhile. So
- * it goes on balancing for a moment. */
-static void update_after_move(struct vip *vip, const struct facts *facts, bool is_held)
+ * it goes on balancing for a moment. True: it does so now. */
+static bool update_after_move(struct vip *vip, const struct facts *facts,
+                              const struct node_facts *node, bool is_held)
 {
-    struct service *service = vip->health->service;
-    bool balances_after_move;
-
-    if (vip->is_held && !is_held && !facts->is_bgp && barriers_are_needed(service)) {
+    if (vip->is_held && !is_held && !facts->is_bgp &&
+        barriers_are_needed(vip->health->service, node)) {
         vip->balances_until_us = clock_monotonic_us() + BALANCE_AFTER_MOVE_US;
         queue_push(&vip->vips->after_move, &vip->in_after_move);
     } else if (is_held) {
         queue_remove(&vip->in_after_move);
     }
-    balances_after_move = !queue_empty(&vip->in_after_move);
-    vip->are_rules_stale |= service->balances_after_move != balances_after_move;
-    service->balances_after_move = balances_after_move;
+    return !queue_empty(&vip->in_after_move);
 }
 
-static void update_shares(struct vip *vip, bool is_held)
+/* Lets each subject advance, and returns the plan that follows from their results. */
+static struct plan *make_plan(struct vip *vip, const struct facts *facts, bool is_held)
 {
-    if (vip->are_rules_stale || is_held != vip->is_held) {
-        const uint64_t now_ms = clock_monotonic_us() / 1000;
+    struct health *health = vip->health;
+    const struct service_routes *routes = &vip->reach.service_routes;
+    struct plan_inputs inputs = {
+        .service = health->service,
+        .version = health->version,
+        .conditions = health->conditions,
+        .parent = facts->route != NULL ? facts->route->parent : NULL,
+        .node = {.lent_source = routes->lent_source,
+                 .source_pool = source_pools_get_use(vip),
+                 .allows_route =
+                     facts->route != NULL && allows_route(health->service, facts->route),
+                 .closes_missed = advertisement_closes_missed(vip, facts->record),
+                 .is_over_flow_limit = tenants_follow(vip, is_held)},
+    };
+    struct target_place *places = target_places_find(
+        health->service, vip->vips->link, vip->vips->target_routes, routes, &inputs.node);
+    struct plan *plan;
 
-        vip->shares = shares_follow(vip->shares, vip->health->service, is_held, now_ms);
-        vip->are_rules_stale |= vip->shares != NULL && shares_set_weights(vip->shares, now_ms);
-        enqueue(&vip->vips->adapted, &vip->in_adapted, vip->shares != NULL);
+    inputs.places = places;
+    inputs.node.balances_after_move = update_after_move(vip, facts, &inputs.node, is_held);
+    dsr_backends_update(vip, places);
+    single_target_sync_update(vip, facts->record,
+                              facts->has_interface ? facts->route->parent : NULL, &inputs);
+    second_try_follow(vip);
+    health_give_up_unresponsive(health);
+    plan = plan_make(&inputs);
+    free(places);
+    return plan;
+}
+
+/* Gives the kernel the new plan if it differs. The weights alone change in vip_adapt_weights(). */
+static void update_plan(struct vip *vip, const struct facts *facts, bool is_held)
+{
+    struct vips *vips = vip->vips;
+    struct plan *plan = make_plan(vip, facts, is_held);
+    const bool has_other_slow = health_follow_plan(vip->health, plan);
+    const uint64_t now_ms = clock_monotonic_us() / 1000;
+
+    if (plan_compare(vip->plan, plan) != PLAN_OTHER && is_held == vip->is_held && !has_other_slow) {
+        plan_unref(plan);
+        return;
     }
+    vip->shares = shares_follow(vip->shares, plan, vip->health->is_too_slow, is_held, now_ms);
+    enqueue(&vips->adapted, &vip->in_adapted, vip->shares != NULL);
+    if (vip->shares != NULL) {
+        shares_set_weights(vip->shares, plan, now_ms);
+    }
+    if (plan_compare(vip->plan, plan) == PLAN_SAME) {
+        plan_unref(plan);
+        return;
+    }
+    vips->catalog.routes_changed |=
+        target_places_have_new_bridge(vip->plan, plan, vips->link, &vips->bridges);
+    replace_plan(vip, plan);
+    forwarding_set(vips->forwarding, plan);
+}
+
+bool vip_adapt_weights(struct vip *vip, uint64_t now_ms)
+{
+    struct plan *plan = plan_copy(vip->plan);
+
+    shares_set_weights(vip->shares, plan, now_ms);
+    if (plan_compare(vip->plan, plan) == PLAN_SAME) {
+        plan_unref(plan);
+        return false;
+    }
+    replace_plan(vip, plan);
+    forwarding_set_weights(vip->vips->forwarding, plan);
+    return true;
 }
 
 /* An interface that is down doesn't end the translation, so that the flows survive its restart.
@@ -455,33 +513,7 @@ static void update_rules(struct vip *vip, const struct facts *facts)
         (vip_is_answered(vip) || facts->is_bgp || facts->record->service->n_checks == 0);
 
     update_health(vip, facts->record, is_probed);
-    if (vip->health->service->closes_missed != advertisement_closes_missed(vip, facts->record)) {
-        vip->health->service->closes_missed = !vip->health->service->closes_missed;
-        vip->are_rules_stale = true;
-    }
-    if (facts->route != NULL) {
-        vip->are_rules_stale |= service_set_parent(vip->health->service, facts->route->parent);
-        vip->are_rules_stale |= note_allowed_route(vip->health->service, facts->route);
-    }
-    vips->catalog.routes_changed |=
-        target_places_note(vip->health->service, vips->link, vips->target_routes,
-                           &vip->reach.service_routes, &vips->bridges, &vip->are_rules_stale);
-    dsr_backends_update(vip);
-    single_target_sync_update(vip, facts->record,
-                              facts->has_interface ? facts->route->parent : NULL);
-    second_try_follow(vip);
-    tenants_follow(vip, is_held);
-    update_after_move(vip, facts, is_held);
-    health_give_up_unresponsive(vip->health);
-    if (vip->are_rules_stale) {
-        health_divert(vip->health);
-    }
-    update_shares(vip, is_held);
-    if (vip->are_rules_stale) {
-        vip->are_rules_stale = false;
-        vips->needs_commit = true;
-        forwarding_set(vips->forwarding, vip->health->service, vip->health->version);
-    }
+    update_plan(vip, facts, is_held);
     if (is_held != vip->is_held) {
         /* A VIP that attracts clients already was adopted: the kernel still has the earlier
          * rules. */
@@ -492,40 +524,39 @@ static void update_rules(struct vip *vip, const struct facts *facts)
         enqueue(&vips->uncommitted, &vip->in_commit, must_wait);
         vips->needs_commit = true;
     }
-    if (vip->is_balanced != (is_held || vip->health->service->balances_after_move)) {
+    if (vip->is_balanced != (is_held || vip->plan->node.balances_after_move)) {
         vip->is_balanced = !vip->is_balanced;
         vips->needs_commit = true;
         forwarding_hold(vips->forwarding, &vip->address, vip->is_balanced);
     }
 }
 
-/* Has the kernel trace the clients of a floating address. Must follow the update of the rules,
- * because the address may have had rules until now, or have them from now on. */
+/* Has the kernel trace the clients of a floating address. Must follow remove_rules(), and precede
+ * update_rules(), because the address may have had rules until now, or have them from now on. */
 static void update_traced(struct vip *vip, const struct facts *facts)
 {
     const struct catalog_record *record = facts->record;
-    struct vips *vips = vip->vips;
-    int64_t version = facts->is_floating ? record->version : 0;
+    const bool was_traced = vip->plan != NULL && vip->plan->service->is_floating;
+    const struct service *service;
     struct client_ports ports;
 
-    if (version == vip->traced_version) {
-        return;
-    }
-    vip->traced_version = version;
-    free(vip->traced);
-    vip->traced = NULL;
-    vips->needs_commit = true;
-    if (version == 0) {
+    if (was_traced && !facts->is_floating) {
+        replace_plan(vip, NULL);
         set_text(&vip->kernel_refusal, NULL);
         if (!facts->has_rules) {
-            forwarding_remove(vips->forwarding, &vip->address);
+            forwarding_remove(vip->vips->forwarding, &vip->address);
         }
+    }
+    if (!facts->is_floating || (was_traced && vip->plan->version == record->version)) {
         return;
     }
     ports = own_service_list_ports(record);
-    vip->traced =
+    service =
         service_from_floating(&vip->address, &ports, record->client_ports == NULL && ports.n > 0);
-    forwarding_set(vips->forwarding, vip->traced, version);
+    replace_plan(vip,
+                 plan_make(&(struct plan_inputs){.service = service, .version = record->version}));
+    service_unref(service);
+    forwarding_set(vip->vips->forwarding, vip->plan);
 }
 
 static void answer(struct vip *vip, const struct route *route)
@@ -608,6 +639,7 @@ static void update_reach(struct vip *vip, const struct facts *facts)
     const struct reach_facts known = {
         .record = facts->record,
         .health = vip->health,
+        .plan = vip->plan,
         .parent = facts->has_interface ? facts->route->parent : "",
         .is_held = vip->is_held && facts->is_mine,
         .is_confirmed = link_is_confirmed(vips->link),
@@ -692,19 +724,20 @@ void vip_update(struct vip *vip)
     struct vips *vips = vip->vips;
     struct facts facts = gather(vips, vip);
     bool was_answered = vip_is_answered(vip);
-    const struct service *held;
+    const struct plan *held;
 
     update_floating(vip, &facts);
     count_kinds(vip, facts.record);
     count_bgp_nat(vip, &facts);
     update_failover(vip, &facts);
     update_conflict_check(vip, &facts);
-    if (facts.has_rules) {
-        update_rules(vip, &facts);
-    } else {
+    if (!facts.has_rules) {
         remove_rules(vip);
     }
     update_traced(vip, &facts);
+    if (facts.has_rules) {
+        update_rules(vip, &facts);
+    }
     update_awaited_flows(vip, &facts);
     if (vip_is_wanted(vip)) {
         update_wanted(vip, &facts);
@@ -719,8 +752,9 @@ void vip_update(struct vip *vip)
     }
     update_handover(vip, &facts);
     assert(!vip->is_held || vip->health != NULL);
-    held = vip->is_held ? vip->health->service : NULL;
-    open_ports_check(vip->findings, held, facts.record != NULL && facts.record->needs_ports);
+    held = vip->is_held ? vip->plan : NULL;
+    open_ports_check(vip->findings, held, vip->health,
+                     facts.record != NULL && facts.record->needs_ports);
     findings_set_role(vip->findings, (struct findings_role){.is_assigned = facts.is_mine,
                                                             .is_yielded = vip->state == VIP_YIELDED,
                                                             .stands_in = vip_stands_in(vip)});
@@ -728,7 +762,7 @@ void vip_update(struct vip *vip)
                          vip->is_held && facts.refusal == NULL && vips->failure[0] == '\0',
                          facts.has_interface);
     update_source_pool(vip, &facts);
-    if ((facts.has_rules || vip->traced != NULL) && facts.has_interface) {
+    if (vip->plan != NULL && facts.has_interface) {
         host_path_follow(vips->host_path, vip, facts.route->parent);
     } else {
         host_path_forget(vip);
@@ -737,14 +771,16 @@ void vip_update(struct vip *vip)
     queue_remove(&vip->in_reports);
     enqueue(&vips->reports, &vip->in_reports,
             vips->member_id != 0 && facts.is_assigned && vip->health != NULL &&
-                vip->health->prober != NULL && health_report_differs(vip->health, facts.record));
+                vip->health->prober != NULL &&
+                health_report_differs(vip->health, vip->plan, facts.record));
     if (facts.record == NULL) {
         source_pools_give_up(vips, &vip->address);
         vip_remove(vip);
-    } else if (vip_is_answered(vip) != was_answered && held != NULL && held->n_checks > 0) {
+    } else if (vip_is_answered(vip) != was_answered && held != NULL &&
+               held->service->n_checks > 0) {
         vips_mark(vip); /* To start or stop its probes. */
     } else if (held != NULL &&
-               held->closes_missed != advertisement_closes_missed(vip, facts.record)) {
+               held->node.closes_missed != advertisement_closes_missed(vip, facts.record)) {
         vips_mark(vip); /* Its rank has changed after its rules. */
     }
 }

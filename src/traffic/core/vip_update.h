@@ -23,4 +23,7 @@ void vip_follow_link(struct vip *vip, bool is_unverified);
 /* REASON is copied. NULL: the kernel has taken the rules. */
 void vip_set_kernel_refusal(struct vip *vip, const char *reason);
 
+/* VIP has SHARES. Takes their weights at NOW_MS to the kernel. False: the weights haven't changed. */
+bool vip_adapt_weights(struct vip *vip, uint64_t now_ms);
+
 #endif

@@ -65,7 +65,7 @@ static void on_adopted(void *data, const struct ip *address, const char *parent)
 {
     struct vip *vip = adopt(data, address, parent);
 
-    vip->advertisement.is_bgp = strcmp(parent, SERVICE_PARENT_BGP) == 0;
+    vip->advertisement.is_bgp = strcmp(parent, PLAN_PARENT_BGP) == 0;
 }
 
 static void on_adopted_source(void *data, const struct ip *address, const struct ip *source)
@@ -352,7 +352,7 @@ static void find_bridges(struct vips *vips)
     routes_find_entrances(&vips->routes, vips->link, vips->advertisements.uplinks, &entrances);
     for (const struct vip *i = vips_next(vips, NULL); i != NULL; i = vips_next(vips, i)) {
         if (i->health != NULL) {
-            target_places_find_bridges(i->health->service, vips->link, &entrances, &vips->bridges);
+            target_places_find_bridges(i->plan, vips->link, &entrances, &vips->bridges);
         }
     }
     forwarding_set_entrances(vips->forwarding, &entrances);

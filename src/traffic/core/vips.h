@@ -73,14 +73,14 @@ struct vip {
     struct floating *floating; /* NULL: the address doesn't float. If it does, HEALTH is NULL. */
 
     /* What was done. */
-    struct service *traced; /* The ports of a floating address. NULL: it doesn't float. */
-    int64_t traced_version; /* Of its record; 0 without one. */
+    /* As the kernel was told. NULL: the address has neither rules nor floats. */
+    const struct plan *plan;
     /* The commit that takes IS_HELD to the kernel. 0: done. UINT64_MAX: the next. */
     uint64_t commit;
     bool is_held;     /* The node is to translate the address' packets. */
     bool is_balanced; /* As the kernel was told: IS_HELD, or a moment after that. */
     uint64_t balances_until_us;
-    bool are_rules_stale;
+
     bool is_direct;                 /* The VIP counts in N_DIRECT. */
     bool counts_as_floating;        /* In N_FLOATING. */
     bool is_ipv4_nat;               /* It counts in N_IPV4_NAT. */
@@ -232,13 +232,17 @@ static inline struct vip *vips_next(const struct vips *vips, const struct vip *v
                              struct vip, entry);
 }
 
-/* Returns the service of RECORD, which is that of VIP, with the statuses of its checks if they are
- * known yet. NULL: the record can't be served. */
-static inline const struct service *vip_service(const struct vip *vip,
-                                                const struct catalog_record *record)
+/* Returns a new reference to the plan for RECORD, which is that of VIP. If VIP has none of that version,
+ * the result knows no conditions. NULL: the record has no service. */
+static inline const struct plan *vip_ref_plan(const struct vip *vip,
+                                              const struct catalog_record *record)
 {
-    return vip->health != NULL && vip->health->version == record->version ? vip->health->service
-                                                                          : record->service;
+    if (record->service == NULL) {
+        return NULL;
+    }
+    return vip->plan != NULL && vip->plan->version == record->version
+               ? plan_ref(vip->plan)
+               : plan_make(&(struct plan_inputs){.service = record->service});
 }
 
 /* Has the next vips_settle() update VIP. */

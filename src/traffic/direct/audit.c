@@ -158,21 +158,20 @@ static const struct target *find_target(const struct service *service, const str
 }
 
 /* Judges as with NAT. IS_BUSY is NULL, unless the group has open connections. */
-static bool keeps(const struct service *service, const struct group *group,
-                  const struct target *target, bool *is_busy)
+static bool keeps(const struct plan *plan, const struct group *group, const struct target *target,
+                  bool *is_busy)
 {
-    struct service for_all = *service;
+
     const struct flow flow = {.protocol = IPPROTO_TCP,
-                              .address = service->address,
+                              .address = plan->service->address,
                               .port = ntohs(group->name.port),
                               .is_translated = true,
                               .target = target->address,
                               .target_port = ntohs(group->name.port),
-                              .is_open = is_busy != NULL};
+                              .is_open = is_busy != NULL,
+                              .is_admitted = true /* The rules check the client of each packet. */};
 
-    /* The rules look at the client of each packet. */
-    for_all.allowed = (struct allow_list){0};
-    return nat_keeps_flow(&for_all, &flow, is_busy);
+    return nat_keeps_flow(plan, &flow, is_busy);
 }
 
 /* The maps were read before, so a connection that newer rules have made finds its service outdated. */
@@ -184,11 +183,11 @@ static void judge_group(const struct pass *pass, struct group *group)
     for (size_t i = group->first; i < group->end; i++) {
         struct audited *audited = pass->services[i];
         const struct service_port *port;
-        const struct target *target = find_target(audited->shared->service, group, &port);
+        const struct target *target = find_target(audited->plan->service, group, &port);
 
         if (target != NULL) {
-            is_kept |= atomic_load(&audited->is_outdated) ||
-                       keeps(audited->shared->service, group, target, NULL);
+            is_kept |=
+                atomic_load(&audited->is_outdated) || keeps(audited->plan, group, target, NULL);
             group->is_ended = !is_kept;
             group->is_draining |= target->state == TARGET_DRAIN;
         }
@@ -353,7 +352,7 @@ static void visit(void *data, struct sync_table_entry *entry)
 static void count_group(const struct pass *pass, const struct group *group)
 {
     for (size_t i = group->first; i < group->end; i++) {
-        const struct service *service = pass->services[i]->shared->service;
+        const struct service *service = pass->services[i]->plan->service;
         const struct service_port *port;
         const struct target *target = find_target(service, group, &port);
 
@@ -367,7 +366,7 @@ static void count_group(const struct pass *pass, const struct group *group)
                                         .n_open = group->n_open};
 
             buffer_append(&pass->audit->counts, &count, sizeof count);
-            (void)keeps(service, group, target, pass->services[i]->is_busy);
+            (void)keeps(pass->services[i]->plan, group, target, pass->services[i]->is_busy);
         }
     }
 }

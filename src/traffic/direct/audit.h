@@ -4,7 +4,7 @@
 #define LBSTATE_TRAFFIC_AUDIT_H
 
 #include "traffic/direct/sync_table.h"
-#include "traffic/kernel/shared_service.h"
+#include "traffic/plan/plan.h"
 
 #include <stdatomic.h>
 
@@ -29,7 +29,7 @@
 
 /* One version of a direct service that the kernel has. */
 struct audited {
-    struct shared_service *shared;
+    const struct plan *plan;
     uint8_t family;
     uint8_t address[4]; /* As in a struct map_key. IPv6 addresses may share it. */
     bool is_held;

@@ -221,16 +221,16 @@ static void update_kernel(struct barriers *barriers, bool has_rules, bool renews
 }
 
 /* Behind BGP a backend has the address as a route, which IS_LOCAL doesn't show. */
-bool barriers_are_needed(const struct service *service)
+bool barriers_are_needed(const struct service *service, const struct node_facts *node)
 {
-    return service->is_direct && (service->has_own_target || service->is_local);
+    return service->is_direct && (node->has_own_target || node->is_local);
 }
 
 /* A node that is no target any more keeps the barrier, because it may still have the address. */
 static void take_change(struct barriers *barriers, const struct load_change *change)
 {
-    const struct service *service = change->refusal == NULL ? change->new_service : NULL;
-    bool is_direct = service != NULL && service->is_direct;
+    const struct plan *plan = change->refusal == NULL ? change->new_plan : NULL;
+    bool is_direct = plan != NULL && plan->service->is_direct;
     struct barrier *barrier = find(barriers, &change->address);
 
     /* An earlier run may have left some. Other nodes needn't load the kernel's module. */
@@ -241,7 +241,7 @@ static void take_change(struct barriers *barriers, const struct load_change *cha
         if (barrier != NULL) {
             forget(barriers, barrier);
         }
-    } else if (barriers_are_needed(service) && barrier == NULL) {
+    } else if (barriers_are_needed(plan->service, &plan->node) && barrier == NULL) {
         barrier = xcalloc(1, sizeof *barrier);
         barrier->address = change->address;
         hash_table_add(&barriers->wanted, &barrier->entry, &barrier->address,

@@ -20,6 +20,7 @@
 
 struct entrances;
 struct load_change;
+struct node_facts;
 struct service;
 
 /* Zeroed at first; all members are private. */
@@ -43,7 +44,7 @@ enum barriers_gap {
 };
 
 /* True: this node may have the address of SERVICE, which needs a barrier while it is held. */
-bool barriers_are_needed(const struct service *service);
+bool barriers_are_needed(const struct service *service, const struct node_facts *node);
 
 /* Call it after the kernel has taken CHANGES. RENEWS restarts the lifetimes, and reads the host's
  * settings again. HAS_RULES: the kernel has the chain barriers_input. Clients are served without barriers, so a

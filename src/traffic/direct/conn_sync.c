@@ -99,7 +99,7 @@ static void free_retired(struct conn_sync *conn_sync)
     for (struct queue *i = retired->next, *next = i->next; i != retired; i = next, next = i->next) {
         struct version *version = queue_object(i, struct version, in_retired);
 
-        shared_service_unref(version->audited.shared);
+        plan_unref(version->audited.plan);
         free(version);
     }
     queue_init(retired);
@@ -122,8 +122,8 @@ static void on_loading(void *data, const struct ip *address)
     }
 }
 
-static int on_loaded(void *data, const struct ip *address, struct shared_service *shared,
-                     bool is_held, struct error *error)
+static int on_loaded(void *data, const struct ip *address, const struct plan *plan, bool is_held,
+                     struct error *error)
 {
     struct conn_sync *conn_sync = data;
     struct version *version = find_version(conn_sync, address);
@@ -133,21 +133,21 @@ static int on_loaded(void *data, const struct ip *address, struct shared_service
     if (version != NULL) {
         retire(conn_sync, version);
     }
-    if (shared == NULL || !shared->service->is_direct) {
+    if (plan == NULL || !plan->service->is_direct) {
         return ERROR_NONE;
     }
-    if (version != NULL && version->audited.shared->tag != shared->tag &&
-        !removed_targets_note_change(&conn_sync->removed_targets, version->audited.shared->service,
-                                     shared->service, note_clock_s())) {
+    if (version != NULL && version->audited.plan->version != plan->version &&
+        !removed_targets_note_change(&conn_sync->removed_targets, version->audited.plan->service,
+                                     plan->service, note_clock_s())) {
         return error_no_memory(error);
     }
-    n_backends = nat_count_backends(shared->service);
+    n_backends = nat_count_backends(plan->service);
     version = calloc(1, sizeof *version + n_backends * sizeof(bool));
     if (version == NULL) {
         return error_no_memory(error);
     }
     version->address = *address;
-    version->audited.shared = shared_service_ref(shared);
+    version->audited.plan = plan_ref(plan);
     version->audited.family = (uint8_t)address->family;
     key_address = direct_key_address(address);
     memcpy(version->audited.address, &key_address, sizeof key_address);
@@ -267,7 +267,7 @@ static void report_drained(const struct conn_sync *conn_sync, const struct versi
 
     if (record == NULL ||
         record->revision > MIN(conn_sync->round_horizon, conn_sync->read_revision) || vip == NULL ||
-        vip->health == NULL || vip->health->version != version->audited.shared->tag) {
+        vip->health == NULL || vip->health->version != version->audited.plan->version) {
         return;
     }
     for (size_t i = 0; i < MIN(version->audited.n_backends, vip->health->n_backends); i++) {
@@ -312,8 +312,8 @@ static void judge_tenants(const struct conn_sync *conn_sync)
         const struct audited *audited = round->services[i];
 
         n_open += audited->n_open;
-        if (audited->shared->service->tenant != 0) {
-            usage_counts_add(&counts, audited->shared->service->tenant, audited->n_open);
+        if (audited->plan->service->tenant != 0) {
+            usage_counts_add(&counts, audited->plan->service->tenant, audited->n_open);
         }
     }
     tenants_judge(&conn_sync->vips->tenants, BOUND_DIRECT, &counts, AUDIT_TIGHT, n_open);

@@ -2,7 +2,7 @@
 
 #include "base/fnv.h"
 #include "traffic/balance/slots.h"
-#include "traffic/health/diversion.h"
+#include "traffic/plan/diversion.h"
 #include "traffic/kernel/nat.h"
 
 #include <assert.h>
@@ -91,12 +91,10 @@ static uint32_t make_slot_table(unsigned picker, const struct service_port *port
 
 /* Fills the slots as for PORT, and returns the slot table. TARGETS are those of PORT with their true states:
  * the slots of those that aren't usable stay empty. */
-static uint32_t add_slot_table(const struct service *service, const struct service_port *port,
-                               const struct target *targets, size_t max_slots, enum level level,
-                               struct elements *out)
+static uint32_t add_slot_table(const struct spread *spread, enum level level, struct elements *out)
 {
-    unsigned number = slots_choose_picker(service, port, max_slots);
-    uint32_t slot_table = make_slot_table(number, port, level);
+    unsigned number = slots_choose_picker(spread);
+    uint32_t slot_table = make_slot_table(number, &spread->port, level);
     uint32_t owners[SLOTS_MAX];
     struct picker picker;
 
@@ -104,12 +102,12 @@ static uint32_t add_slot_table(const struct service *service, const struct servi
         return slot_table;
     }
     picker = picker_get(number);
-    slots_fill(service, port, picker, owners);
+    slots_fill(spread, picker, owners);
     for (uint32_t slot = 0; slot < picker.n_slots; slot++) {
-        const struct target *target = &targets[owners[slot]];
+        const struct target *target = &spread->port.targets[owners[slot]];
 
-        if (service_target_gets_clients(service, target)) {
-            add(service,
+        if (plan_gets_clients(spread->plan, target)) {
+            add(spread->plan->service,
                 (struct element){.set = SET_DIRECT_SLOTS,
                                  .classid = slot_table,
                                  .slot = slot,
@@ -120,30 +118,27 @@ static uint32_t add_slot_table(const struct service *service, const struct servi
     return slot_table;
 }
 
-/* Returns the first slot table. PORT is a result of service_port_in_use(). SCRATCH has room for its
- * targets. The slots by client need no spare table, because affinity.h keeps them stable. */
-static uint32_t add_slot_tables(const struct service *service, const struct service_port *port,
-                                size_t max_slots, struct target *scratch, struct elements *out)
+/* Returns the first slot table of PORT. The slots by client need no spare table, because affinity.h
+ * keeps them stable. */
+static uint32_t add_slot_tables(const struct plan *plan, const struct service_port *port,
+                                struct elements *out)
 {
-    struct service_port all_active = *port;
+    const struct spread usual = slots_spread(plan, port);
+    struct spread all = usual;
     size_t n_usable = 0;
     uint32_t first;
     uint32_t spare;
 
-    for (size_t i = 0; i < port->n_targets; i++) {
-        n_usable += service_target_gets_clients(service, &port->targets[i]);
-        scratch[i] = port->targets[i];
-        scratch[i].state = TARGET_ACTIVE;
-        scratch[i].is_diverted = false;
-        scratch[i].check = SERVICE_NO_CHECK;
+    for (size_t i = 0; i < usual.port.n_targets; i++) {
+        n_usable += spread_takes(&usual, i);
     }
-    if (service->has_affinity || n_usable <= 1 || n_usable == port->n_targets) {
-        return add_slot_table(service, port, port->targets, max_slots, LEVEL_FIRST, out);
+    if (usual.is_by_client || n_usable <= 1 || n_usable == usual.port.n_targets) {
+        return add_slot_table(&usual, LEVEL_FIRST, out);
     }
-    all_active.targets = scratch;
-    first = add_slot_table(service, &all_active, port->targets, max_slots, LEVEL_FIRST, out);
-    spare = add_slot_table(service, port, port->targets, max_slots, LEVEL_SPARE, out);
-    add(service,
+    all.takers = TAKERS_ALL;
+    first = add_slot_table(&all, LEVEL_FIRST, out);
+    spare = add_slot_table(&usual, LEVEL_SPARE, out);
+    add(plan->service,
         (struct element){.set = SET_DIRECT_SPARES, .classid = first, .target = as_number(spare)},
         out);
     return first;
@@ -158,28 +153,30 @@ static int compare_hosts(const void *left, const void *right)
                           : ip_compare(&a->target->address, &b->target->address);
 }
 
-static void add_host(const struct service *service, const struct host *host, struct elements *out)
+static void add_host(const struct plan *plan, const struct host *host, struct elements *out)
 {
     const struct target *target = host->target;
+    const struct target_place place = plan_place(plan, target);
 
-    if (target->is_own || target->interface == 0) {
-        add(service,
-            (struct element){.set = target->is_own ? SET_DIRECT_OWN : SET_DIRECT_AWAY,
+    if (place.is_own || place.interface == 0) {
+        add(plan->service,
+            (struct element){.set = place.is_own ? SET_DIRECT_OWN : SET_DIRECT_AWAY,
                              .classid = host->id},
             out);
         return;
     }
-    add(service,
+    add(plan->service,
         (struct element){.set = SET_DIRECT_HOSTS, .classid = host->id, .target = target->address},
         out);
-    add(service,
-        (struct element){.set = SET_DIRECT_DEVICES, .classid = host->id, .slot = target->interface},
+    add(plan->service,
+        (struct element){.set = SET_DIRECT_DEVICES, .classid = host->id, .slot = place.interface},
         out);
 }
 
 /* HOSTS has room for all targets. Those that get no new connections may have old ones. */
-static void add_hosts(const struct service *service, struct host *hosts, struct elements *out)
+static void add_hosts(const struct plan *plan, struct host *hosts, struct elements *out)
 {
+    const struct service *service = plan->service;
     size_t n = 0;
 
     for (size_t i = 0; i < service->n_ports; i++) {
@@ -194,67 +191,57 @@ static void add_hosts(const struct service *service, struct host *hosts, struct 
     qsort(hosts, n, sizeof *hosts, compare_hosts);
     for (size_t i = 0; i < n; i++) {
         if (i == 0 || hosts[i].id != hosts[i - 1].id) {
-            add_host(service, &hosts[i], out);
+            add_host(plan, &hosts[i], out);
         }
     }
 }
 
-static uint32_t get_flags(const struct service *service)
+static uint32_t get_flags(const struct plan *plan)
 {
-    return (service->allowed.n_subnets > 0 ? DIRECT_GUARDED : 0) |
-           (service->is_over_flow_limit ? DIRECT_OVER_LIMIT : 0) |
-           (service->has_own_target ? DIRECT_HAS_OWN : 0) |
-           (service->has_own_target && (service->is_bgp || service->balances_after_move)
+    return (plan->service->allowed.n_subnets > 0 ? DIRECT_GUARDED : 0) |
+           (plan->node.is_over_flow_limit ? DIRECT_OVER_LIMIT : 0) |
+           (plan->node.has_own_target ? DIRECT_HAS_OWN : 0) |
+           (plan->node.has_own_target && (plan->service->is_bgp || plan->node.balances_after_move)
                 ? DIRECT_HAS_PEERS
                 : 0);
 }
 
-void direct_add_hold_elements(const struct service *service, bool is_held, struct elements *out)
+void direct_add_hold_elements(const struct plan *plan, bool is_held, struct elements *out)
 {
     if (is_held) {
-        add(service, (struct element){.set = SET_DIRECT_HELD, .classid = get_flags(service)}, out);
-    } else if (service->has_own_target || service->is_local) {
-        add(service, (struct element){.set = SET_DIRECT_STANDBY}, out);
+        add(plan->service, (struct element){.set = SET_DIRECT_HELD, .classid = get_flags(plan)},
+            out);
+    } else if (plan->node.has_own_target || plan->node.is_local) {
+        add(plan->service, (struct element){.set = SET_DIRECT_STANDBY}, out);
     }
 }
 
-void direct_add_elements(const struct service *service, bool is_held, struct elements *out)
+void direct_add_elements(const struct plan *plan, bool is_held, struct elements *out)
 {
-    size_t n_targets = 0;
-    struct target *scratch;
-    struct host *hosts;
+    const struct service *service = plan->service;
+    struct host *hosts = calloc(service->n_targets + 1, sizeof *hosts);
 
+    if (hosts == NULL) {
+        elements_fail(out);
+        return;
+    }
+    add_hosts(plan, hosts, out);
+    free(hosts);
     add(service, (struct element){.set = SET_DIRECT_CONNECTIONS}, out);
     add(service, (struct element){.set = SET_DIRECT_REFUSED}, out);
-    direct_add_hold_elements(service, is_held, out);
+    direct_add_hold_elements(plan, is_held, out);
     if (service->allowed.n_subnets > 0) {
         add(service, (struct element){.set = SET_DIRECT_DENIED}, out);
         nat_add_allowed(service, SET_DIRECT_ALLOWED, out);
     }
     for (size_t i = 0; i < service->n_ports; i++) {
-        n_targets += service->ports[i].n_targets;
-    }
-    scratch = calloc(n_targets + 1, sizeof *scratch);
-    hosts = calloc(n_targets + 1, sizeof *hosts);
-    if (scratch == NULL || hosts == NULL) {
-        elements_fail(out);
-    } else {
-        size_t slots_per_target = (size_t)NAT_SLOTS_MAX / (n_targets == 0 ? 1 : n_targets);
+        const struct service_port *port = &service->ports[i];
 
-        add_hosts(service, hosts, out);
-        for (size_t i = 0; i < service->n_ports; i++) {
-            const struct service_port port = service_port_in_use(service, &service->ports[i]);
-            uint32_t slot_table =
-                add_slot_tables(service, &port, slots_per_target * port.n_targets, scratch, out);
-
-            nat_add_range(service, &port, slot_table, true, out);
-            if (diversion_helps(service, &port)) {
-                add(service, (struct element){.set = SET_DIRECT_RETRIED, .port = port.first}, out);
-            }
+        nat_add_range(service, port, add_slot_tables(plan, port, out), true, out);
+        if (diversion_helps(plan, port)) {
+            add(service, (struct element){.set = SET_DIRECT_RETRIED, .port = port->first}, out);
         }
     }
-    free(scratch);
-    free(hosts);
 }
 
 struct element direct_counter(const struct element *counter)

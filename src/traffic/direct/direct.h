@@ -8,7 +8,7 @@
 #ifndef LBSTATE_TRAFFIC_DIRECT_H
 #define LBSTATE_TRAFFIC_DIRECT_H
 
-#include "traffic/catalog/service.h"
+#include "traffic/plan/plan.h"
 #include "traffic/kernel/element.h"
 
 /* The flags of a held address. */
@@ -29,10 +29,10 @@ uint32_t direct_target_id(const struct ip *address);
 uint32_t direct_key_address(const struct ip *address);
 
 /* Appends the elements to OUT, unsorted. Check elements_failed(). */
-void direct_add_elements(const struct service *service, bool is_held, struct elements *out);
+void direct_add_elements(const struct plan *plan, bool is_held, struct elements *out);
 
 /* The same for only those that depend on IS_HELD. */
-void direct_add_hold_elements(const struct service *service, bool is_held, struct elements *out);
+void direct_add_hold_elements(const struct plan *plan, bool is_held, struct elements *out);
 
 /* Returns the element that counts for direct return what COUNTER counts for translation. */
 struct element direct_counter(const struct element *counter);

@@ -28,7 +28,8 @@ bool dsr_backends_have_mac(const struct vip *vip, const struct mac *mac)
 }
 
 /* MACS are those of N ARP backends. */
-static void bar_targets(const struct vip *vip, const struct mac *macs, size_t n)
+static void bar_targets(const struct vip *vip, const struct target_place *places,
+                        const struct mac *macs, size_t n)
 {
     const struct service *service = vip->health->service;
 
@@ -40,7 +41,7 @@ static void bar_targets(const struct vip *vip, const struct mac *macs, size_t n)
             if (service_check_of(service, target) == NULL) {
                 continue;
             }
-            if (service_target_is_away(service, target)) {
+            if (target_place_is_away(places[target->index])) {
                 bar = CAUSE_LINK;
             } else if (n > 0 && target->check < TARGETS_MAX &&
                        target_routes_has_mac(vip->vips->target_routes, &target->address, macs, n)) {
@@ -51,7 +52,7 @@ static void bar_targets(const struct vip *vip, const struct mac *macs, size_t n)
     }
 }
 
-void dsr_backends_update(struct vip *vip)
+void dsr_backends_update(struct vip *vip, const struct target_place *places)
 {
     struct health *health = vip->health;
     const struct service *service = health->service;
@@ -67,6 +68,6 @@ void dsr_backends_update(struct vip *vip)
     vip->probed_version = has_acd ? health->version : 0;
     vip->reach.arp_backend = n == 0 ? (struct ip){0} : find_target(vip, service, macs, n);
     if (service->is_direct && health->prober != NULL) {
-        bar_targets(vip, macs, n);
+        bar_targets(vip, places, macs, n);
     }
 }

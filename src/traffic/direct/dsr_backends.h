@@ -13,8 +13,8 @@
  * MAC address that it doesn't know, so a later call may know more. VIP may be NULL. */
 bool dsr_backends_have_mac(const struct vip *vip, const struct mac *mac);
 
-/* Follows what the link says. To be called after the conflict check, the health and the places of
- * the targets of VIP are updated. */
-void dsr_backends_update(struct vip *vip);
+/* Follows what the link says. To be called after the conflict check and the health of VIP are updated.
+ * PLACES is the result of target_places_find(). */
+void dsr_backends_update(struct vip *vip, const struct target_place *places);
 
 #endif

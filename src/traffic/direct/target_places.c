@@ -10,91 +10,89 @@ static const struct interface *locate(const struct link *link, const struct targ
 }
 
 /* The rules know the other nodes by their answers to this node's hellos. So the link of a target on
- * this node needs hellos. True: the target's place has changed. */
-static bool place(struct target *target, bool is_own, struct link *link,
-                  struct target_routes *target_routes, bool has_odd_links)
+ * this node needs hellos. */
+static struct target_place place(const struct target *target, bool is_own, struct link *link,
+                                 struct target_routes *target_routes, bool has_odd_links)
 {
     const struct interface *interface = locate(link, target);
     uint32_t index = interface != NULL && !has_odd_links
                          ? 0
                          : target_routes_find_link(target_routes, &target->address);
     bool is_cut_off;
-    bool has_moved;
 
     if (index == 0 && interface != NULL) {
         index = (uint32_t)interface->index;
     }
-    has_moved = target->is_own != is_own || target->interface != index;
-    target->is_own = is_own;
-    target->interface = index;
     if (is_own && interface != NULL && !link_check_backends(link, interface->index, &is_cut_off)) {
         xalloc_die();
     }
-    return has_moved;
+    return (struct target_place){index, is_own};
 }
 
-/* Returns the bridge of a TARGET of direct return if other nodes send it packets there, or NULL. */
-static const struct interface *find_bridge(const struct service *service,
-                                           const struct target *target, const struct link *link)
+struct target_place *target_places_find(const struct service *service, struct link *link,
+                                        struct target_routes *target_routes,
+                                        const struct service_routes *routes,
+                                        struct node_facts *node)
+{
+    struct target_place *places =
+        service->is_direct ? xcalloc(service->n_targets + 1, sizeof *places) : NULL;
+
+    node->is_local = service->is_direct && link_is_own_address(link, &service->address);
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t j = 0; j < service->ports[i].n_targets; j++) {
+            const struct target *target = &service->ports[i].targets[j];
+            bool is_own = link_is_own_address(link, &target->address);
+
+            node->has_own_target |= is_own;
+            if (places != NULL) {
+                places[target->index] =
+                    place(target, is_own, link, target_routes, routes->odd_links != 0);
+            }
+        }
+    }
+    return places;
+}
+
+/* Returns the bridge of a target of direct return AT a place, if other nodes send it packets there. */
+static const struct interface *find_bridge(const struct plan *plan, struct target_place at,
+                                           const struct link *link)
 {
     const struct interface *interface =
-        target->is_own || service->is_bgp ? link_get_interface(link, (int)target->interface) : NULL;
+        at.is_own || plan->service->is_bgp ? link_get_interface(link, (int)at.interface) : NULL;
 
     return interface != NULL && interface->is_bridge ? interface : NULL;
 }
 
-static bool lacks_bridge(const struct bridges *known, const struct service *service,
-                         const struct target *target, const struct link *link)
+bool target_places_have_new_bridge(const struct plan *before, const struct plan *plan,
+                                   const struct link *link, const struct bridges *known)
 {
-    const struct interface *bridge = find_bridge(service, target, link);
+    const bool is_same_service = before != NULL && before->service == plan->service;
 
-    return bridge != NULL && !bridges_have(known, bridge->index) &&
-           (target->is_own || !bridges_have_crossing(known, bridge->index));
-}
+    for (size_t i = 0; plan->service->is_direct && i < plan->service->n_targets; i++) {
+        const struct target_place at = plan->targets[i].place;
+        const bool has_moved = !is_same_service || before->targets[i].place.is_own != at.is_own ||
+                               before->targets[i].place.interface != at.interface;
+        const struct interface *bridge = has_moved ? find_bridge(plan, at, link) : NULL;
 
-bool target_places_note(struct service *service, struct link *link,
-                        struct target_routes *target_routes, const struct service_routes *routes,
-                        const struct bridges *known, bool *is_stale)
-{
-    bool is_local = service->is_direct && link_is_own_address(link, &service->address);
-    bool has_own_target = false;
-    bool has_new_bridge = false;
-
-    for (size_t i = 0; i < service->n_ports; i++) {
-        for (size_t j = 0; j < service->ports[i].n_targets; j++) {
-            struct target *target = &service->ports[i].targets[j];
-            bool is_own = link_is_own_address(link, &target->address);
-
-            has_own_target |= is_own;
-            if (service->is_direct &&
-                place(target, is_own, link, target_routes, routes->odd_links != 0)) {
-                *is_stale = true;
-                has_new_bridge |= lacks_bridge(known, service, target, link);
-            }
+        if (bridge != NULL && !bridges_have(known, bridge->index) &&
+            (at.is_own || !bridges_have_crossing(known, bridge->index))) {
+            return true;
         }
     }
-    *is_stale |= service->has_own_target != has_own_target || service->is_local != is_local;
-    *is_stale |= ip_compare(&service->lent_source, &routes->lent_source) != 0;
-    service->lent_source = routes->lent_source;
-    service->is_local = is_local;
-    service->has_own_target = has_own_target;
-    return has_new_bridge;
+    return false;
 }
 
-void target_places_find_bridges(const struct service *service, const struct link *link,
+void target_places_find_bridges(const struct plan *plan, const struct link *link,
                                 struct entrances *entrances, struct bridges *bridges)
 {
-    for (size_t i = 0; service->is_direct && i < service->n_ports; i++) {
-        for (size_t j = 0; j < service->ports[i].n_targets; j++) {
-            const struct target *target = &service->ports[i].targets[j];
-            const struct interface *bridge = find_bridge(service, target, link);
+    for (size_t i = 0; plan->service->is_direct && i < plan->service->n_targets; i++) {
+        const struct interface *bridge = find_bridge(plan, plan->targets[i].place, link);
 
-            if (bridge != NULL && target->is_own) {
-                entrances_add(entrances, bridge);
-                bridges_add(bridges, bridge);
-            } else if (bridge != NULL) {
-                bridges_add_crossing(bridges, bridge);
-            }
+        if (bridge != NULL && plan->targets[i].place.is_own) {
+            entrances_add(entrances, bridge);
+            bridges_add(bridges, bridge);
+        } else if (bridge != NULL) {
+            bridges_add_crossing(bridges, bridge);
         }
     }
 }

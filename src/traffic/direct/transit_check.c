@@ -39,13 +39,11 @@ static const struct dropped *find_loss(const struct buffer *losses, const struct
 }
 
 /* Anybody can send a SYN-ACK from the listen address to another interface. */
-static bool leads_to_targets(const struct service *service, uint32_t index)
+static bool leads_to_targets(const struct plan *plan, uint32_t index)
 {
-    for (size_t i = 0; i < service->n_ports; i++) {
-        for (size_t j = 0; j < service->ports[i].n_targets; j++) {
-            if (service->ports[i].targets[j].interface == index) {
-                return true;
-            }
+    for (size_t i = 0; i < plan->service->n_targets; i++) {
+        if (plan->targets[i].place.interface == index) {
+            return true;
         }
     }
     return false;
@@ -84,7 +82,7 @@ static void take_answer(void *data, const struct lost_answer *lost)
     struct dropped loss = {.address = lost->address, .since_us = reading->now_us};
 
     if (vip == NULL || !vip->is_direct || vip->health == NULL || interface == NULL ||
-        !leads_to_targets(vip->health->service, lost->interface)) {
+        !leads_to_targets(vip->plan, lost->interface)) {
         return;
     }
     if (reading->routes == NULL &&

@@ -83,9 +83,9 @@ static void on_probes_change(struct probe_subscriber *subscriber, const char *re
 {
     struct own_service *service = subscriber->data;
 
-    if (subscriber->status != service->check.status ||
+    if (subscriber->status != service->status ||
         (subscriber->outcome == PROBE_DOWN && reason[0] != '\0')) {
-        service->check.status = subscriber->status;
+        service->status = subscriber->status;
         service->cause = subscriber->cause;
         snprintf(service->reason, sizeof service->reason, "%s", reason);
     }
@@ -131,7 +131,7 @@ void own_service_follow(struct own_service *service, struct prober *prober,
                         const struct ip *own)
 {
     struct probe_subscriber *next = &service->subscribers[!service->current];
-    struct service_check check = {.status = service->check.status};
+    struct service_check check = {0};
     const bool is_same =
         service->version == record->version && ip_compare(&service->own.address, own) == 0;
     struct check_settings settings;
@@ -161,12 +161,12 @@ void own_service_follow(struct own_service *service, struct prober *prober,
     }
     /* The earlier probes couldn't reach the service, so their result doesn't count. */
     if (is_container && service->has_socket) {
-        check.status = CHECK_UNKNOWN;
+        service->status = CHECK_UNKNOWN;
         service->listens_us = 0;
     }
     settings.port = 0; /* Otherwise each failure's reason would begin with the port. */
     *next = (struct probe_subscriber){.data = service, .on_change = on_probes_change};
-    prober_add(prober, next, &check, &settings);
+    prober_add(prober, next, &check, service->status, &settings);
     if (is_probed(service)) {
         prober_remove(prober, &service->subscribers[service->current]);
     }
@@ -194,7 +194,7 @@ void own_service_stop(struct own_service *service)
 
 enum check_status own_service_status(const struct own_service *service)
 {
-    return !is_probed(service) || service->has_socket ? CHECK_ONLINE : service->check.status;
+    return !is_probed(service) || service->has_socket ? CHECK_ONLINE : service->status;
 }
 
 void own_service_hurry(struct own_service *service)

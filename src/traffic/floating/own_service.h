@@ -24,6 +24,7 @@ struct own_service {
     /* Read-only. */
     struct probe_target own;        /* The checked port at the node's own address. */
     struct service_check check;     /* Its address has the family 0 while nothing is probed. */
+    enum check_status status;       /* What the probes of CHECK say. */
     char reason[PROBE_REASON_SIZE]; /* Why the status is CHECK_OFFLINE. */
     enum probe_cause cause;         /* The code for REASON. */
     bool asks_role;

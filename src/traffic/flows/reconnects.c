@@ -23,8 +23,9 @@ static void add_target(const struct service *service, uint16_t listen_port,
 }
 
 /* The element of a host stands for all its ports. So a host gets none while one of them is unusable. */
-void reconnects_add_elements(const struct service *service, struct elements *out)
+void reconnects_add_elements(const struct plan *plan, struct elements *out)
 {
+    const struct service *service = plan->service;
     struct elements usable = {0};
     struct elements unusable = {0};
 
@@ -33,13 +34,11 @@ void reconnects_add_elements(const struct service *service, struct elements *out
     }
     for (size_t i = 0; i < service->n_ports && service->ports[i].protocol == IPPROTO_TCP; i++) {
         const struct service_port *port = &service->ports[i];
-        const struct service_port in_use = service_port_in_use(service, port);
 
         for (size_t j = 0; j < port->n_targets; j++) {
             const struct target *target = &port->targets[j];
 
-            if (!service_port_has_target(&in_use, target) ||
-                !service_target_gets_clients(service, target)) {
+            if (!plan_is_in_use(plan, port, target) || !plan_gets_clients(plan, target)) {
                 add_host(service, &target->address, &unusable);
             } else if (port->first == port->last) {
                 add_target(service, port->first, target, out);

@@ -6,7 +6,7 @@
 #ifndef LBSTATE_TRAFFIC_RECONNECTS_H
 #define LBSTATE_TRAFFIC_RECONNECTS_H
 
-#include "traffic/catalog/service.h"
+#include "traffic/plan/plan.h"
 #include "traffic/kernel/element.h"
 
 /* The rules note a flow for this time. It ends before the client repeats its SYN, so that the note can't
@@ -18,6 +18,6 @@
 
 /* Appends the elements for the targets that get new TCP connections to OUT, unsorted. Check
  * elements_failed(). Pure. */
-void reconnects_add_elements(const struct service *service, struct elements *out);
+void reconnects_add_elements(const struct plan *plan, struct elements *out);
 
 #endif

@@ -1,6 +1,7 @@
 #include "traffic/flows/sweep_need.h"
 
-#include "traffic/health/diversion.h"
+#include "traffic/balance/methods.h"
+#include "traffic/plan/diversion.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/sources/source_slots.h"
 
@@ -11,8 +12,8 @@
 static enum sweep_need get_general(const struct address_state *loaded,
                                    const struct address_state *loading, bool is_rebuilt)
 {
-    const struct service *old = shared_service_get(address_state_get_translated(loaded));
-    const struct service *new = shared_service_get(address_state_get_translated(loading));
+    const struct plan *old = address_state_get_translated(loaded);
+    const struct plan *new = address_state_get_translated(loading);
     bool is_held = loading->is_held;
 
     if (loaded->is_held != is_held) {
@@ -25,15 +26,16 @@ static enum sweep_need get_general(const struct address_state *loaded,
     if (old == NULL && (address_state_is_floating(loaded) || address_state_is_floating(loading))) {
         return SWEEP_NONE;
     }
-    if (is_rebuilt || (old != NULL && new == NULL &&nat_has_datagrams(old))) {
+    if (is_rebuilt || (old != NULL && new == NULL &&nat_has_datagrams(old->service))) {
         return SWEEP_URGENT;
     }
     if (old == NULL || new == NULL) {
         return SWEEP_NONE;
     }
-    if (old->source != new->source || !allow_equal(&old->allowed, &new->allowed) ||
-        old->lends_address != new->lends_address || old->allows_route != new->allows_route ||
-        source_slots_lose_address(old, new)) {
+    if (old->service->source != new->service->source ||
+        !allow_equal(&old->service->allowed, &new->service->allowed) ||
+        old->service->lends_address != new->service->lends_address ||
+        old->node.allows_route != new->node.allows_route || source_slots_lose_address(old, new)) {
         return SWEEP_URGENT;
     }
     return diversion_is_active(new) || nat_loses_target(old, new) ? SWEEP_LATER : SWEEP_NONE;
@@ -43,8 +45,8 @@ static enum sweep_need get_general(const struct address_state *loaded,
 static enum sweep_need get_unanswered(const struct address_state *loaded,
                                       const struct address_state *loading)
 {
-    const struct service *old = shared_service_get(address_state_get_translated(loaded));
-    const struct service *new = shared_service_get(address_state_get_translated(loading));
+    const struct plan *old = address_state_get_translated(loaded);
+    const struct plan *new = address_state_get_translated(loading);
 
     if (!loading->is_held || new == NULL) {
         return SWEEP_NONE;
@@ -67,43 +69,44 @@ static size_t count_disabled(const struct service *service)
     return n;
 }
 
-/* True: all ports have BALANCE_SINGLE, and none is beyond its first choice. IS_CLOSED: nor has it opened. */
-static bool is_at_first_choice(const struct service *service, bool is_closed)
+/* True: all ports have an exclusive method, and none is beyond its first choice. IS_CLOSED: nor has it opened. */
+static bool is_at_first_choice(const struct plan *plan, bool is_closed)
 {
-    for (size_t i = 0; i < service->n_ports; i++) {
-        const struct service_port *port = &service->ports[i];
+    for (size_t i = 0; i < plan->service->n_ports; i++) {
+        const struct port_choice *choice = &plan->ports[i].choice;
 
-        if (port->balance != BALANCE_SINGLE || port->generation > 1 ||
-            (is_closed && port->generation == 1 && !port->is_switching)) {
+        if (!method_of(&plan->service->ports[i])->is_exclusive || choice->generation > 1 ||
+            (is_closed && choice->generation == 1 && !choice->is_switching)) {
             return false;
         }
     }
-    return service->n_ports > 0;
+    return plan->service->n_ports > 0;
 }
 
 /* If one change disables a backend and enables another, the general sweeper closes the connections. */
 static enum sweep_need get_closing(const struct address_state *loaded,
                                    const struct address_state *loading)
 {
-    const struct service *old = shared_service_get(address_state_get_translated(loaded));
-    const struct service *new = shared_service_get(address_state_get_translated(loading));
+    const struct plan *old = address_state_get_translated(loaded);
+    const struct plan *new = address_state_get_translated(loading);
 
     /* Many new records share one sweep. They can't skip it, because flows outlive a deleted record. */
     if (old != NULL && new != NULL && is_at_first_choice(old, true) &&
         is_at_first_choice(new, false)) {
         return SWEEP_LATER;
     }
-    if (new != NULL &&new->switch_number != 0) {
+    if (new != NULL &&new->node.switch_number != 0) {
         return SWEEP_URGENT;
     }
     if (!loaded->is_held || !loading->is_held || old == NULL || new == NULL) {
         return SWEEP_NONE;
     }
-    if (nat_has_datagrams(old) ||
-        (new->closes_offline && (!old->closes_offline || nat_loses_target(old, new)))) {
+    if (nat_has_datagrams(old->service) ||
+        (new->service->closes_offline &&
+         (!old->service->closes_offline || nat_loses_target(old, new)))) {
         return SWEEP_URGENT;
     }
-    return count_disabled(new) > count_disabled(old) ? SWEEP_URGENT : SWEEP_NONE;
+    return count_disabled(new->service) > count_disabled(old->service) ? SWEEP_URGENT : SWEEP_NONE;
 }
 
 enum sweep_need sweep_need_get(enum sweeper_job job, const struct address_state *loaded,

@@ -8,7 +8,7 @@
 #include "traffic/flows/drain_probes.h"
 #include "traffic/flows/flows.h"
 #include "traffic/flows/resets.h"
-#include "traffic/health/diversion.h"
+#include "traffic/plan/diversion.h"
 #include "traffic/health/waiting_targets.h"
 #include "traffic/net/export_routes.h"
 #include "traffic/net/sysctl.h"
@@ -47,7 +47,7 @@
 struct task {
     struct hash_entry entry;
     struct ip address;
-    struct shared_service *shared;
+    const struct plan *plan;
     bool is_held;
     bool is_due;
     bool repeats;   /* A silent target goes on getting clients. */
@@ -65,7 +65,7 @@ struct task {
 /* The thread's copy of a task. */
 struct item {
     struct ip address; /* First, for bsearch(). */
-    struct shared_service *shared;
+    const struct plan *plan;
     bool is_held;
     bool is_taken_over;
     bool is_lost;
@@ -147,7 +147,7 @@ static void remove_task(struct sweeper *sweeper, struct task *task)
 {
     outdate(task);
     hash_table_remove(&sweeper->tasks, &task->entry);
-    shared_service_unref(task->shared);
+    plan_unref(task->plan);
     drain_probes_close(&task->probes);
     free(task->is_awaited);
     free(task);
@@ -222,8 +222,7 @@ static uint64_t plan_later_sweep(struct sweeper *sweeper)
 }
 
 /* Returns the awaited backends of SHARED, without those that TASK has reported for its tag. */
-static bool *new_awaited(const struct task *task, const struct shared_service *shared,
-                         size_t n_backends)
+static bool *new_awaited(const struct task *task, const struct plan *plan, size_t n_backends)
 {
     bool *is_awaited = calloc(n_backends + 1, sizeof(*is_awaited));
     bool is_same;
@@ -231,9 +230,10 @@ static bool *new_awaited(const struct task *task, const struct shared_service *s
     if (is_awaited == NULL || n_backends == 0) {
         return is_awaited;
     }
-    is_same = task != NULL && task->n_backends == n_backends && task->shared->tag == shared->tag;
-    for (size_t i = 0; i < shared->service->n_ports; i++) {
-        const struct service_port *port = &shared->service->ports[i];
+    is_same =
+        task != NULL && task->n_backends == n_backends && task->plan->version == plan->version;
+    for (size_t i = 0; i < plan->service->n_ports; i++) {
+        const struct service_port *port = &plan->service->ports[i];
 
         for (size_t j = 0; j < port->n_targets; j++) {
             size_t backend = port->targets[j].backend;
@@ -246,24 +246,24 @@ static bool *new_awaited(const struct task *task, const struct shared_service *s
     return is_awaited;
 }
 
-static bool makes_entries(const struct shared_service *shared, bool is_held)
+static bool makes_entries(const struct plan *plan, bool is_held)
 {
-    return is_held && shared->service->affinity_timeout_s != 0;
+    return is_held && plan->service->affinity_timeout_s != 0;
 }
 
-int sweeper_resume(struct sweeper *sweeper, const struct ip *address, struct shared_service *shared,
+int sweeper_resume(struct sweeper *sweeper, const struct ip *address, const struct plan *plan,
                    bool is_held, enum sweep_need need, struct error *error)
 {
     struct task *task = find_task(sweeper, address);
     const enum sweeper_job job = sweeper->options.job;
-    size_t n_backends = is_held && job == SWEEPER_GENERAL ? nat_count_backends(shared->service) : 0;
-    const bool has_entries = job == SWEEPER_GENERAL && makes_entries(shared, is_held);
+    size_t n_backends = is_held && job == SWEEPER_GENERAL ? nat_count_backends(plan->service) : 0;
+    const bool has_entries = job == SWEEPER_GENERAL && makes_entries(plan, is_held);
     bool *is_awaited;
 
     if (task == NULL && need == SWEEP_NONE && n_backends == 0 && !has_entries) {
         return ERROR_NONE;
     }
-    is_awaited = new_awaited(task, shared, n_backends);
+    is_awaited = new_awaited(task, plan, n_backends);
     if (is_awaited != NULL && task == NULL) {
         task = calloc(1, sizeof(*task));
         if (task != NULL) {
@@ -277,12 +277,12 @@ int sweeper_resume(struct sweeper *sweeper, const struct ip *address, struct sha
     }
     outdate(task);
     free(task->is_awaited);
-    shared_service_ref(shared);
-    shared_service_unref(task->shared);
-    task->shared = shared;
+    plan_ref(plan);
+    plan_unref(task->plan);
+    task->plan = plan;
     task->is_held = is_held;
     task->is_due = true;
-    task->repeats = is_held && job == SWEEPER_UNANSWERED && diversion_leaves_any(shared->service);
+    task->repeats = is_held && job == SWEEPER_UNANSWERED && diversion_leaves_any(plan);
     task->is_urgent |= need == SWEEP_URGENT || n_backends > 0;
     task->is_paused = false;
     task->has_entries |= has_entries;
@@ -332,16 +332,16 @@ static bool is_own_address(const struct sweeper *sweeper, const struct ip *ip)
 
 static bool service_keeps_flow(struct sweeper *sweeper, const struct item *item, struct flow flow)
 {
-    const struct service *service = shared_service_get(item->shared);
+    const struct plan *plan = item->plan;
 
     if (item->probes != NULL &&
-        drain_probes_visit(item->probes, service, &flow, clock_monotonic_us() / 1000,
-                           sweeper->probe_period_s, &sweeper->ended)) {
+        drain_probes_visit(item->probes, plan == NULL ? NULL : plan->service, &flow,
+                           clock_monotonic_us() / 1000, sweeper->probe_period_s, &sweeper->ended)) {
         flow.is_open = false; /* The flow stays, but its backend doesn't wait for it. */
     }
     flow.is_admitted =
-        service != NULL && nat_admits_own_clients(service) && is_own_address(sweeper, &flow.client);
-    if (!nat_keeps_flow(service, &flow, item->is_busy)) {
+        plan != NULL && nat_admits_own_clients(plan) && is_own_address(sweeper, &flow.client);
+    if (!nat_keeps_flow(plan, &flow, item->is_busy)) {
         return false;
     }
     if (sweeper->has_affinity) {
@@ -355,15 +355,15 @@ static bool service_keeps_flow(struct sweeper *sweeper, const struct item *item,
 static bool is_from_other_node(const struct sweeper *sweeper, const struct item *item,
                                const struct flow *flow)
 {
-    const struct service *service = shared_service_get(item->shared);
+    const struct plan *plan = item->plan;
 
     /* With the source client, another program may give a flow any source. */
-    if (service == NULL || !flow->is_translated ||
-        (service->source == SOURCE_CLIENT && !service->source_pool.was_unset)) {
+    if (plan == NULL || !flow->is_translated ||
+        (plan->service->source == SOURCE_CLIENT && !plan->node.source_pool.was_unset)) {
         return false;
     }
-    if (service_find_source(service, &flow->source) != NULL) {
-        return service->source_pool.is_elsewhere;
+    if (service_find_source(plan->service, &flow->source) != NULL) {
+        return plan->node.source_pool.is_elsewhere;
     }
     return ip_compare(&flow->source, &flow->address) != 0 &&
            ip_compare(&flow->source, &flow->client) != 0 && !is_own_address(sweeper, &flow->source);
@@ -402,11 +402,11 @@ static bool keeps_flow(void *data, const struct flow *flow)
         /* Most flows of a busy node are such ones. The general sweeper deletes them. */
         return true;
     }
-    if (item->shared != NULL && !item->is_held) {
-        return !flow->is_translated || (!is_own_address(sweeper, &flow->client) &&
-                                        !nat_supersedes_flow(item->shared->service, flow));
+    if (item->plan != NULL && !item->is_held) {
+        return !flow->is_translated ||
+               (!is_own_address(sweeper, &flow->client) && !nat_supersedes_flow(item->plan, flow));
     }
-    if (nat_diverts_flow(shared_service_get(item->shared), flow)) {
+    if (nat_diverts_flow(item->plan, flow)) {
         if (!flow->is_trial) {
             buffer_append(&sweeper->diverted, flow, sizeof(*flow));
         }
@@ -511,8 +511,8 @@ static int sweep_with_affinity(struct sweeper *sweeper)
     for (size_t i = 0; i < sweeper->n_items; i++) {
         const struct item *item = &sweeper->items[i];
 
-        affinity_sweep_add_address(sweep, &item->address,
-                                   item->is_held ? item->shared->service : NULL, item->is_busy);
+        affinity_sweep_add_address(sweep, &item->address, item->is_held ? item->plan : NULL,
+                                   item->is_busy);
     }
     code = affinity_table_read(sweep, error);
     code = code != ERROR_NONE ? code : sweep_addresses(sweeper);
@@ -552,30 +552,29 @@ static void run_sweep(uv_work_t *work)
 
 static void finish_task(struct sweeper *sweeper, struct task *task, const struct item *item)
 {
-    assert(task->shared != NULL || (!task->is_held && task->n_backends == 0));
+    assert(task->plan != NULL || (!task->is_held && task->n_backends == 0));
     task->is_due = task->repeats;
     task->is_urgent = false;
     task->is_taken_over = false;
     task->is_lost = false;
-    if (sweeper->options.job == SWEEPER_CLOSING && sweeper->closed == NULL &&
-        task->shared != NULL && task->shared->service->switch_number != 0) {
+    if (sweeper->options.job == SWEEPER_CLOSING && sweeper->closed == NULL && task->plan != NULL &&
+        task->plan->node.switch_number != 0) {
         sweeper->options.on_switched(sweeper->options.data, &task->address,
-                                     task->shared->service->switch_number);
+                                     task->plan->node.switch_number);
     }
     for (size_t i = 0; i < task->n_backends && sweeper->closed == NULL; i++) {
         if (task->is_awaited[i] && item->is_busy[i]) {
             task->is_due = true;
         } else if (task->is_awaited[i] && !task->is_paused) {
             task->is_awaited[i] = false;
-            sweeper->options.on_drained(sweeper->options.data, &task->address, task->shared->tag,
+            sweeper->options.on_drained(sweeper->options.data, &task->address, task->plan->version,
                                         i);
         }
     }
-    task->has_entries = task->has_entries && makes_entries(task->shared, task->is_held);
+    task->has_entries = task->has_entries && makes_entries(task->plan, task->is_held);
     if (task->has_entries) {
         sweeper->affinity_ms =
-            MIN(sweeper->affinity_ms,
-                sweeper->start_ms + affinity_sweep_period_ms(task->shared->service));
+            MIN(sweeper->affinity_ms, sweeper->start_ms + affinity_sweep_period_ms(task->plan));
     } else if (task->n_backends == 0 && !task->repeats) {
         remove_task(sweeper, task);
     }
@@ -613,7 +612,7 @@ static void finish_sweep(uv_work_t *work, int status)
                 finish_task(sweeper, task, item);
             }
         }
-        shared_service_unref(item->shared);
+        plan_unref(item->plan);
         free(item->is_busy);
     }
     report_diverted(sweeper);
@@ -644,13 +643,13 @@ static bool make_items(struct sweeper *sweeper)
         if (!task->is_due || task->is_paused) {
             continue;
         }
-        n_backends = task->is_held ? nat_count_backends(task->shared->service) : 0;
+        n_backends = task->is_held ? nat_count_backends(task->plan->service) : 0;
         item->is_busy = calloc(n_backends + 1, sizeof(*item->is_busy));
         if (item->is_busy == NULL) {
             return false;
         }
         item->address = task->address;
-        item->shared = shared_service_ref(task->shared);
+        item->plan = plan_ref(task->plan);
         item->is_held = task->is_held;
         item->is_lost = task->is_lost;
         item->probes = sweeper->options.job == SWEEPER_GENERAL ? &task->probes : NULL;

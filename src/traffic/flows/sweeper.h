@@ -14,7 +14,7 @@
 #ifndef LBSTATE_TRAFFIC_SWEEPER_H
 #define LBSTATE_TRAFFIC_SWEEPER_H
 
-#include "traffic/kernel/shared_service.h"
+#include "traffic/plan/plan.h"
 
 #include <uv.h>
 
@@ -64,7 +64,7 @@ void sweeper_pause(struct sweeper *sweeper, const struct ip *address);
  * and again while backends aren't drained; the unanswered ones while diversion_leaves_any(). A sweep
  * that was paused stays due. ERROR_NO_MEMORY. */
 MUST_CHECK int sweeper_resume(struct sweeper *sweeper, const struct ip *address,
-                              struct shared_service *shared, bool is_held, enum sweep_need need,
+                              const struct plan *plan, bool is_held, enum sweep_need need,
                               struct error *error);
 
 /* After a sweeper_resume() that was needed: another node may have held ADDRESS until now. */

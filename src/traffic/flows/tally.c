@@ -30,10 +30,19 @@ static void add_counts(struct tally *tallies, struct backend_count *pairs, size_
     }
 }
 
-struct tally *tally_backends(const struct service *service, size_t n_backends,
+static enum check_status get_shown_status(const struct health *health, size_t check)
+{
+    return health->conditions[check] == CONDITION_OTHER_ROLE ? CHECK_ONLINE
+           : health->is_too_slow[check]                      ? CHECK_OFFLINE
+                                                             : health_get_status(health, check);
+}
+
+struct tally *tally_backends(const struct vip *vip, const struct catalog_record *record,
                              const struct counts *counts)
 {
-    struct tally *tallies = calloc(n_backends + 1, sizeof *tallies);
+    const struct plan *plan = vip_ref_plan(vip, record);
+    const struct service *service = plan->service;
+    struct tally *tallies = calloc(record->n_backends + 1, sizeof *tallies);
     struct buffer pairs = {0};
 
     for (size_t i = 0; tallies != NULL && i < service->n_ports; i++) {
@@ -44,15 +53,14 @@ struct tally *tally_backends(const struct service *service, size_t n_backends,
             const struct element key = nat_counter(service, port, target);
             const struct count *count = counts_find(counts, &key);
 
-            assert(target->backend < n_backends);
-            tallies[target->backend].is_diverted |= target->is_diverted;
+            assert(target->backend < record->n_backends);
+            tallies[target->backend].is_diverted |= plan_is_diverted(plan, target);
             if (service_check_of(service, target) != NULL) {
-                const struct service_check *check = &service->checks[target->check];
 
                 tallies[target->backend].is_checked = true;
-                tallies[target->backend].has_status[check->has_other_role ? CHECK_ONLINE
-                                                    : check->is_too_slow  ? CHECK_OFFLINE
-                                                                          : check->status] = true;
+                tallies[target->backend]
+                    .has_status[plan == vip->plan ? get_shown_status(vip->health, target->check)
+                                                  : CHECK_UNKNOWN] = true;
             }
             if (count != NULL) {
                 const struct backend_count pair = {target->backend, (size_t)(count - counts->all)};
@@ -68,6 +76,7 @@ struct tally *tally_backends(const struct service *service, size_t n_backends,
         add_counts(tallies, (void *)pairs.data, pairs.size / sizeof(struct backend_count), counts);
     }
     buffer_close(&pairs);
+    plan_unref(plan);
     return tallies;
 }
 

@@ -1,9 +1,8 @@
-/* tally.h - the health and the connections of each backend, from those of its targets. Pure
- * functions. */
+/* tally.h - the health and the connections of each backend, from those of its targets. On the loop. */
 #ifndef LBSTATE_TRAFFIC_TALLY_H
 #define LBSTATE_TRAFFIC_TALLY_H
 
-#include "traffic/catalog/service.h"
+#include "traffic/core/vips.h"
 #include "traffic/flows/counters.h"
 
 struct tally {
@@ -14,9 +13,9 @@ struct tally {
     uint64_t n_total;
 };
 
-/* Returns a tally for each of the N_BACKENDS of the load balancer that SERVICE was made of, for
- * free(). Backends with the same target each get all its connections. NULL: out of memory. */
-struct tally *tally_backends(const struct service *service, size_t n_backends,
+/* Returns a tally for each backend of RECORD, for free(). RECORD is that of VIP, and has a
+ * service. Backends with the same target each get all its connections. NULL: out of memory. */
+struct tally *tally_backends(const struct vip *vip, const struct catalog_record *record,
                              const struct counts *counts);
 
 /* Returns "unchecked", "unknown", "online", "offline", or "degraded" if only some of its targets are

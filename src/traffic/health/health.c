@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
-#include "traffic/health/diversion.h"
 
 #include <assert.h>
 #include <netinet/in.h>
@@ -11,42 +10,68 @@
 #include <string.h>
 #include <sys/param.h>
 
+/* What update_condition() derives the condition from, and what the reports need. */
 struct health_target {
     struct probe_subscriber subscriber;
     int64_t since;
     char *reason;             /* NULL: "", which most targets have. */
     uint32_t n_diverted;      /* See health_count_diverted(). */
-    enum check_status stored; /* See health_note_stored(). */
     uint16_t refused_sources; /* A bit for each address of the source pool. */
+    uint8_t status;           /* An enum check_status. */
+    uint8_t stored;           /* The status in the store; see health_note_stored(). */
     uint8_t cause;            /* The enum probe_cause of REASON. */
     uint8_t bar;              /* An enum probe_cause; see health_bar(). */
-    uint8_t verdict;          /* An enum target_symptom; see health_set_verdict(). */
-    bool blames_listen : 1;   /* The same. */
-    bool stays_silent : 1;    /* The same. */
-    bool is_slow : 1;      /* As its subscriber says, or else as it was before the first result. */
-    bool is_late : 1;      /* The same. */
-    bool was_too_slow : 1; /* At the last health_divert(). */
-    bool was_quick : 1;    /* As the stored health says. */
-    bool is_paused : 1;    /* One of its backends isn't active. */
-    bool was_paused : 1;   /* In the previous version of the record. */
+    uint8_t verdict;  /* The enum target_condition by the quick probes; unknown while they pass. */
+    bool is_slow : 1; /* As the subscriber says. Before its first result, as it was until then. */
+    bool is_late : 1; /* As IS_SLOW. */
+    bool was_quick : 1;  /* The stored health says that the target answers in time. */
+    bool is_paused : 1;  /* One of the target's backends isn't active. */
+    bool was_paused : 1; /* IS_PAUSED in the previous version of the record. */
 };
+
+static enum target_condition derive_condition(const struct health *health, size_t index)
+{
+    const struct service_check *check = &health->service->checks[index];
+    const struct health_target *target = &health->targets[index];
+
+    if (target->status == CHECK_OFFLINE) {
+        return probe_cause_is_role(target->cause, &health->service->settings[check->settings])
+                   ? CONDITION_OTHER_ROLE
+               : target->cause == CAUSE_ERROR ? CONDITION_ERROR
+                                              : CONDITION_OFFLINE;
+    }
+    if (target->status == CHECK_UNKNOWN && check->starts_offline) {
+        return CONDITION_AWAITED;
+    }
+    if (target->verdict != CONDITION_UNKNOWN) {
+        return target->verdict;
+    }
+    return target->is_slow                  ? CONDITION_SLOW
+           : target->status == CHECK_ONLINE ? CONDITION_ONLINE
+                                            : CONDITION_UNKNOWN;
+}
+
+/* The only writer of a condition. It follows each change of what derive_condition() reads. */
+static void update_condition(struct health *health, size_t index)
+{
+    health->conditions[index] = (uint8_t)derive_condition(health, index);
+}
+
+static void update_conditions(struct health *health)
+{
+    for (size_t i = 0; i < health->service->n_checks; i++) {
+        update_condition(health, i);
+    }
+}
 
 static const char *get_reason(const struct health_target *target)
 {
     return target->reason == NULL ? "" : target->reason;
 }
 
-/* The status must have been set. */
-static void set_reason(struct health *health, size_t index, struct probe_reason reason)
+static void set_reason(struct health_target *target, struct probe_reason reason)
 {
-    struct service_check *check = &health->service->checks[index];
-    struct health_target *target = &health->targets[index];
-
     target->cause = (uint8_t)reason.cause;
-    check->has_error = check->status == CHECK_OFFLINE && reason.cause == CAUSE_ERROR;
-    check->has_other_role =
-        check->status == CHECK_OFFLINE &&
-        probe_cause_is_role(reason.cause, &health->service->settings[check->settings]);
     if (strcmp(get_reason(target), reason.text) != 0) {
         free(target->reason);
         target->reason =
@@ -59,16 +84,19 @@ static void inherit_check(struct health *health, size_t index, const struct heal
                           const struct service_check *same)
 {
     if (same != NULL) {
-        const struct health_target *target = &before->targets[same - before->service->checks];
+        const size_t old = (size_t)(same - before->service->checks);
+        const struct health_target *target = &before->targets[old];
 
-        health->service->checks[index].status = same->status;
+        health->is_too_slow[index] = before->is_too_slow[old];
+        health->targets[index].status = target->status;
         health->targets[index].since = target->since;
         health->targets[index].was_paused = target->is_paused;
         health->targets[index].n_diverted = target->n_diverted;
         health->targets[index].is_slow = target->is_slow;
         health->targets[index].is_late = target->is_late;
-        health->targets[index].was_too_slow = target->was_too_slow;
-        set_reason(health, index, (struct probe_reason){target->cause, get_reason(target)});
+
+        set_reason(&health->targets[index],
+                   (struct probe_reason){target->cause, get_reason(target)});
     }
 }
 
@@ -96,7 +124,8 @@ static void inherit_by_ports(struct health *health, const struct health *before)
             struct service_check key = *service_check_of(service, &port->targets[i]);
             uint16_t old_key = service_check_of(before->service, old_port->targets)->listen_port;
 
-            if (key.status == CHECK_UNKNOWN && key.listen_port != old_key) {
+            if (health->targets[port->targets[i].check].status == CHECK_UNKNOWN &&
+                key.listen_port != old_key) {
                 key.listen_port = old_key;
                 inherit_check(health, port->targets[i].check, before,
                               service_find_check(before->service, &key));
@@ -122,14 +151,15 @@ static void inherit(struct health *health, const struct health *before)
 struct health *health_new(const struct catalog_record *record, const struct health *before)
 {
     size_t n_checks = record->service->n_checks;
-    struct health *health =
-        xcalloc(1, sizeof *health + n_checks * sizeof *health->targets + 2 * record->n_backends);
+    struct health *health = xcalloc(1, sizeof *health + n_checks * (sizeof *health->targets + 2) +
+                                           2 * record->n_backends);
 
-    health->service = service_share(record->service);
-    assert(health->service->n_shares == 1);
+    health->service = service_ref(record->service);
     health->version = record->version;
     health->targets = (void *)(health + 1);
-    health->is_drained = (void *)(health->targets + n_checks);
+    health->conditions = (void *)(health->targets + n_checks);
+    health->is_too_slow = (void *)(health->conditions + n_checks);
+    health->is_drained = health->is_too_slow + n_checks;
     health->is_swept = health->is_drained + record->n_backends;
     health->n_backends = record->n_backends;
 
@@ -149,6 +179,7 @@ struct health *health_new(const struct catalog_record *record, const struct heal
     if (before != NULL) {
         inherit(health, before);
     }
+    update_conditions(health);
     return health;
 }
 
@@ -158,12 +189,8 @@ void health_free(struct health *health)
         health_stop_probes(health);
         for (size_t i = 0; i < health->service->n_checks; i++) {
             free(health->targets[i].reason);
-            health->service->checks[i].status = CHECK_UNKNOWN;
-            health->service->checks[i].has_other_role = false;
-            health->service->checks[i].has_error = false;
-            health->service->checks[i].is_too_slow = false;
         }
-        service_release(health->service);
+        service_unref(health->service);
         free(health);
     }
 }
@@ -176,8 +203,8 @@ void health_note_stored(const struct health *health, const struct catalog_record
         health->targets[i].stored = CHECK_UNKNOWN;
     }
     for (size_t i = 0; record->health != NULL && i < record->health->n_targets; i++) {
-        const struct service_check *stored = &record->health->targets[i].check;
-        const struct service_check *check = service_find_check(service, stored);
+        const struct stored_target *stored = &record->health->targets[i];
+        const struct service_check *check = service_find_check(service, &stored->check);
 
         if (check != NULL) {
             health->targets[check - service->checks].stored = stored->status;
@@ -190,58 +217,49 @@ bool health_is_stored_offline(const struct health *health, size_t check)
     return health->targets[check].stored == CHECK_OFFLINE;
 }
 
-bool health_follow_store(struct health *health, const struct catalog_record *record)
+void health_follow_store(struct health *health, const struct catalog_record *record)
 {
-    struct service *service = health->service;
-    bool has_changed = false;
+    const struct service *service = health->service;
 
     assert(health->prober == NULL && health->version == record->version);
-    health_note_stored(health, record);
     for (size_t i = 0; i < service->n_checks; i++) {
-        has_changed |= service->checks[i].status != health->targets[i].stored;
-        service->checks[i].status = health->targets[i].stored;
-        service->checks[i].has_other_role = false;
-        service->checks[i].has_error = false;
-        health->targets[i].is_slow = health->targets[i].is_late = health->targets[i].was_quick =
-            false;
+        struct health_target *target = &health->targets[i];
+
+        target->status = target->stored = CHECK_UNKNOWN;
+        target->is_slow = target->is_late = target->was_quick = health->is_too_slow[i] = false;
     }
     for (size_t i = 0; record->health != NULL && i < record->health->n_targets; i++) {
         const struct stored_target *stored = &record->health->targets[i];
         const struct service_check *check = service_find_check(service, &stored->check);
 
         if (check != NULL) {
-            size_t index = (size_t)(check - service->checks);
+            struct health_target *target = &health->targets[check - service->checks];
 
-            health->targets[index].since = stored->since;
-            health->targets[index].is_slow = stored->check.is_too_slow;
-            health->targets[index].is_late = stored->is_late;
-            health->targets[index].was_quick = !stored->is_late &&
-                                               stored->check.status == CHECK_ONLINE &&
-                                               !stored->check.is_too_slow;
-            set_reason(health, index,
-                       stored->check.is_too_slow
-                           ? (struct probe_reason){CAUSE_NONE, ""}
-                           : (struct probe_reason){stored->cause, stored->reason});
+            target->status = target->stored = stored->status;
+            target->since = stored->since;
+            target->is_slow = health->is_too_slow[check - service->checks] = stored->is_too_slow;
+            target->is_late = stored->is_late;
+            target->was_quick =
+                !stored->is_late && stored->status == CHECK_ONLINE && !stored->is_too_slow;
+            set_reason(target, stored->is_too_slow
+                                   ? (struct probe_reason){CAUSE_NONE, ""}
+                                   : (struct probe_reason){stored->cause, stored->reason});
         }
     }
-    for (size_t i = 0; i < service->n_checks; i++) {
-        has_changed |= health->targets[i].was_too_slow != health->targets[i].is_slow;
-        health->targets[i].was_too_slow = health->targets[i].is_slow;
-    }
-    return has_changed;
+    update_conditions(health);
 }
 
-/* CHECK has its new status. */
-static void log_status(const struct service *service, const struct service_check *check,
-                       bool was_unknown, const char *reason)
+static void log_status(const struct health *health, size_t index, bool was_unknown,
+                       const char *reason)
 {
-    bool is_offline = check->status == CHECK_OFFLINE || check->is_too_slow;
-    bool has_failed = is_offline && !check->has_other_role;
+    const struct service_check *check = &health->service->checks[index];
+    bool is_offline = condition_is_offline(health->conditions[index]) || health->is_too_slow[index];
+    bool has_failed = is_offline && health->conditions[index] != CONDITION_OTHER_ROLE;
     enum log_level level = was_unknown ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO;
     char address[IP_TEXT_SIZE];
     char target[IP_TEXT_SIZE];
 
-    ip_format(&service->address, address);
+    ip_format(&health->service->address, address);
     ip_format(&check->address, target);
     log_event(has_failed ? LOG_LEVEL_WARNING : level, "health",
               has_failed   ? "A target is offline"
@@ -257,16 +275,17 @@ static void set_status(struct health *health, struct health_target *target,
                        enum check_status status, struct probe_reason reason)
 {
     size_t index = (size_t)(target - health->targets);
-    struct service_check *check = &health->service->checks[index];
-    const struct service_check before = *check;
+    const enum check_status before = target->status;
+    const bool had_other_role = health->conditions[index] == CONDITION_OTHER_ROLE;
 
-    check->status = status;
-    check->is_too_slow &= status != CHECK_OFFLINE;
-    set_reason(health, index, reason);
-    if (before.status != status || before.has_other_role != check->has_other_role) {
+    target->status = (uint8_t)status;
+    health->is_too_slow[index] &= status != CHECK_OFFLINE;
+    set_reason(target, reason);
+    update_condition(health, index);
+    if (before != status || had_other_role != (health->conditions[index] == CONDITION_OTHER_ROLE)) {
         target->since = clock_wall_s();
     }
-    log_status(health->service, check, before.status == CHECK_UNKNOWN, reason.text);
+    log_status(health, index, before == CHECK_UNKNOWN, reason.text);
 }
 
 void health_bar(struct health *health, size_t check, enum probe_cause bar)
@@ -292,9 +311,13 @@ void health_bar(struct health *health, size_t check, enum probe_cause bar)
 
 bool health_is_late(const struct health *health, size_t check)
 {
-    return health->targets[check].is_late &&
-           health->service->checks[check].status == CHECK_ONLINE &&
-           !health->service->checks[check].is_too_slow;
+    return health->targets[check].is_late && health->targets[check].status == CHECK_ONLINE &&
+           !health->is_too_slow[check];
+}
+
+enum check_status health_get_status(const struct health *health, size_t check)
+{
+    return health->targets[check].status;
 }
 
 const char *health_get_reason(const struct health *health, size_t check)
@@ -316,17 +339,14 @@ static void on_probes_change(struct probe_subscriber *subscriber, const char *re
 {
     struct health *health = subscriber->data;
     struct health_target *target = (struct health_target *)subscriber;
-    const struct service_check *check = &health->service->checks[target - health->targets];
-    const bool is_slow = probe_is_slow(subscriber->responsiveness);
-    bool had_error;
 
-    if (target->bar == CAUSE_NONE && subscriber->status != check->status) {
+    const bool is_slow = probe_is_slow(subscriber->responsiveness);
+
+    if (target->bar == CAUSE_NONE && subscriber->status != target->status) {
         set_status(health, target, subscriber->status,
                    (struct probe_reason){subscriber->cause, reason});
-        health->on_changed(health->data);
     }
-    had_error = check->has_error;
-    if (check->status == CHECK_OFFLINE && target->bar == CAUSE_NONE &&
+    if (target->status == CHECK_OFFLINE && target->bar == CAUSE_NONE &&
         (subscriber->outcome == PROBE_DOWN || subscriber->outcome == PROBE_NO_WAY_BACK) &&
         subscriber->cause != CAUSE_NONE &&
         (subscriber->cause != target->cause || strcmp(reason, get_reason(target)) != 0)) {
@@ -335,14 +355,11 @@ static void on_probes_change(struct probe_subscriber *subscriber, const char *re
     if (subscriber->outcome != PROBE_UNKNOWN) {
         target->is_late = probe_is_late(subscriber->responsiveness);
     }
-    if (check->has_error != had_error) {
-        health->on_changed(health->data);
-    }
-    if (target->is_slow != is_slow && (is_slow || subscriber->outcome != PROBE_UNKNOWN)) {
+    if (is_slow || subscriber->outcome != PROBE_UNKNOWN) {
         target->is_slow = is_slow;
-        health->on_changed(health->data);
     }
-    health->on_outcome(health->data);
+    update_condition(health, (size_t)(target - health->targets));
+    health->on_changed(health->data);
 }
 
 enum probe_outcome health_get_outcome(const struct health *health, size_t check)
@@ -368,7 +385,7 @@ bool health_awaits_probes(const struct health *health)
 
 bool health_lacks_way_back(const struct health *health, size_t check)
 {
-    return health->service->checks[check].status == CHECK_OFFLINE &&
+    return health->targets[check].status == CHECK_OFFLINE &&
            probe_cause_blames_listen(health->targets[check].cause);
 }
 
@@ -402,7 +419,7 @@ const struct service_check *health_find_dissent(const struct health *health,
 
     health_note_stored(health, record);
     for (size_t i = 0; i < service->n_checks; i++) {
-        if (service->checks[i].status == status &&
+        if (health->targets[i].status == status &&
             (status == CHECK_OFFLINE) != (health->targets[i].stored == CHECK_OFFLINE)) {
             return &service->checks[i];
         }
@@ -420,7 +437,7 @@ void health_start_probes(struct health *health, struct prober *prober)
     assert(health->prober == NULL);
     for (size_t i = 0; i < service->n_checks; i++) {
         struct probe_subscriber *subscriber = &health->targets[i].subscriber;
-        bool is_offline = service->checks[i].status == CHECK_OFFLINE;
+        bool is_offline = health->targets[i].status == CHECK_OFFLINE;
         enum probe_cause cause = health->targets[i].cause;
 
         health->targets[i].bar = CAUSE_NONE;
@@ -435,7 +452,7 @@ void health_start_probes(struct health *health, struct prober *prober)
             .expects_answer = is_offline && cause == CAUSE_DEAD_HOST,
             .on_change = on_probes_change,
         };
-        prober_add(prober, subscriber, &service->checks[i],
+        prober_add(prober, subscriber, &service->checks[i], health->targets[i].status,
                    &service->settings[service->checks[i].settings]);
         /* Its server may have been restarted, and `host enable --wait` waits for a new probe. */
         if (health->targets[i].was_paused && !health->targets[i].is_paused) {
@@ -462,15 +479,15 @@ void health_set_verdict(struct health *health, size_t check, enum quick_probe_st
                         bool blames_listen)
 {
     struct health_target *target = &health->targets[check];
-    const enum target_symptom symptom = quick_probe_symptom(verdict);
-    const bool stays_silent =
-        verdict == QUICK_PROBE_STILL_SILENT || (symptom == SYMPTOM_SILENT && blames_listen);
+    enum target_condition condition = quick_probe_condition(verdict);
 
-    if (target->verdict != symptom || target->blames_listen != blames_listen ||
-        target->stays_silent != stays_silent) {
-        target->verdict = (uint8_t)symptom;
-        target->blames_listen = blames_listen;
-        target->stays_silent = stays_silent;
+    if (blames_listen && !condition_accepts(condition)) {
+        condition =
+            condition_is_silent(condition) ? CONDITION_IGNORES_LISTEN : CONDITION_REFUSES_LISTEN;
+    }
+    if (target->verdict != condition) {
+        target->verdict = (uint8_t)condition;
+        update_condition(health, check);
         health->on_changed(health->data);
     }
 }
@@ -479,7 +496,7 @@ void health_set_source_refused(struct health *health, size_t check, size_t index
 {
     if (health_is_source_refused(health, check, index) != is_refused) {
         health->targets[check].refused_sources ^= (uint16_t)(1U << index);
-        health->on_outcome(health->data);
+        health->on_changed(health->data);
     }
 }
 
@@ -487,22 +504,6 @@ bool health_is_source_refused(const struct health *health, size_t check, size_t 
 {
     assert(index < health->service->source_pool.n);
     return (health->targets[check].refused_sources & 1U << index) != 0;
-}
-
-static void find_too_slow(struct health *health)
-{
-    struct service *service = health->service;
-
-    for (size_t i = 0; i < service->n_ports; i++) {
-        for (size_t k = 0; k < service->ports[i].n_targets; k++) {
-            const struct target *target = &service->ports[i].targets[k];
-
-            if (target->is_diverted && health->targets[target->check].is_slow &&
-                health->targets[target->check].subscriber.responsiveness != PROBE_GIVEN_UP) {
-                service->checks[target->check].is_too_slow = true;
-            }
-        }
-    }
 }
 
 /* Returns since when a target of PORT has been answering, or UINT64_MAX. Backups count, too. */
@@ -513,8 +514,8 @@ static uint64_t find_answering_ms(const struct health *health, const struct serv
     for (size_t i = 0; i < port->n_targets; i++) {
         const struct health_target *target = &health->targets[port->targets[i].check];
 
-        if (service_target_is_usable(health->service, &port->targets[i]) &&
-            target->verdict == SYMPTOM_NONE && prober_is_answering(&target->subscriber)) {
+        if (target_is_usable(health->conditions, &port->targets[i]) &&
+            target->verdict == CONDITION_UNKNOWN && prober_is_answering(&target->subscriber)) {
             since_ms = MIN(since_ms, prober_get_history(&target->subscriber).passing_ms);
         }
     }
@@ -533,7 +534,7 @@ static void give_up_in_port(struct health *health, const struct service_port *po
 
         if (probe_is_unresponsive(subscriber->responsiveness) && last.cause != CAUSE_NONE &&
             last.started_ms >= answering_ms &&
-            !service_target_is_offline(health->service, &port->targets[i])) {
+            !target_is_offline(health->conditions, &port->targets[i])) {
             prober_give_up(subscriber);
         }
     }
@@ -554,31 +555,30 @@ void health_give_up_unresponsive(struct health *health)
     }
 }
 
-void health_divert(struct health *health)
+/* A target that is given up goes offline in a moment, so it needn't be reported as too slow first. */
+bool health_follow_plan(struct health *health, const struct plan *plan)
 {
-    struct service *service = health->service;
+    const struct service *service = health->service;
+    bool has_changed = false;
 
+    assert(plan->service == service);
     for (size_t i = 0; i < service->n_checks; i++) {
-        const struct health_target *target = &health->targets[i];
-
-        service->checks[i].symptom =
-            target->verdict == SYMPTOM_NONE && target->is_slow ? SYMPTOM_SLOW : target->verdict;
-        service->checks[i].stays_silent = target->stays_silent;
-        service->checks[i].blames_listen = target->blames_listen;
-        service->checks[i].is_too_slow = false;
-    }
-    diversion_apply(service);
-    find_too_slow(health);
-    for (size_t i = 0; i < service->n_checks && health->prober != NULL; i++) {
-        const struct service_check *check = &service->checks[i];
         struct health_target *target = &health->targets[i];
+        const bool is_too_slow =
+            plan->checks[i].is_diverted && target->is_slow &&
+            (health->is_too_slow[i] || target->subscriber.responsiveness != PROBE_GIVEN_UP);
 
-        if (check->is_too_slow != target->was_too_slow && check->status != CHECK_OFFLINE) {
-            target->since = clock_wall_s();
-            log_status(service, check, false, HEALTH_SLOW_REASON);
+        if (health->is_too_slow[i] == is_too_slow) {
+            continue;
         }
-        target->was_too_slow = check->is_too_slow;
+        health->is_too_slow[i] = is_too_slow;
+        has_changed = true;
+        if (health->prober != NULL && target->status != CHECK_OFFLINE) {
+            target->since = clock_wall_s();
+            log_status(health, i, false, HEALTH_SLOW_REASON);
+        }
     }
+    return has_changed;
 }
 
 void health_hurry(struct health *health, size_t check)

@@ -4,19 +4,22 @@
 #define LBSTATE_TRAFFIC_HEALTH_H
 
 #include "traffic/catalog/catalog.h"
+#include "traffic/plan/plan.h"
 #include "traffic/probes/prober.h"
 #include "traffic/probes/quick_probe.h"
 
 #define HEALTH_SLOW_REASON "No answer within the default healthcheck.timeout"
 
 struct health {
-    /* Set by the owner. A probe has changed a status. */
+    /* Set by the owner. A condition, an outcome or a reason has changed. */
     void *data;
     void (*on_changed)(void *data);
-    void (*on_outcome)(void *data); /* An outcome or a reason has changed, which no rule shows. */
 
     /* Read-only. */
-    struct service *service; /* Shared with the record. Its checks have the statuses. */
+    const struct service *service; /* HEALTH has a reference. */
+    uint8_t *conditions;           /* The enum target_condition of each check. */
+    /* For each check: its target is slow and diverted, so operators see it as offline. */
+    bool *is_too_slow;
     int64_t version;
     struct prober *prober; /* NULL: the node doesn't probe. */
     /* The probes should have the listen address as their source, but the prober takes no more
@@ -32,7 +35,7 @@ struct health {
     enum { HEALTH_TRUSTED, HEALTH_RECHECK_OFFLINE, HEALTH_RECHECK_ALL } trust;
 };
 
-/* RECORD must have a service, and no other health of its version. The targets that BEFORE has, too,
+/* RECORD must have a service. The targets that BEFORE has, too,
  * keep their state; BEFORE may be NULL. */
 struct health *health_new(const struct catalog_record *record, const struct health *before);
 
@@ -41,8 +44,8 @@ void health_free(struct health *health);
 
 /* Below, RECORD has the version that HEALTH was made of. */
 
-/* Takes the stored state of the targets. Returns true if a status has changed. */
-bool health_follow_store(struct health *health, const struct catalog_record *record);
+/* Takes the stored state of the targets. */
+void health_follow_store(struct health *health, const struct catalog_record *record);
 
 /* Only notes the stored statuses, for the next function. CHECK is an index of the service's checks. */
 void health_note_stored(const struct health *health, const struct catalog_record *record);
@@ -67,6 +70,9 @@ const struct service_check *health_find_dissent(const struct health *health,
  * must answer for the address, except with direct return. */
 void health_start_probes(struct health *health, struct prober *prober);
 void health_stop_probes(struct health *health);
+
+/* Returns what the regular probes or the store say, without the quick probes and the slowness. */
+enum check_status health_get_status(const struct health *health, size_t check);
 
 /* CHECK is an index of the service's checks. The outcome is unknown unless HEALTH probes. */
 enum probe_outcome health_get_outcome(const struct health *health, size_t check);
@@ -104,12 +110,11 @@ void health_set_source_refused(struct health *health, size_t check, size_t index
 bool health_is_source_refused(const struct health *health, size_t check, size_t index);
 
 /* An unresponsive target goes offline soon afterwards if it has failed a probe while another target of its
- * port was answering. To be called after ON_CHANGED and ON_OUTCOME. */
+ * port was answering. To be called after ON_CHANGED. */
 void health_give_up_unresponsive(struct health *health);
 
-/* Gives the service's checks their symptoms, and diverts its targets (diversion.h). To be called after
- * each change, before the service is used. */
-void health_divert(struct health *health);
+/* Sets IS_TOO_SLOW by PLAN, which has the present conditions. True: that has changed. */
+bool health_follow_plan(struct health *health, const struct plan *plan);
 
 /* As prober_hurry_one() and prober_get_connect_ms(). HEALTH must probe. */
 void health_hurry(struct health *health, size_t check);

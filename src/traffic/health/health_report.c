@@ -21,31 +21,34 @@ static bool drained_differs(const struct health *health, const struct catalog_re
     return n != (record->health == NULL ? 0 : record->health->n_drained);
 }
 
-static bool is_reported(const struct service *service, const struct service_check *check)
+static bool is_reported(const struct health *health, const struct plan *plan, size_t index)
 {
-    return check->status == CHECK_OFFLINE || check->is_too_slow ||
-           (check->status == CHECK_ONLINE &&
-            (service->n_checks <= HEALTH_REPORTED_MAX || check->is_chosen));
+    const enum check_status status = health_get_status(health, index);
+
+    return status == CHECK_OFFLINE || health->is_too_slow[index] ||
+           (status == CHECK_ONLINE &&
+            (health->service->n_checks <= HEALTH_REPORTED_MAX || plan->checks[index].is_chosen));
 }
 
 static bool target_differs(const struct health *health, size_t index,
                            const struct stored_target *stored)
 {
-    const struct service_check *check = &health->service->checks[index];
+    const enum check_status status = health_get_status(health, index);
 
-    if (check->is_too_slow || stored->check.is_too_slow) {
-        return check->is_too_slow != stored->check.is_too_slow;
+    if (health->is_too_slow[index] || stored->is_too_slow) {
+        return health->is_too_slow[index] != stored->is_too_slow;
     }
-    if (check->status != stored->check.status || health_is_late(health, index) != stored->is_late) {
+    if (status != stored->status || health_is_late(health, index) != stored->is_late) {
         return true;
     }
-    return check->status == CHECK_OFFLINE &&
+    return status == CHECK_OFFLINE &&
            (strcmp(health_get_reason(health, index), stored->reason) != 0 ||
             health_get_cause(health, index) != stored->cause ||
-            check->has_other_role != stored->check.has_other_role);
+            (health->conditions[index] == CONDITION_OTHER_ROLE) != stored->has_other_role);
 }
 
-bool health_report_differs(const struct health *health, const struct catalog_record *record)
+bool health_report_differs(const struct health *health, const struct plan *plan,
+                           const struct catalog_record *record)
 {
     const struct service *service = health->service;
     size_t n_stored = record->health == NULL ? 0 : record->health->n_targets;
@@ -53,7 +56,7 @@ bool health_report_differs(const struct health *health, const struct catalog_rec
 
     assert(health->version == record->version);
     for (size_t i = 0; i < service->n_checks && n < HEALTH_REPORTED_MAX; i++) {
-        n += is_reported(service, &service->checks[i]);
+        n += is_reported(health, plan, i);
     }
     if (n != n_stored) {
         return true;
@@ -62,7 +65,7 @@ bool health_report_differs(const struct health *health, const struct catalog_rec
         const struct stored_target *stored = &record->health->targets[i];
         const struct service_check *check = service_find_check(service, &stored->check);
 
-        if (check == NULL || single_target_report_differs(service, check, record->health, stored) ||
+        if (check == NULL || single_target_report_differs(plan, check, record->health, stored) ||
             target_differs(health, (size_t)(check - service->checks), stored)) {
             return true;
         }
@@ -70,10 +73,11 @@ bool health_report_differs(const struct health *health, const struct catalog_rec
     return drained_differs(health, record);
 }
 
-static void write_target(const struct health *health, size_t index, struct json_writer *w)
+static void write_target(const struct health *health, const struct plan *plan, size_t index,
+                         struct json_writer *w)
 {
     const struct service_check *check = &health->service->checks[index];
-    bool is_slow = check->is_too_slow;
+    bool is_slow = health->is_too_slow[index];
     enum probe_cause cause = is_slow ? CAUSE_SLOW : health_get_cause(health, index);
     char address[IP_TEXT_SIZE];
 
@@ -84,13 +88,14 @@ static void write_target(const struct health *health, size_t index, struct json_
     json_write_integer_member(w, "port", check->first);
     json_write_integer_member(w, "last_port", check->last);
     json_write_member(w, "status",
-                      check->status == CHECK_ONLINE && !is_slow ? "online" : "offline");
+                      health_get_status(health, index) == CHECK_ONLINE && !is_slow ? "online"
+                                                                                   : "offline");
     json_write_member(w, "reason", is_slow ? HEALTH_SLOW_REASON : health_get_reason(health, index));
     json_write_integer_member(w, "since", health_get_since_s(health, index));
     if (check->listen_port != 0) {
         json_write_integer_member(w, "listen_port", check->listen_port);
     }
-    if (check->has_other_role) {
+    if (health->conditions[index] == CONDITION_OTHER_ROLE) {
         json_write_bool_member(w, "other_role", true);
     }
     if (cause != CAUSE_NONE) {
@@ -99,12 +104,12 @@ static void write_target(const struct health *health, size_t index, struct json_
     if (health_is_late(health, index)) {
         json_write_bool_member(w, "late", true);
     }
-    single_target_report_write(health->service, check, w);
+    single_target_report_write(plan, check, w);
     json_write_object_end(w);
 }
 
-void health_report_write(const struct health *health, const struct catalog_record *record,
-                         struct json_writer *w)
+void health_report_write(const struct health *health, const struct plan *plan,
+                         const struct catalog_record *record, struct json_writer *w)
 {
     const struct service *service = health->service;
     size_t n = 0;
@@ -114,8 +119,8 @@ void health_report_write(const struct health *health, const struct catalog_recor
     json_write_key(w, "targets");
     json_write_array_begin(w);
     for (size_t i = 0; i < service->n_checks && n < HEALTH_REPORTED_MAX; i++) {
-        if (is_reported(service, &service->checks[i])) {
-            write_target(health, i, w);
+        if (is_reported(health, plan, i)) {
+            write_target(health, plan, i, w);
             n++;
         }
     }

@@ -10,10 +10,11 @@
 #define HEALTH_REPORTED_MAX HEALTH_STORED_CHECKS_MAX
 
 /* True: a report would change the targets or the drained backends in the store. */
-bool health_report_differs(const struct health *health, const struct catalog_record *record);
+bool health_report_differs(const struct health *health, const struct plan *plan,
+                           const struct catalog_record *record);
 
 /* Writes the "record" of a report. */
-void health_report_write(const struct health *health, const struct catalog_record *record,
-                         struct json_writer *w);
+void health_report_write(const struct health *health, const struct plan *plan,
+                         const struct catalog_record *record, struct json_writer *w);
 
 #endif

@@ -14,16 +14,14 @@ static const char *protocol_of(const struct service_port *port)
     return port->protocol == IPPROTO_UDP ? "udp" : "tcp";
 }
 
-static bool is_closed(const struct service *service, const struct service_port *port,
+static bool is_closed(const struct plan *plan, const struct service_port *port,
                       struct closed_port *ret_port)
 {
     struct closed_port closed = {.is_udp = port->protocol == IPPROTO_UDP, .number = port->first};
 
     for (size_t i = 0; i < port->n_targets; i++) {
-        enum target_eligibility use =
-            target_eligibility_of(service_target_facts(service, &port->targets[i]));
-
-        if (closed_port_add_target(&closed, use)) {
+        if (closed_port_add_target(&closed,
+                                   target_eligibility(plan->conditions, &port->targets[i]))) {
             return false;
         }
     }
@@ -33,7 +31,7 @@ static bool is_closed(const struct service *service, const struct service_port *
 
 /* Port FIRST of SERVICE is CLOSED. An address has one finding of a topic, so that names the later
  * closed ports, too. */
-static void report_closed(struct findings *findings, const struct service *service, size_t first,
+static void report_closed(struct findings *findings, const struct plan *plan, size_t first,
                           const struct closed_port *closed)
 {
     struct finding_fields fields;
@@ -43,11 +41,11 @@ static void report_closed(struct findings *findings, const struct service *servi
 
     finding_describe(closed_port_describe(closed, &fields), &fields, &text);
     buffer_append_string(&cause, text.cause);
-    for (size_t i = first + 1; i < service->n_ports && n_others <= OTHER_PORTS_MAX; i++) {
-        const struct service_port *port = &service->ports[i];
+    for (size_t i = first + 1; i < plan->service->n_ports && n_others <= OTHER_PORTS_MAX; i++) {
+        const struct service_port *port = &plan->service->ports[i];
         struct closed_port other;
 
-        if (is_closed(service, port, &other) && ++n_others <= OTHER_PORTS_MAX) {
+        if (is_closed(plan, port, &other) && ++n_others <= OTHER_PORTS_MAX) {
             buffer_printf(&cause, "%s %s/%u", n_others == 1 ? ". Other ports without one:" : ",",
                           protocol_of(port), port->first);
         }
@@ -61,27 +59,29 @@ static void report_closed(struct findings *findings, const struct service *servi
 
 /* PORT has a usable target. True: only backups are usable, and PORT has another target
  * that isn't merely in another role. */
-static bool has_fallen_back(const struct service *service, const struct service_port *port)
+static bool has_fallen_back(const struct plan *plan, const struct service_port *port)
 {
     bool has_fault = false;
 
     for (const struct target *target = port->targets; !target->is_backup; target++) {
-        if (service_target_is_usable(service, target)) {
+        if (target_is_usable(plan->conditions, target)) {
             return false;
         }
-        has_fault |= !service_target_has_other_role(service, target);
+        has_fault |= plan_condition(plan, target) != CONDITION_OTHER_ROLE;
     }
     return has_fault;
 }
 
 /* Returns a target that has the role of PORT beside the chosen one, or NULL. */
-static const struct target *find_second_primary(const struct service *service,
+static const struct target *find_second_primary(const struct plan *plan,
+                                                const struct health *health,
                                                 const struct service_port *port)
 {
-    const struct target *chosen = service_port_find_chosen(port);
+    const struct service *service = plan->service;
+    const struct target *chosen = plan_choice(plan, port)->target;
     const struct service_check *check = chosen == NULL ? NULL : service_check_of(service, chosen);
 
-    if (check == NULL || check->status != CHECK_ONLINE ||
+    if (check == NULL || health_get_status(health, chosen->check) != CHECK_ONLINE ||
         !service->settings[check->settings].asks_role) {
         return NULL;
     }
@@ -89,7 +89,7 @@ static const struct target *find_second_primary(const struct service *service,
         const struct target *target = &port->targets[i];
 
         if (target->check != chosen->check && target->state == TARGET_ACTIVE &&
-            service->checks[target->check].status == CHECK_ONLINE) {
+            health_get_status(health, target->check) == CHECK_ONLINE) {
             return target;
         }
     }
@@ -97,15 +97,16 @@ static const struct target *find_second_primary(const struct service *service,
 }
 
 /* False: no port of SERVICE has a second primary. */
-static bool warn_of_primaries(struct findings *findings, const struct service *service)
+static bool warn_of_primaries(struct findings *findings, const struct plan *plan,
+                              const struct health *health)
 {
-    for (size_t i = 0; i < service->n_ports; i++) {
-        const struct service_port *port = &service->ports[i];
-        const struct target *second = find_second_primary(service, port);
+    for (size_t i = 0; i < plan->service->n_ports; i++) {
+        const struct service_port *port = &plan->service->ports[i];
+        const struct target *second = find_second_primary(plan, health, port);
         char chosen[IP_TEXT_SIZE];
 
         if (second != NULL) {
-            ip_format(&service_port_find_chosen(port)->address, chosen);
+            ip_format(&plan_choice(plan, port)->target->address, chosen);
             findings_set(findings, OWNER_OPEN_PORTS, CODE_PORT_HAS_SEVERAL_PRIMARIES,
                          FIELDS(.protocol = protocol_of(port), .port_number = port->first,
                                 .backend = &second->address, .address = chosen));
@@ -116,29 +117,28 @@ static bool warn_of_primaries(struct findings *findings, const struct service *s
 }
 
 /* NULL: PORT has no single target of its own, or is about to leave it. */
-static const struct ip *find_single_host(const struct service *service,
-                                         const struct service_port *port)
+static const struct ip *find_single_host(const struct plan *plan, const struct service_port *port)
 {
-    const struct target *chosen = port->continues ? NULL : service_port_find_chosen(port);
+    const struct target *chosen = port->continues ? NULL : plan_choice(plan, port)->target;
 
-    return chosen != NULL && service_target_is_usable(service, chosen) ? &chosen->address : NULL;
+    return chosen != NULL && target_is_usable(plan->conditions, chosen) ? &chosen->address : NULL;
 }
 
 /* False: the single ports of SERVICE that belong together have one host. */
-static bool warn_of_hosts(struct findings *findings, const struct service *service)
+static bool warn_of_hosts(struct findings *findings, const struct plan *plan)
 {
-    const struct service_port *const end = service->ports + service->n_ports;
+    const struct service_port *const end = plan->service->ports + plan->service->n_ports;
 
-    for (const struct service_port *a = service->ports; a < end; a++) {
-        const struct ip *host = find_single_host(service, a);
+    for (const struct service_port *a = plan->service->ports; a < end; a++) {
+        const struct ip *host = find_single_host(plan, a);
 
         for (const struct service_port *b = a + 1; host != NULL && b < end; b++) {
-            const struct ip *other = find_single_host(service, b);
+            const struct ip *other = find_single_host(plan, b);
             char address[IP_TEXT_SIZE];
             char port[sizeof "tcp/65535"];
 
             if (other != NULL && ip_compare(host, other) != 0 &&
-                single_ports_belong_together(service, a, b)) {
+                single_ports_belong_together(plan->service, a, b)) {
                 ip_format(other, address);
                 snprintf(port, sizeof port, "%s/%u", protocol_of(b), b->first);
                 findings_set(findings, OWNER_OPEN_PORTS, CODE_PORTS_ON_DIFFERENT_HOSTS,
@@ -151,39 +151,40 @@ static bool warn_of_hosts(struct findings *findings, const struct service *servi
     return false;
 }
 
-bool open_ports_are_none(const struct service *service)
+bool open_ports_are_none(const struct plan *plan)
 {
     struct closed_port port;
 
-    for (size_t i = 0; i < service->n_ports; i++) {
-        if (!is_closed(service, &service->ports[i], &port)) {
+    for (size_t i = 0; i < plan->service->n_ports; i++) {
+        if (!is_closed(plan, &plan->service->ports[i], &port)) {
             return false;
         }
     }
     return true;
 }
 
-void open_ports_check(struct findings *findings, const struct service *service, bool needs_ports)
+void open_ports_check(struct findings *findings, const struct plan *plan,
+                      const struct health *health, bool needs_ports)
 {
     const struct service_port *on_backups = NULL;
 
-    if (service != NULL && needs_ports && service->n_ports == 0) {
+    if (plan != NULL && needs_ports && plan->service->n_ports == 0) {
         findings_set(findings, OWNER_OPEN_PORTS, CODE_LOAD_BALANCER_WITHOUT_PORTS, NULL);
         return;
     }
-    for (size_t i = 0; service != NULL && i < service->n_ports; i++) {
+    for (size_t i = 0; plan != NULL && i < plan->service->n_ports; i++) {
         struct closed_port port;
 
-        if (is_closed(service, &service->ports[i], &port)) {
-            report_closed(findings, service, i, &port);
+        if (is_closed(plan, &plan->service->ports[i], &port)) {
+            report_closed(findings, plan, i, &port);
             return;
         }
-        if (on_backups == NULL && has_fallen_back(service, &service->ports[i])) {
-            on_backups = &service->ports[i];
+        if (on_backups == NULL && has_fallen_back(plan, &plan->service->ports[i])) {
+            on_backups = &plan->service->ports[i];
         }
     }
-    if (service != NULL &&
-        (warn_of_primaries(findings, service) || warn_of_hosts(findings, service))) {
+    if (plan != NULL &&
+        (warn_of_primaries(findings, plan, health) || warn_of_hosts(findings, plan))) {
         return;
     }
     if (on_backups == NULL) {

@@ -77,7 +77,7 @@ static void add_checked(struct port_state *state, const struct reach *reach,
                         const struct health *health, const struct target *target, enum way way)
 {
     enum probe_outcome outcome = health_get_outcome(health, target->check);
-    bool fails_here = service_target_is_offline(health->service, target);
+    bool fails_here = target_is_offline(health->conditions, target);
     bool fails_holder = !reach->was_held && health_is_stored_offline(health, target->check);
     bool is_offline = fails_here || fails_holder;
     bool lacks_way_back = health_lacks_way_back(health, target->check);
@@ -89,12 +89,12 @@ static void add_checked(struct port_state *state, const struct reach *reach,
     is_cut = state->n_cut > n_cut;
     state->n_usable += !is_offline;
     state->n_passing += !is_offline && (outcome == PROBE_ANSWERED || outcome == PROBE_SILENT);
-    state->n_answering += !is_cut && (service_target_has_other_role(health->service, target) ||
-                                      service_target_has_error(health->service, target));
+    state->n_answering += !is_cut && (health->conditions[target->check] == CONDITION_OTHER_ROLE ||
+                                      health->conditions[target->check] == CONDITION_ERROR);
     state->n_down += fails_here && !lacks_way_back;
     state->n_holder_down += fails_holder && !lacks_way_back;
     state->n_stored_down += health_is_stored_offline(health, target->check) && !lacks_way_back &&
-                            health->service->checks[target->check].status != CHECK_ONLINE;
+                            health_get_status(health, target->check) != CHECK_ONLINE;
     state->n_stored_up += !health_is_stored_offline(health, target->check);
     state->n_failing += is_cut || (is_offline && outcome == PROBE_DOWN);
     state->n_reached += !is_cut && reach->standby_probe != NULL &&
@@ -140,7 +140,8 @@ static void add_port(struct summary *summary, const struct port_state *state, bo
     summary->has_unreached_port |= is_checked && state->n_reached == 0;
 }
 
-static struct summary summarize(const struct reach *reach, const struct health *health)
+static struct summary summarize(const struct reach *reach, const struct health *health,
+                                const struct plan *plan)
 {
     const struct service *service = health->service;
     const uint8_t *ways = reach->service_routes.ways;
@@ -148,7 +149,6 @@ static struct summary summarize(const struct reach *reach, const struct health *
     size_t at = 0;
 
     for (size_t i = 0; i < service->n_ports; i++) {
-        const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
         struct port_state state = {.port = &service->ports[i]};
         bool is_checked = service_port_is_checked(service, state.port);
 
@@ -156,12 +156,13 @@ static struct summary summarize(const struct reach *reach, const struct health *
             const struct target *target = &state.port->targets[k];
             enum way way = ways == NULL ? WAY_USUAL : (enum way)ways[at];
 
-            if (way <= WAY_OTHER_LINK && service_target_is_away(service, target)) {
+            if (way <= WAY_OTHER_LINK && service->is_direct &&
+                target_place_is_away(plan_place(plan, target))) {
                 way = WAY_ROUTED;
             }
             if (target->state == TARGET_ACTIVE && is_checked) {
                 add_checked(&state, reach, health, target, way);
-            } else if (target->state == TARGET_ACTIVE && service_port_has_target(&in_use, target)) {
+            } else if (target->state == TARGET_ACTIVE && plan_is_in_use(plan, state.port, target)) {
                 add_way(&state, &target->address, way, false);
             }
         }
@@ -243,7 +244,7 @@ static bool has_stored_news(const struct reach *reach, const struct reach_facts 
 {
     return summary->n_down_ports > (reach->unfit_us == 0 ? 0 : reach->n_down_ports) &&
            facts->health->service->n_checks <= HEALTH_REPORTED_MAX &&
-           !health_report_differs(facts->health, facts->record);
+           !health_report_differs(facts->health, facts->plan, facts->record);
 }
 
 static void judge_holder(struct reach *reach, const struct reach_facts *facts,
@@ -358,7 +359,7 @@ static void update_standby_probe(struct reach *reach, const struct reach_facts *
     before = reach->standby_probe;
     reach->standby_probe = is_outdated ? NULL : before;
     reach->has_failed &= service->n_checks > 0;
-    *summary = summarize(reach, facts->health);
+    *summary = summarize(reach, facts->health, facts->plan);
     if (reach->standby_probe == NULL && needs_standby_probe(reach, facts, summary)) {
         reach->standby_probe =
             standby_probe_new(facts->prober, facts->health, occasion,

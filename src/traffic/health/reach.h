@@ -45,6 +45,7 @@ struct reach {
 struct reach_facts {
     const struct catalog_record *record;
     struct health *health; /* Of RECORD's version. Borrowed until the next update. */
+    const struct plan *plan;
     const char *parent;
     bool is_held;
     bool is_confirmed; /* RECORD is up to date. */

@@ -90,20 +90,21 @@ static bool is_from_pool(const struct suspected_target *suspected)
     return suspected->source.family != 0;
 }
 
-static bool is_held(const struct service *service, const struct ip *source)
+static bool is_held(const struct vip *vip, const struct ip *source)
 {
-    const struct service_source_pool *pool = &service->source_pool;
+    const struct service *service = vip->health->service;
     const struct ip *found = service_find_source(service, source);
 
-    return found != NULL && (pool->held & 1U << (found - pool->addresses)) != 0;
+    return found != NULL &&
+           (source_pools_get_use(vip).held & 1U << (found - service->source_pool.addresses)) != 0;
 }
 
 static struct lane *get_lane(const struct suspected_target *suspected)
 {
     struct second_try *second_try = suspected->vip->vips->second_try;
 
-    return quick_probe_symptom(suspected->state) == SYMPTOM_NONE ? &second_try->asked
-                                                                 : &second_try->judged;
+    return quick_probe_condition(suspected->state) == CONDITION_UNKNOWN ? &second_try->asked
+                                                                        : &second_try->judged;
 }
 
 static void enqueue(struct suspected_target *suspected)
@@ -175,11 +176,11 @@ static bool find_port(const struct vip *vip, uint16_t listen_port, struct servic
     const struct service *service = vip->health->service;
     size_t index;
 
-    if (!obstacles_find_port_index(service, IPPROTO_TCP, listen_port, &index) ||
+    if (!obstacles_find_port_index(vip->plan, IPPROTO_TCP, listen_port, &index) ||
         index == service->n_ports) {
         return false;
     }
-    *ret_in_use = service_port_in_use(service, &service->ports[index]);
+    *ret_in_use = plan_port_in_use(vip->plan, &service->ports[index]);
     return service_port_is_checked(service, ret_in_use);
 }
 
@@ -207,13 +208,13 @@ static void on_waiting_target(void *data, const struct waiting_target *waiting)
     }
     for (const struct target *target = in_use.targets; target < in_use.targets + in_use.n_targets;
          target++) {
-        if (is_meant(waiting, target) && service_target_is_usable(vip->health->service, target) &&
+        if (is_meant(waiting, target) && target_is_usable(vip->plan->conditions, target) &&
             quick_probe_is_needed(waiting->waited_ms,
                                   health_get_connect_ms(vip->health, target->check),
                                   waiting->is_direct)) {
             suspect(vip, target, waiting->port, &usual_source, false);
-            if (is_held(vip->health->service, &waiting->address) &&
-                service_target_symptom(vip->health->service, target) <= SYMPTOM_SLOW) {
+            if (is_held(vip, &waiting->address) &&
+                condition_accepts(plan_condition(vip->plan, target))) {
                 suspect(vip, target, waiting->port, &waiting->address, false);
             }
         }
@@ -222,7 +223,7 @@ static void on_waiting_target(void *data, const struct waiting_target *waiting)
 
 static void suspect_siblings(const struct suspected_target *suspected)
 {
-    const struct service *service = suspected->vip->health->service;
+    const struct plan *plan = suspected->vip->plan;
     struct service_port in_use;
     size_t n = 0;
 
@@ -232,8 +233,8 @@ static void suspect_siblings(const struct suspected_target *suspected)
     for (size_t i = 0; i < in_use.n_targets && n < SIBLINGS_MAX; i++) {
         const struct target *target = &in_use.targets[i];
 
-        if (service_target_is_usable(service, target) &&
-            service_target_symptom(service, target) <= SYMPTOM_SLOW) {
+        if (target_is_usable(plan->conditions, target) &&
+            condition_accepts(plan_condition(plan, target))) {
             suspect(suspected->vip, target, suspected->listen_port, &usual_source, true);
             n++;
         }
@@ -247,7 +248,7 @@ static bool has_verdict(const struct vip *vip, size_t check)
     while (suspected != NULL && (suspected->check != check || is_from_pool(suspected))) {
         suspected = suspected->next;
     }
-    return suspected != NULL && quick_probe_symptom(suspected->state) != SYMPTOM_NONE;
+    return suspected != NULL && quick_probe_condition(suspected->state) != CONDITION_UNKNOWN;
 }
 
 /* True: the port of SUSPECTED has other usable targets, and each of them has a verdict. */
@@ -263,7 +264,7 @@ static bool is_last(const struct suspected_target *suspected)
         const struct target *target = &in_use.targets[i];
 
         if (target->check != suspected->check &&
-            service_target_is_usable(suspected->vip->health->service, target)) {
+            target_is_usable(suspected->vip->plan->conditions, target)) {
             if (!has_verdict(suspected->vip, target->check)) {
                 return false;
             }
@@ -276,7 +277,7 @@ static bool is_last(const struct suspected_target *suspected)
 static void review_verdicts(struct vip *vip)
 {
     for (struct suspected_target *each = vip->suspected_targets; each != NULL; each = each->next) {
-        if (quick_probe_symptom(each->state) != SYMPTOM_NONE) {
+        if (quick_probe_condition(each->state) != CONDITION_UNKNOWN) {
             interrupt(each);
             enqueue(each);
         }
@@ -321,12 +322,12 @@ static void judge_target(struct suspected_target *suspected, enum probe_outcome 
 {
     struct health *health = suspected->vip->health;
     const enum quick_probe_state next = quick_probe_next_state(suspected->state, outcome, cause);
-    const enum target_symptom before = quick_probe_symptom(suspected->state);
-    const enum target_symptom symptom = quick_probe_symptom(next);
+    const enum target_condition before = quick_probe_condition(suspected->state);
+    const enum target_condition after = quick_probe_condition(next);
 
     /* The verdict on a port's last target lets all refusals pass. But in a rolling restart, another
      * target has come back since its last probe. So the others are probed anew first. */
-    if (before == SYMPTOM_NONE && symptom != SYMPTOM_NONE && !suspected->was_spared &&
+    if (before == CONDITION_UNKNOWN && after != CONDITION_UNKNOWN && !suspected->was_spared &&
         is_last(suspected)) {
         suspected->was_spared = true;
         review_verdicts(suspected->vip);
@@ -334,13 +335,13 @@ static void judge_target(struct suspected_target *suspected, enum probe_outcome 
         return;
     }
     suspected->state = next;
-    suspected->n_judged_probes += before != SYMPTOM_NONE;
+    suspected->n_judged_probes += before != CONDITION_UNKNOWN;
     suspected->n_blaming_controls =
         outcome == PROBE_NO_WAY_BACK ? MIN(suspected->n_blaming_controls + 1, BLAMING_CONTROLS) : 0;
     publish(suspected, next);
-    if (before == SYMPTOM_NONE && symptom != SYMPTOM_NONE) {
+    if (before == CONDITION_UNKNOWN && after != CONDITION_UNKNOWN) {
         suspect_siblings(suspected);
-    } else if (before == SYMPTOM_SILENT && symptom == SYMPTOM_NONE) {
+    } else if (condition_is_silent(before) && after == CONDITION_UNKNOWN) {
         health_hurry(health, suspected->check); /* It may just have become slower than usual. */
     }
     plan_probe(suspected);
@@ -379,7 +380,8 @@ static uint16_t choose_port(const struct service *service, const struct service_
 
 static bool needs_control(const struct suspected_target *suspected)
 {
-    return !is_from_pool(suspected) && quick_probe_symptom(suspected->state) != SYMPTOM_NONE &&
+    return !is_from_pool(suspected) &&
+           quick_probe_condition(suspected->state) != CONDITION_UNKNOWN &&
            (suspected->n_blaming_controls > 0 ||
             suspected->n_judged_probes % PROBES_PER_CONTROL == 0);
 }
@@ -495,9 +497,10 @@ void second_try_follow(struct vip *vip)
     for (struct suspected_target *suspected = vip->suspected_targets; suspected != NULL;
          suspected = next) {
         const struct service_check *check = service_find_check(health->service, &suspected->key);
-        bool goes_on = check != NULL && check->has_second_try && check->status != CHECK_OFFLINE &&
+        bool goes_on = check != NULL && check->has_second_try &&
+                       !condition_is_offline(health->conditions[check - health->service->checks]) &&
                        health->prober != NULL &&
-                       (!is_from_pool(suspected) || is_held(health->service, &suspected->source));
+                       (!is_from_pool(suspected) || is_held(vip, &suspected->source));
 
         next = suspected->next;
         if (check != NULL) {

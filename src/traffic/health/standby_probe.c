@@ -70,20 +70,21 @@ struct standby_probe *standby_probe_new(struct prober *prober, const struct heal
     for (; standby_probe->n_targets < service->n_checks; standby_probe->n_targets++) {
         struct probe_subscriber *subscriber =
             &standby_probe->targets[standby_probe->n_targets].subscriber;
-        struct service_check check = service->checks[standby_probe->n_targets];
-        const struct check_settings settings = settings_of(service, &check, is_asked);
+        const struct service_check *check = &service->checks[standby_probe->n_targets];
+        const struct check_settings settings = settings_of(service, check, is_asked);
         bool is_stored_offline = health_is_stored_offline(health, standby_probe->n_targets);
 
         *subscriber = (struct probe_subscriber){
             .data = standby_probe,
             .destination = service->is_direct ? &service->address : NULL,
-            .expects_answer = is_asked || check.status == CHECK_OFFLINE,
+            .expects_answer =
+                is_asked || condition_is_offline(health->conditions[standby_probe->n_targets]),
             .on_change = on_probes_change,
         };
-        check.status =
-            !is_prompt && (is_asked || is_stored_offline) ? CHECK_OFFLINE : CHECK_UNKNOWN;
         standby_probe->targets[standby_probe->n_targets].was_stored_offline = is_stored_offline;
-        prober_add(prober, subscriber, &check, &settings);
+        prober_add(prober, subscriber, check,
+                   !is_prompt && (is_asked || is_stored_offline) ? CHECK_OFFLINE : CHECK_UNKNOWN,
+                   &settings);
         if (is_asked) {
             prober_hurry_one(subscriber);
         }

@@ -1,99 +1,97 @@
 #include "traffic/health/symptoms.h"
 
-#include "traffic/health/diversion.h"
+#include "traffic/plan/diversion.h"
 
-/* How much the symptom of a target matters. */
+/* How much the condition of a target matters. */
 enum weight { WEIGHT_NONE, WEIGHT_SLOW, WEIGHT_DIVERTED, WEIGHT_DELAYING, WEIGHT_FAILING };
 
 /* A target that is listed as offline has no weight. Unless the checks can be trusted, a target may
  * serve clients that fails its probes; the traces name one that doesn't. IS_SPARED: repeated SYNs
  * avoid the port's silent targets. */
-static enum weight weigh_symptom(const struct service *service, const struct target *target,
-                                 bool is_spared)
+static enum weight weigh(const struct plan *plan, const bool *is_too_slow,
+                         const struct target *target, bool is_spared)
 {
-    enum target_symptom symptom = service_target_symptom(service, target);
+    const enum target_condition condition = plan_condition(plan, target);
+    const bool is_diverted = plan_is_diverted(plan, target);
 
-    if (symptom == SYMPTOM_NONE || !service_target_is_usable(service, target) ||
-        (target->is_diverted && service_check_of(service, target)->is_too_slow)) {
+    if (condition < CONDITION_SLOW || !target_is_usable(plan->conditions, target) ||
+        (is_diverted && is_too_slow[target->check])) {
         return WEIGHT_NONE;
     }
-    if (symptom == SYMPTOM_SLOW || target->is_diverted) {
-        return symptom == SYMPTOM_SLOW ? WEIGHT_SLOW : WEIGHT_DIVERTED;
+    if (condition == CONDITION_SLOW || is_diverted) {
+        return condition == CONDITION_SLOW ? WEIGHT_SLOW : WEIGHT_DIVERTED;
     }
-    if (symptom == SYMPTOM_SILENT && is_spared) {
+    if (condition_is_silent(condition) && is_spared) {
         return WEIGHT_DELAYING;
     }
-    return service_trusts_checks(service) ? WEIGHT_FAILING : WEIGHT_NONE;
+    return service_trusts_checks(plan->service) ? WEIGHT_FAILING : WEIGHT_NONE;
 }
 
-static enum finding_code choose_symptom_code(const struct service *service,
-                                             const struct service_check *check)
-{
-    static const enum finding_code codes[] = {
-        [SYMPTOM_SLOW] = CODE_BACKEND_SLOW,
-        [SYMPTOM_SILENT] = CODE_BACKEND_SILENT,
-        [SYMPTOM_REFUSING] = CODE_BACKEND_REFUSING,
-    };
-
-    if (!check->blames_listen) {
-        return codes[check->symptom];
-    }
-    if (service->is_direct) {
-        return CODE_DSR_BACKEND_FAILS_AT_LISTEN_ADDRESS;
-    }
-    return check->symptom == SYMPTOM_SILENT ? CODE_BACKEND_IGNORES_LISTEN_SOURCE
-                                            : CODE_BACKEND_REFUSES_LISTEN_SOURCE;
-}
+static const enum finding_code codes[] = {
+    [CONDITION_SLOW] = CODE_BACKEND_SLOW,
+    [CONDITION_SILENT] = CODE_BACKEND_SILENT,
+    [CONDITION_STILL_SILENT] = CODE_BACKEND_SILENT,
+    [CONDITION_IGNORES_LISTEN] = CODE_BACKEND_IGNORES_LISTEN_SOURCE,
+    [CONDITION_REFUSING] = CODE_BACKEND_REFUSING,
+    [CONDITION_REFUSES_LISTEN] = CODE_BACKEND_REFUSES_LISTEN_SOURCE,
+};
 
 /* True: PORT has several targets, and none of them passes its quick probes. */
-static bool do_all_fail(const struct service *service, const struct service_port *port)
+static bool do_all_fail(const struct plan *plan, const struct service_port *port)
 {
     for (size_t i = 0; i < port->n_targets; i++) {
-        if (service_target_symptom(service, &port->targets[i]) < SYMPTOM_SILENT) {
+        const enum target_condition condition = plan_condition(plan, &port->targets[i]);
+
+        if (condition_accepts(condition) || condition_has_failed(condition)) {
             return false;
         }
     }
     return port->n_targets > 1;
 }
 
-static void blame_symptom(const struct service *service, const struct service_port *port,
-                          const struct target *target, enum weight weight,
-                          struct obstacle *obstacle)
+static void blame(const struct plan *plan, const struct service_port *port,
+                  const struct target *target, enum weight weight, struct obstacle *obstacle)
 {
-    const struct service_check *check = service_check_of(service, target);
+    const struct service_check *check = service_check_of(plan->service, target);
+    const enum target_condition condition = plan_condition(plan, target);
+    const bool blames_listen =
+        condition == CONDITION_IGNORES_LISTEN || condition == CONDITION_REFUSES_LISTEN;
     const char *effect =
-        target->is_diverted ? "gets no new clients"
-        : target->is_chosen
+        plan_is_diverted(plan, target) ? "gets no new clients"
+        : plan_choice(plan, port)->target == target
             ? "keeps all clients until it is offline, because traffic.balance is single"
-        : do_all_fail(service, port)
+        : do_all_fail(plan, port)
             ? "still gets clients, because all other backends of the port fail, too"
         : weight == WEIGHT_DELAYING
             ? "delays its clients by a second, because too few others are left"
             : "still gets clients, because too few others are left";
 
     finding_describe(
-        choose_symptom_code(service, check),
+        blames_listen && plan->service->is_direct ? CODE_DSR_BACKEND_FAILS_AT_LISTEN_ADDRESS
+                                                  : codes[condition],
         FIELDS(.backend = &target->address, .port_number = check->first, .effect = effect,
-               .protocol = service->address.family == 4 ? "ARP" : "neighbour discovery"),
+               .protocol = plan->service->address.family == 4 ? "ARP" : "neighbour discovery"),
         &obstacle->finding);
     obstacle->is_firewall = false;
-    obstacle->blames_listen = check->blames_listen;
+    obstacle->blames_listen = blames_listen;
     obstacle->finding.severity = weight == WEIGHT_FAILING ? FINDING_UNSERVED : FINDING_WARNING;
     obstacle->is_at_backends = true;
 }
 
-bool symptoms_name_worst(const struct service *service, struct obstacle *ret_obstacle)
+bool symptoms_name_worst(const struct plan *plan, const bool *is_too_slow,
+                         struct obstacle *ret_obstacle)
 {
+    const struct service *service = plan->service;
     const struct service_port *worst_port = NULL;
     const struct target *worst = NULL;
     enum weight worst_weight = WEIGHT_NONE;
 
     for (size_t i = 0; i < service->n_ports && service->n_checks > 0; i++) {
-        const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
-        bool is_spared = !service->is_direct && diversion_leaves_some(service, &in_use);
+        const struct service_port in_use = plan_port_in_use(plan, &service->ports[i]);
+        bool is_spared = !service->is_direct && diversion_leaves_some(plan, &in_use);
 
         for (size_t k = 0; k < in_use.n_targets; k++) {
-            enum weight weight = weigh_symptom(service, &in_use.targets[k], is_spared);
+            enum weight weight = weigh(plan, is_too_slow, &in_use.targets[k], is_spared);
 
             if (weight > worst_weight) {
                 worst_port = &service->ports[i];
@@ -103,7 +101,7 @@ bool symptoms_name_worst(const struct service *service, struct obstacle *ret_obs
         }
     }
     if (worst != NULL) {
-        blame_symptom(service, worst_port, worst, worst_weight, ret_obstacle);
+        blame(plan, worst_port, worst, worst_weight, ret_obstacle);
     }
     return worst != NULL;
 }

@@ -6,6 +6,7 @@
 
 /* Names the worst of the targets that are in use and have a symptom. False: there is none. A target
  * that is too slow is stored as offline, so it needs no finding. */
-bool symptoms_name_worst(const struct service *service, struct obstacle *ret_obstacle);
+bool symptoms_name_worst(const struct plan *plan, const bool *is_too_slow,
+                         struct obstacle *ret_obstacle);
 
 #endif

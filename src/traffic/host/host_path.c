@@ -127,8 +127,8 @@ static bool explain_losses(struct host_path *host_path, struct host_path_vip *en
 {
     bool is_found = false;
 
-    for (size_t port_index = 0; entry->losses != NULL && port_index <= scene->service->n_ports;
-         port_index++) {
+    for (size_t port_index = 0;
+         entry->losses != NULL && port_index <= scene->plan->service->n_ports; port_index++) {
         struct loss *loss = &entry->losses[port_index];
         struct obstacle obstacle;
         bool is_explained;
@@ -196,7 +196,8 @@ static bool name_symptom(const struct host_path_vip *entry, bool is_found,
 {
     struct obstacle with_symptom;
 
-    if (symptoms_name_worst(get_service(entry), &with_symptom) &&
+    if (entry->vip->health != NULL &&
+        symptoms_name_worst(entry->vip->plan, entry->vip->health->is_too_slow, &with_symptom) &&
         (!is_found || supersedes(&with_symptom, obstacle))) {
         *obstacle = with_symptom;
         return true;
@@ -279,7 +280,7 @@ static struct obstacle_scene get_scene(const struct host_path *host_path,
 
     return (struct obstacle_scene){&host_path->readings->firewall,
                                    host_path->route_lookup,
-                                   get_service(entry),
+                                   entry->vip->plan,
                                    front == NULL ? "" : front->name,
                                    floating != NULL && own_service_is_failing(&floating->service),
                                    port_learning_is_guess_unused(entry),
@@ -389,23 +390,24 @@ static size_t count_of_port(const struct trace *traces, size_t n)
 /* With the source `node`, clients and probes share a host's few ICMP errors. KEY is the trace of a
  * UDP target. A trace has no target port, so a host with several targets at PORT_INDEX is left
  * out. */
-static void tell_of_refusal(const struct host_path *host_path, const struct service *service,
+static void tell_of_refusal(const struct host_path *host_path, const struct plan *plan,
                             size_t port_index, const struct trace *key)
 {
-    size_t n_targets = port_index < service->n_ports ? service->ports[port_index].n_targets : 0;
+    size_t n_targets =
+        port_index < plan->service->n_ports ? plan->service->ports[port_index].n_targets : 0;
     uint16_t port = 0;
     size_t n_found = 0;
 
     for (size_t i = 0; i < n_targets; i++) {
-        const struct target *target = &service->ports[port_index].targets[i];
+        const struct target *target = &plan->service->ports[port_index].targets[i];
 
-        if (target->state == TARGET_ACTIVE && !service_target_has_failed(service, target) &&
+        if (target->state == TARGET_ACTIVE && !condition_has_failed(plan_condition(plan, target)) &&
             ip_compare(&target->address, &key->target) == 0) {
             port = target->port;
             n_found++;
         }
     }
-    if (n_found == 1 || port_index == service->n_ports) {
+    if (n_found == 1 || port_index == plan->service->n_ports) {
         prober_note_refusal(host_path->vips->prober, &key->target, port != 0 ? port : key->port);
     }
 }
@@ -430,7 +432,7 @@ static void add_target_samples(struct host_path *host_path, struct host_path_vip
         }
         if (key->protocol == IPPROTO_UDP && service->source == SOURCE_NODE &&
             stages == (1U << TRACE_PASSED | 1U << TRACE_REFUSED)) {
-            tell_of_refusal(host_path, service, port_index, key);
+            tell_of_refusal(host_path, entry->vip->plan, port_index, key);
         }
         if (key->target.family == 0 ||
             (!is_single &&
@@ -462,13 +464,13 @@ static void add_samples(struct host_path *host_path, const struct trace *traces,
     /* Of direct return, only the node's own clients are traced. They say nothing of other
      * clients. Those of a tenant over its flow limit are refused on purpose. */
     if (entry == NULL || !entry->was_held || get_service(entry)->is_direct ||
-        get_service(entry)->is_over_flow_limit) {
+        entry->vip->plan->node.is_over_flow_limit) {
         return;
     }
     for (size_t i = 0; i < n; i++) {
         size_t next_port_index;
 
-        if (!obstacles_find_port_index(get_service(entry), traces[i].protocol, traces[i].port,
+        if (!obstacles_find_port_index(entry->vip->plan, traces[i].protocol, traces[i].port,
                                        &next_port_index)) {
             continue;
         }
@@ -647,9 +649,9 @@ void host_path_follow(struct host_path *host_path, const struct vip *vip, const 
 {
     struct host_path_vip *entry =
         vip->notes->host_path != NULL ? vip->notes->host_path : add_vip(host_path, vip);
-    int64_t version = vip->traced != NULL ? vip->traced_version : vip->health->version;
-    bool is_held =
-        vip->traced != NULL || vip->advertisement.is_bgp ? vip_attracts(vip) : vip->is_held;
+    int64_t version = vip->plan->version;
+    bool is_held = vip->plan->service->is_floating || vip->advertisement.is_bgp ? vip_attracts(vip)
+                                                                                : vip->is_held;
 
     if (entry->version != version) {
         entry->has_dropped_clients = false;
@@ -733,7 +735,7 @@ bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16
         }
     }
     scene = get_scene(vip->vips->host_path, entry);
-    return obstacles_find_port_index(scene.service, protocol, port, &port_index) &&
+    return obstacles_find_port_index(scene.plan, protocol, port, &port_index) &&
            obstacles_shut_out(&scene, port_index, sources, n) &&
            !(entry->losses != NULL && drops_all_clients(&entry->losses[port_index]) &&
              obstacles_admit_without_port(&scene, port_index));

@@ -40,9 +40,7 @@ struct host_path_vip {
 
 static inline const struct service *get_service(const struct host_path_vip *entry)
 {
-    const struct vip *vip = entry->vip;
-
-    return vip->traced != NULL ? vip->traced : vip->health->service;
+    return entry->vip->plan->service;
 }
 
 #endif

@@ -154,7 +154,7 @@ static struct near_target describe(const struct vip *vip, const struct service_p
         near.further_advice =
             ", or let the health check use that very port, so that the holder leaves it out";
         near.is_avoided = port->protocol == IPPROTO_TCP && port->first == port->last &&
-                          check->has_second_try && service_port_count_usable(service, port) > 1;
+                          check->has_second_try && plan_count_usable(vip->plan, port) > 1;
     } else if (record != NULL && record->n_backends > 0) { /* A forward has no checks. */
         near.further_advice =
             ", or check that port with healthcheck=true so that the holder leaves it out";
@@ -172,15 +172,14 @@ static void visit_vip(struct round *round, const struct vip *vip)
         service != NULL && service->source == SOURCE_NODE;
     for (size_t i = 0; service != NULL && !service->is_direct && i < service->n_ports; i++) {
         const struct service_port *port = &service->ports[i];
-        const struct service_port in_use = service_port_in_use(service, port);
 
         for (size_t j = 0; j < port->n_targets; j++) {
             const struct examined *result = visit_target(round, port, &port->targets[j]);
 
             if (worst.is_avoided && result != NULL &&
                 !fails_check(round, service, &port->targets[j]) &&
-                !service_target_has_failed(service, &port->targets[j]) &&
-                service_port_has_target(&in_use, &port->targets[j])) {
+                !condition_has_failed(plan_condition(vip->plan, &port->targets[j])) &&
+                plan_is_in_use(vip->plan, port, &port->targets[j])) {
                 worst = describe(vip, port, &port->targets[j]);
             }
         }

@@ -34,15 +34,15 @@ static size_t count_port_indexes(const struct service *service)
     return service->n_ports + service->has_default;
 }
 
-bool obstacles_find_port_index(const struct service *service, uint8_t protocol, uint16_t port,
+bool obstacles_find_port_index(const struct plan *plan, uint8_t protocol, uint16_t port,
                                size_t *ret_port_index)
 {
     size_t low = 0;
-    size_t high = service->n_ports;
+    size_t high = plan->service->n_ports;
 
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        const struct service_port *entry = &service->ports[middle];
+        const struct service_port *entry = &plan->service->ports[middle];
 
         if (entry->protocol < protocol || (entry->protocol == protocol && entry->last < port)) {
             low = middle + 1;
@@ -51,15 +51,15 @@ bool obstacles_find_port_index(const struct service *service, uint8_t protocol, 
         } else {
             *ret_port_index = middle;
             for (size_t i = 0; i < entry->n_targets; i++) {
-                if (service_target_is_usable(service, &entry->targets[i])) {
+                if (target_is_usable(plan->conditions, &entry->targets[i])) {
                     return true;
                 }
             }
             return false;
         }
     }
-    *ret_port_index = service->n_ports;
-    return service->has_default;
+    *ret_port_index = plan->service->n_ports;
+    return plan->service->has_default;
 }
 
 static struct hop find_front(const struct obstacle_scene *scene)
@@ -71,7 +71,7 @@ static struct hop find_front(const struct obstacle_scene *scene)
 static struct path begin_paths(const struct obstacle_scene *scene, struct hop front,
                                size_t port_index, size_t n_targets)
 {
-    const struct service *service = scene->service;
+    const struct service *service = scene->plan->service;
     struct path path = {.scene = scene, .front = front, .port_index = port_index, .step = 1};
 
     path.way.family = service->address.family;
@@ -80,7 +80,7 @@ static struct path begin_paths(const struct obstacle_scene *scene, struct hop fr
     path.way.is_floating = service->is_floating || service->is_direct; /* No translation. */
     path.way.protocol = IPPROTO_TCP;
     if (port_index < service->n_ports) {
-        path.port = service_port_in_use(service, &service->ports[port_index]);
+        path.port = plan_port_in_use(scene->plan, &service->ports[port_index]);
         path.way.protocol = path.port.protocol;
         path.way.listen_port = path.port.first == path.port.last ? path.port.first : 0;
         path.step = (path.port.n_targets + n_targets - 1) / n_targets;
@@ -90,7 +90,7 @@ static struct path begin_paths(const struct obstacle_scene *scene, struct hop fr
 
 static bool next_target(struct path *path)
 {
-    const struct service *service = path->scene->service;
+    const struct service *service = path->scene->plan->service;
     const struct service_port *port = &path->port;
 
     if (path->port_index == service->n_ports) {
@@ -100,7 +100,7 @@ static bool next_target(struct path *path)
     for (size_t i = path->next_target; i < port->n_targets; i++) {
         const struct target *target = &port->targets[i];
 
-        if (service_target_gets_clients(service, target)) {
+        if (plan_gets_clients(path->scene->plan, target)) {
             path->way.target = target->address;
             path->way.target_port = target->port != 0 ? target->port : path->way.listen_port;
             path->next_target = i + path->step;
@@ -119,14 +119,14 @@ static void find_way_to_target(struct path *path)
                                                    &path->way.listen, path->front.interface.index);
     path->way.back = path->back.interface;
     path->way.is_local = path->back.kind == HOP_LOCAL;
-    path->way.may_answer_at_front = path->scene->service->source == SOURCE_LISTEN &&
+    path->way.may_answer_at_front = path->scene->plan->service->source == SOURCE_LISTEN &&
                                     path->back.interface.index != path->front.interface.index;
 }
 
 /* With direct return, only the packets for a backend on this node meet its firewall. */
 static bool next_path(struct path *path)
 {
-    const struct service *service = path->scene->service;
+    const struct service *service = path->scene->plan->service;
 
     do {
         if (!next_target(path)) {
@@ -143,7 +143,7 @@ static bool next_path(struct path *path)
 
 static void name_port_index(const struct path *path, char out[PORT_INDEX_TEXT_SIZE])
 {
-    const struct service *service = path->scene->service;
+    const struct service *service = path->scene->plan->service;
     const struct service_port *port;
     const char *protocol = path->way.protocol == IPPROTO_TCP ? "TCP" : "UDP";
 
@@ -178,7 +178,7 @@ static enum finding_code choose_firewall_code(const struct path *path,
     if (path->way.is_floating && is_answer) {
         return CODE_FIREWALL_DROPS_SERVICE_ANSWERS;
     }
-    if (path->scene->service->is_direct) {
+    if (path->scene->plan->service->is_direct) {
         return CODE_FIREWALL_DROPS_OWN_BACKEND;
     }
     if (path->way.is_floating) {
@@ -294,7 +294,7 @@ static bool foresee_path(const struct path *path, struct obstacle *obstacle)
 bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *losses,
                        struct obstacle *ret_obstacle)
 {
-    const struct service *service = scene->service;
+    const struct service *service = scene->plan->service;
     size_t n_port_indexes = count_port_indexes(service);
     size_t step = (n_port_indexes + OBSTACLES_TARGETS_MAX - 1) / OBSTACLES_TARGETS_MAX;
     size_t n_targets = 1; /* For each port. */
@@ -304,7 +304,7 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
     if (firewall_is_empty(scene->firewall) && service->source == SOURCE_LISTEN) {
         return false;
     }
-    if (service->is_direct && !service->has_own_target) {
+    if (service->is_direct && !scene->plan->node.has_own_target) {
         return false;
     }
     if (n_port_indexes > 0 && n_port_indexes < OBSTACLES_TARGETS_MAX) {
@@ -331,15 +331,15 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
 }
 
 /* NULL: each port has a usable target, or no active one. */
-static const struct target *find_offline(const struct service *service)
+static const struct target *find_offline(const struct plan *plan)
 {
-    for (size_t i = 0; i < service->n_ports && service->n_checks > 0; i++) {
-        const struct service_port *port = &service->ports[i];
-        size_t n = service_port_count_usable(service, port) == 0 ? port->n_targets : 0;
+    for (size_t i = 0; i < plan->service->n_ports && plan->service->n_checks > 0; i++) {
+        const struct service_port *port = &plan->service->ports[i];
+        size_t n = plan_count_usable(plan, port) == 0 ? port->n_targets : 0;
 
         for (size_t k = 0; k < n; k++) {
             if (port->targets[k].state == TARGET_ACTIVE &&
-                service_target_is_offline(service, &port->targets[k])) {
+                target_is_offline(plan->conditions, &port->targets[k])) {
                 return &port->targets[k];
             }
         }
@@ -351,8 +351,8 @@ bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstac
 {
     static const uint8_t types[] = {ND_NEIGHBOR_ADVERT, ND_NEIGHBOR_SOLICIT};
     const struct target *target =
-        scene->service->address.family == 6 && !firewall_is_empty(scene->firewall)
-            ? find_offline(scene->service)
+        scene->plan->service->address.family == 6 && !firewall_is_empty(scene->firewall)
+            ? find_offline(scene->plan)
             : NULL;
     const struct hop back =
         target == NULL ? (struct hop){0} : route_lookup_find(scene->route_lookup, &target->address);
@@ -442,12 +442,13 @@ bool obstacles_shut_out(const struct obstacle_scene *scene, size_t port_index,
 bool obstacles_single_clients_out(const struct obstacle_scene *scene, uint8_t protocol,
                                   uint16_t port)
 {
-    const struct service *service = scene->service;
+    const struct service *service = scene->plan->service;
     struct firewall_verdict verdict;
     struct path path;
     size_t port_index;
 
-    if (!obstacles_find_port_index(service, protocol, port, &port_index) && !service->is_floating) {
+    if (!obstacles_find_port_index(scene->plan, protocol, port, &port_index) &&
+        !service->is_floating) {
         return false;
     }
     path = begin_paths(scene, find_front(scene), port_index, 1);
@@ -613,7 +614,7 @@ static bool explain_backends(const struct path *path, const struct loss *loss,
     name_port_index(path, port_index);
     blame(obstacle, is_silent ? CODE_BACKENDS_IGNORE_CLIENTS : CODE_BACKENDS_REFUSE_CLIENTS,
           FIELDS(.port = port_index, .condition = own_causes,
-                 .further_advice = ways_back[path->scene->service->source]));
+                 .further_advice = ways_back[path->scene->plan->service->source]));
     obstacle->is_at_backends = true;
     return true;
 }
@@ -666,7 +667,7 @@ bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
     if (loss->kind == LOSS_UNROUTED) {
         return name_unrouted(&path, loss, ret_obstacle);
     }
-    if (scene->service->is_floating && loss->kind >= LOSS_SILENCE) {
+    if (scene->plan->service->is_floating && loss->kind >= LOSS_SILENCE) {
         return explain_own_service(&path, loss, ret_obstacle);
     }
     if (blame_foreign_nat(&path, ret_obstacle)) {
@@ -723,11 +724,11 @@ static bool explain_answers_of_target(struct path *path, struct obstacle *obstac
 bool obstacles_name_suspect(const struct obstacle_scene *scene, const struct suspect *suspect,
                             struct obstacle *ret_obstacle)
 {
-    const struct service *service = scene->service;
+    const struct service *service = scene->plan->service;
     struct path path;
     size_t port_index;
 
-    if (!obstacles_find_port_index(service, suspect->protocol, suspect->port, &port_index)) {
+    if (!obstacles_find_port_index(scene->plan, suspect->protocol, suspect->port, &port_index)) {
         return false;
     }
     path = begin_paths(scene, find_front(scene), port_index, SERVICE_TARGETS_MAX);

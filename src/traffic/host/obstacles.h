@@ -3,7 +3,7 @@
 #ifndef LBSTATE_TRAFFIC_OBSTACLES_H
 #define LBSTATE_TRAFFIC_OBSTACLES_H
 
-#include "traffic/catalog/service.h"
+#include "traffic/plan/plan.h"
 #include "traffic/clients/losses.h"
 #include "traffic/core/findings.h"
 #include "traffic/host/firewall.h"
@@ -16,7 +16,7 @@
 struct obstacle_scene {
     const struct firewall *firewall;
     struct route_lookup *route_lookup;
-    const struct service *service;
+    const struct plan *plan;
     const char *front;     /* The interface on which the node answers for the address. "": none. */
     bool has_failed_probe; /* The service of a floating address has, and isn't offline yet. */
     bool is_port_unused; /* See host_path_is_port_unused(). A closed port is then only a warning. */
@@ -31,7 +31,7 @@ struct obstacle {
 };
 
 /* Finds the port index of a listen port. False: the port has no target that gets connections. */
-bool obstacles_find_port_index(const struct service *service, uint8_t protocol, uint16_t port,
+bool obstacles_find_port_index(const struct plan *plan, uint8_t protocol, uint16_t port,
                                size_t *ret_port_index);
 
 /* Looks for what is certain without any traffic. LOSSES has an entry for each port index, or is

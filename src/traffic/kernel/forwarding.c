@@ -223,7 +223,7 @@ static void report_adopted(const struct forwarding_options *options, const struc
 
     for (size_t i = 0; i < n; i++) {
         const struct element *element = elements_at(held, i);
-        char parent[SERVICE_PARENT_SIZE] = "";
+        char parent[PLAN_PARENT_SIZE] = "";
 
         if (element->set != SET_HELD) {
             continue;
@@ -355,25 +355,24 @@ static void note(struct forwarding *forwarding, struct frontend *frontend,
     ruleset_queue_note(&forwarding->queue, frontend);
 }
 
-void forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag)
+void forwarding_set(struct forwarding *forwarding, const struct plan *plan)
 {
-    struct shared_service *shared = shared_service_new(service, tag);
+    const struct service *service = plan->service;
     struct frontend *frontend = ruleset_queue_get(&forwarding->queue, &service->address);
 
-    note(forwarding, frontend, (struct address_state){shared, frontend->noted.is_held});
-    if (needed_rules_add(&forwarding->needed, service)) {
+    note(forwarding, frontend, (struct address_state){plan, frontend->noted.is_held});
+    if (needed_rules_add(&forwarding->needed, plan)) {
         request_rebuild(forwarding);
     }
     if (service->idle_timeout_s != 0 &&
         timeouts_add_idle(&forwarding->timeouts, service->idle_timeout_s)) {
         request_limited_rebuild(forwarding);
     }
-    shared_service_unref(shared);
 }
 
-void forwarding_set_weights(struct forwarding *forwarding, const struct service *service)
+void forwarding_set_weights(struct forwarding *forwarding, const struct plan *plan)
 {
-    ruleset_queue_note_weights(&forwarding->queue, service);
+    ruleset_queue_note_weights(&forwarding->queue, plan);
 }
 
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address)
@@ -390,7 +389,7 @@ void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bo
 {
     struct frontend *frontend = ruleset_queue_find(&forwarding->queue, address);
 
-    if (frontend != NULL && frontend->noted.shared != NULL && frontend->noted.is_held != is_held) {
+    if (frontend != NULL && frontend->noted.plan != NULL && frontend->noted.is_held != is_held) {
         frontend->noted.is_held = is_held;
         ruleset_queue_note(&forwarding->queue, frontend);
     }
@@ -537,18 +536,17 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
     }
     if (code == ERROR_NONE && forwarding->observer.on_loaded != NULL) {
         code = forwarding->observer.on_loaded(forwarding->observer.data, &frontend->address,
-                                              frontend->loading.shared, frontend->loading.is_held,
+                                              frontend->loading.plan, frontend->loading.is_held,
                                               error);
     }
     ruleset_queue_assign(&frontend->loaded,
                          frontend->is_refused ? (struct address_state){0} : frontend->loading);
-    if ((frontend->is_refused || was_refused) && change->new_service != NULL) {
+    if ((frontend->is_refused || was_refused) && change->new_plan != NULL) {
         forwarding->options.on_refused(forwarding->options.data, &frontend->address,
                                        change->refusal);
     }
-    if (code == ERROR_NONE && frontend->committed.shared == NULL &&
-        frontend->loaded.shared == NULL && queue_empty(&frontend->noted_link) &&
-        queue_empty(&frontend->committed_link)) {
+    if (code == ERROR_NONE && frontend->committed.plan == NULL && frontend->loaded.plan == NULL &&
+        queue_empty(&frontend->noted_link) && queue_empty(&frontend->committed_link)) {
         ruleset_queue_remove(&forwarding->queue, frontend);
     }
     return code;
@@ -643,9 +641,9 @@ static void add_change(struct forwarding *forwarding, struct frontend *frontend)
     }
     job->changes[job->n_changes++] = (struct load_change){
         .address = frontend->address,
-        .old_service = shared_service_get(frontend->loaded.shared),
+        .old_plan = frontend->loaded.plan,
         .was_held = frontend->loaded.is_held,
-        .new_service = shared_service_get(frontend->loading.shared),
+        .new_plan = frontend->loading.plan,
         .is_held = frontend->loading.is_held,
     };
 }

@@ -9,13 +9,13 @@
 #include "traffic/direct/barriers.h"
 #include "traffic/direct/entrances.h"
 #include "traffic/host/bridges.h"
+#include "traffic/plan/plan.h"
 
 #include <uv.h>
 
 struct flow;
 struct forwarding;
 struct loader;
-struct shared_service;
 
 struct forwarding_options {
     uv_loop_t *loop;
@@ -64,15 +64,15 @@ void forwarding_distrust_adopted(struct forwarding *forwarding);
 /* Leaves the rules in the kernel, but no barriers (barriers.h). No callback follows, except CLOSED. */
 void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data), void *data);
 
-/* These note a change for the next commit. SERVICE is copied. A new service isn't held. Only held
+/* These note a change for the next commit. The module keeps a reference to PLAN. A new address isn't held. Only held
  * addresses are translated. An address without a service can't be held. */
-void forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag);
+void forwarding_set(struct forwarding *forwarding, const struct plan *plan);
 void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held);
 void forwarding_remove(struct forwarding *forwarding, const struct ip *address);
 
-/* As forwarding_set(), for a SERVICE that differs from the last one only in its adapted weights. It neither
+/* As forwarding_set(), for a PLAN that differs from the last one only in its adapted weights. It neither
  * causes nor interrupts a sweep. */
-void forwarding_set_weights(struct forwarding *forwarding, const struct service *service);
+void forwarding_set_weights(struct forwarding *forwarding, const struct plan *plan);
 
 /* The clients of the held ADDRESS go to another node now. Soon after the next commit, their flows are
  * deleted, and both ends are reset. */
@@ -120,9 +120,9 @@ uint64_t forwarding_commit(struct forwarding *forwarding);
 struct forwarding_observer {
     void *data;
     void (*on_loading)(void *data, const struct ip *address);
-    /* SHARED is NULL if ADDRESS has no service. ERROR_NO_MEMORY. */
-    int (*on_loaded)(void *data, const struct ip *address, struct shared_service *shared,
-                     bool is_held, struct error *error);
+    /* PLAN is NULL if ADDRESS has none. ERROR_NO_MEMORY. */
+    int (*on_loaded)(void *data, const struct ip *address, const struct plan *plan, bool is_held,
+                     struct error *error);
     /* Follows those calls if the table for direct return may be new. Its rules wait for the observer
      * (MAPS_RESTORING_SET). */
     void (*on_direct_rules)(void *data);

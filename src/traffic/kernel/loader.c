@@ -6,7 +6,7 @@
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
 #include "traffic/direct/too_big.h"
-#include "traffic/health/diversion.h"
+#include "traffic/plan/diversion.h"
 
 #include <linux/netfilter.h>
 #include <net/if.h>
@@ -23,7 +23,7 @@
 /* A loaded service that lacks elements which can wait. They are made again when their turn comes, because
  * those of 10,000 services would take 9 MB. */
 struct postponed {
-    const struct service *service; /* NULL: the kernel has refused it since. */
+    const struct plan *plan; /* NULL: the kernel has refused it since. */
     bool is_new_direct;
 };
 
@@ -57,20 +57,20 @@ struct load {
     struct elements former;  /* What DELETED leaves behind. It expires. */
 };
 
-static bool is_direct(const struct service *service)
+static bool is_direct(const struct plan *plan)
 {
-    return service != NULL && service->is_direct;
+    return plan != NULL && plan->service->is_direct;
 }
 
-static bool keeps_source(const struct service *service)
+static bool keeps_source(const struct plan *plan)
 {
-    return service != NULL && !service->is_direct && service->source == SOURCE_CLIENT;
+    return plan != NULL && !plan->service->is_direct && plan->service->source == SOURCE_CLIENT;
 }
 
 /* NULL: there is none, or it is refused. */
-static const struct service *get_accepted(const struct load_change *change)
+static const struct plan *get_accepted(const struct load_change *change)
 {
-    return change->refusal == NULL ? change->new_service : NULL;
+    return change->refusal == NULL ? change->new_plan : NULL;
 }
 
 int loader_open(struct loader **ret_loader, struct error *error)
@@ -244,13 +244,13 @@ static void postpone(struct load *load, size_t first, struct postponed postponed
     }
 }
 
-static void forget_postponed(struct loader *loader, const struct service *service)
+static void forget_postponed(struct loader *loader, const struct plan *plan)
 {
     struct postponed *all = (void *)loader->postponed.data;
 
     for (size_t i = 0; i < loader->postponed.size / sizeof *all; i++) {
-        if (all[i].service == service) {
-            all[i].service = NULL;
+        if (all[i].plan == plan) {
+            all[i].plan = NULL;
         }
     }
 }
@@ -267,7 +267,7 @@ static int add_postponed(struct load *load, bool adds_all, struct error *error)
 
         postponed->size -= sizeof last;
         memcpy(&last, postponed->data + postponed->size, sizeof last);
-        service_elements(last.service, false, &load->new);
+        service_elements(last.plan, false, &load->new);
         if (elements_failed(&load->new)) {
             return error_no_memory(error);
         }
@@ -291,7 +291,7 @@ static int add_postponed(struct load *load, bool adds_all, struct error *error)
 
 /* Adds the difference from the state before CHANGE to SERVICE. */
 static int add_difference(struct load *load, const struct load_change *change,
-                          const struct service *service, struct error *error)
+                          const struct plan *plan, struct error *error)
 {
     size_t n_added = elements_count(&load->added);
     size_t n_deleted = elements_count(&load->deleted);
@@ -299,37 +299,36 @@ static int add_difference(struct load *load, const struct load_change *change,
     if (load->found != NULL) {
         elements_clear(&load->old);
         elements_select(load->found, &change->address, &load->old);
-        service_elements(service, change->is_held, &load->new);
-    } else if (service != NULL && service == change->old_service) {
-        service_hold_elements(service, change->was_held, &load->old);
-        service_hold_elements(service, change->is_held, &load->new);
+        service_elements(plan, change->is_held, &load->new);
+    } else if (plan != NULL && plan == change->old_plan) {
+        service_hold_elements(plan, change->was_held, &load->old);
+        service_hold_elements(plan, change->is_held, &load->new);
     } else {
-        service_elements(change->old_service, change->was_held, &load->old);
-        service_elements(service, change->is_held, &load->new);
+        service_elements(change->old_plan, change->was_held, &load->old);
+        service_elements(plan, change->is_held, &load->new);
     }
     if (elements_failed(&load->old) || elements_failed(&load->new)) {
         return error_no_memory(error);
     }
     elements_subtract(&load->old, &load->new, &load->deleted);
     elements_subtract(&load->new, &load->old, &load->added);
-    if (is_direct(service)) {
+    if (is_direct(plan)) {
         direct_add_former(&load->deleted, n_deleted, &load->new, &load->former);
-    } else if (change->is_held && diversion_grows(change->old_service, service)) {
+    } else if (change->is_held && diversion_grows(change->old_plan, plan)) {
         elements_add(&load->former,
                      &(struct element){.address = change->address, .set = SET_EXCUSED});
     }
     if (load->postpones) {
-        postpone(
-            load, n_added,
-            (struct postponed){service, is_direct(service) && elements_count(&load->old) == 0});
+        postpone(load, n_added,
+                 (struct postponed){plan, is_direct(plan) && elements_count(&load->old) == 0});
     }
     return ERROR_NONE;
 }
 
-static int apply_alone(struct load *load, const struct load_change *change,
-                       const struct service *service, struct error *error)
+static int apply_alone(struct load *load, const struct load_change *change, const struct plan *plan,
+                       struct error *error)
 {
-    int code = add_difference(load, change, service, error);
+    int code = add_difference(load, change, plan, error);
 
     return code != ERROR_NONE ? code : flush(load, error);
 }
@@ -351,7 +350,7 @@ static int refuse(struct load *load, struct load_change *change, struct error *e
         return error_no_memory(error);
     }
     error_clear(error);
-    forget_postponed(load->loader, change->old_service);
+    forget_postponed(load->loader, change->old_plan);
     return apply_alone(load, change, NULL, error);
 }
 
@@ -441,7 +440,7 @@ static int prepare_direct(struct loader *loader, struct load_change *changes, si
     int code;
 
     for (size_t i = 0; i < n_changes; i++) {
-        is_needed |= is_direct(changes[i].new_service);
+        is_needed |= is_direct(changes[i].new_plan);
     }
     if (!is_needed || loader->has_direct_rules) {
         return ERROR_NONE;
@@ -456,7 +455,7 @@ static int prepare_direct(struct loader *loader, struct load_change *changes, si
     }
     error_prefix(error, "Direct return needs the module nft_fwd_netdev: ");
     for (size_t i = 0; i < n_changes; i++) {
-        if (is_direct(changes[i].new_service)) {
+        if (is_direct(changes[i].new_plan)) {
             changes[i].refusal = strdup(error->message);
             if (changes[i].refusal == NULL) {
                 return error_no_memory(error);
@@ -514,7 +513,7 @@ static int finish_screening(struct loader *loader, const struct load_change *cha
 static bool only_holds(const struct load_change *changes, size_t n_changes)
 {
     for (size_t i = 0; i < n_changes; i++) {
-        if (changes[i].old_service != changes[i].new_service) {
+        if (changes[i].old_plan != changes[i].new_plan) {
             return false;
         }
     }
@@ -533,8 +532,8 @@ int loader_change(struct loader *loader, struct load_change *changes, size_t n_c
     code = code != ERROR_NONE ? code : apply(&load, changes, n_changes, error);
     load_close(&load);
     for (size_t i = 0; code == ERROR_NONE && i < n_changes; i++) {
-        loader->n_direct -= is_direct(changes[i].old_service);
-        loader->n_keeping_source -= keeps_source(changes[i].old_service);
+        loader->n_direct -= is_direct(changes[i].old_plan);
+        loader->n_keeping_source -= keeps_source(changes[i].old_plan);
     }
     code = code != ERROR_NONE ? code : finish_screening(loader, changes, n_changes, error);
     return code != ERROR_NONE ? code : finish_direct(loader, changes, n_changes, had_direct, error);

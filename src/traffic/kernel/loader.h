@@ -3,20 +3,20 @@
 #ifndef LBSTATE_TRAFFIC_LOADER_H
 #define LBSTATE_TRAFFIC_LOADER_H
 
-#include "traffic/catalog/service.h"
 #include "traffic/host/bridges.h"
 #include "traffic/kernel/element.h"
 #include "traffic/kernel/ruleset_fallback.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/transactions.h"
+#include "traffic/plan/plan.h"
 
 struct loader;
 struct mnl_socket;
 
 struct load_change {
     struct ip address;
-    const struct service *old_service; /* NULL: none. */
-    const struct service *new_service;
+    const struct plan *old_plan; /* NULL: none. */
+    const struct plan *new_plan;
     bool was_held;
     bool is_held;
 

@@ -2,7 +2,7 @@
 
 #include "traffic/balance/affinity_groups.h"
 #include "traffic/balance/slots.h"
-#include "traffic/health/diversion.h"
+#include "traffic/plan/diversion.h"
 #include "traffic/net/export_routes.h"
 #include "traffic/sources/source_slots.h"
 
@@ -43,11 +43,12 @@ static uint32_t make_slot_table(const struct service *service, unsigned picker, 
     return picker << NAT_PICKER_SHIFT | (uint32_t)protocol << 16 | port;
 }
 
-/* Appends the slots of PORT, and returns their slot table, which has PROTOCOL. */
-static uint32_t add_slot_table(const struct service *service, const struct service_port *port,
-                               uint8_t protocol, size_t max_slots, struct elements *out)
+/* Appends the slots of SPREAD, and returns their slot table, which has PROTOCOL. */
+static uint32_t add_slot_table(const struct spread *spread, uint8_t protocol, struct elements *out)
 {
-    unsigned number = slots_choose_picker(service, port, max_slots);
+    const struct service *service = spread->plan->service;
+    const struct service_port *port = &spread->port;
+    unsigned number = slots_choose_picker(spread);
     unsigned flag = affinity_is_remembered(service, port) ? NAT_REMEMBERS : 0;
     uint32_t slot_table = make_slot_table(service, number + flag, protocol, port->first);
     uint8_t set = port->protocol == IPPROTO_TCP ? SET_TCP_TARGETS : SET_UDP_TARGETS;
@@ -58,7 +59,7 @@ static uint32_t add_slot_table(const struct service *service, const struct servi
         return slot_table;
     }
     picker = picker_get(number);
-    slots_fill(service, port, picker, targets);
+    slots_fill(spread, picker, targets);
     for (uint32_t slot = 0; slot < picker.n_slots; slot++) {
         const struct target *target = &port->targets[targets[slot]];
         struct element element = {
@@ -87,36 +88,27 @@ static void add_address(const struct service *service, enum set_id set, const st
 }
 
 /* Gives the repeated SYNs of SLOT_TABLE, which is that of PORT, to the targets that aren't silent. */
-static void add_spare(const struct service *service, const struct service_port *port,
-                      uint32_t slot_table, size_t max_slots, struct elements *out)
+static void add_spare(const struct plan *plan, const struct service_port *port, uint32_t slot_table,
+                      struct elements *out)
 {
     struct element element = {
-        .address = service->address, .set = SET_SPARES, .classid = slot_table};
-    struct service_port spare = *port;
+        .address = plan->service->address, .set = SET_SPARES, .classid = slot_table};
+    struct spread spare = slots_spread(plan, port);
     uint32_t spare_table;
 
-    spare.targets = calloc(port->n_targets, sizeof *spare.targets);
-    if (spare.targets == NULL) {
-        elements_fail(out);
-        return;
-    }
-    for (size_t i = 0; i < port->n_targets; i++) {
-        spare.targets[i] = port->targets[i];
-        spare.targets[i].is_diverted |=
-            service_target_symptom(service, &port->targets[i]) == SYMPTOM_SILENT;
-    }
-    spare_table = add_slot_table(service, &spare, NAT_SPARE_PROTOCOL, max_slots, out);
-    free(spare.targets);
+    spare.takers = TAKERS_NOT_SILENT;
+    spare_table = add_slot_table(&spare, NAT_SPARE_PROTOCOL, out);
     memcpy(element.target.bytes, &spare_table, sizeof spare_table);
     elements_add(out, &element);
-    add_address(service, SET_SPARED, NULL, out);
+    add_address(plan->service, SET_SPARED, NULL, out);
 }
 
-static void add_port(const struct service *service, const struct service_port *port,
-                     size_t max_slots, struct elements *out)
+static void add_port(const struct plan *plan, const struct service_port *port, struct elements *out)
 {
-    uint32_t slot_table = add_slot_table(service, port, port->protocol, max_slots, out);
-    const bool refuses = service->is_over_flow_limit && !service->is_direct;
+    const struct service *service = plan->service;
+    const struct spread spread = slots_spread(plan, port);
+    uint32_t slot_table = add_slot_table(&spread, port->protocol, out);
+    const bool refuses = plan->node.is_over_flow_limit && !service->is_direct;
 
     /* The slots of a service over its flow limit stay, so that few elements change. */
     nat_add_range(service, port,
@@ -124,14 +116,14 @@ static void add_port(const struct service *service, const struct service_port *p
                           : slot_table,
                   false, out);
     if (port->protocol == IPPROTO_UDP && !port->continues &&
-        service_port_is_checked(service, port)) {
+        service_port_is_checked(service, &spread.port)) {
         elements_add(out, &(struct element){.address = service->address,
                                             .set = SET_TRIAL_PORTS,
                                             .protocol = port->protocol,
                                             .port = port->first});
     }
-    if (diversion_leaves_some(service, port)) {
-        add_spare(service, port, slot_table, max_slots, out);
+    if (diversion_leaves_some(plan, port)) {
+        add_spare(plan, port, slot_table, out);
     }
 }
 
@@ -178,20 +170,22 @@ static void add_guarded_default(const struct service *service, struct elements *
     elements_add(out, &element);
 }
 
-bool nat_admits_own_clients(const struct service *service)
+bool nat_admits_own_clients(const struct plan *plan)
 {
-    return service->lends_address && service->allowed.n_subnets > 0 &&
-           (service->allows_route || allow_has(&service->allowed, &service->address));
+    return plan->service->lends_address && plan->service->allowed.n_subnets > 0 &&
+           (plan->node.allows_route || allow_has(&plan->service->allowed, &plan->service->address));
 }
 
-static void add_guard(const struct service *service, struct elements *out)
+static void add_guard(const struct plan *plan, struct elements *out)
 {
+    const struct service *service = plan->service;
+
     add_address(service, SET_DENIED, NULL, out);
     nat_add_allowed(service, SET_ALLOWED, out);
-    if (nat_admits_own_clients(service)) {
+    if (nat_admits_own_clients(plan)) {
         add_address(service, SET_ALLOWED, &service->address, out);
     }
-    if (service->has_default && !service->is_over_flow_limit) {
+    if (service->has_default && !plan->node.is_over_flow_limit) {
         add_guarded_default(service, out);
     }
 }
@@ -264,8 +258,9 @@ struct element nat_reset_counter(const struct service *service, const struct ser
 
 /* The rules learn the open ports of a whole address. So its ranges have a second try only if all its
  * TCP ports have one. */
-static void add_second_try(const struct service *service, struct elements *out)
+static void add_second_try(const struct plan *plan, struct elements *out)
 {
+    const struct service *service = plan->service;
     bool has_range = false;
     bool helps_all = true;
 
@@ -278,9 +273,9 @@ static void add_second_try(const struct service *service, struct elements *out)
         }
     }
     for (size_t i = 0; i < service->n_ports && service->ports[i].protocol == IPPROTO_TCP; i++) {
-        const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
+        const struct service_port in_use = plan_port_in_use(plan, &service->ports[i]);
 
-        if (!diversion_helps(service, &in_use)) {
+        if (!diversion_helps(plan, &in_use)) {
             helps_all = false;
         } else if (is_range(service, &in_use)) {
             has_range = true;
@@ -295,17 +290,19 @@ static void add_second_try(const struct service *service, struct elements *out)
     }
 }
 
-void nat_add_hold_elements(const struct service *service, bool is_held, struct elements *out)
+void nat_add_hold_elements(const struct plan *plan, bool is_held, struct elements *out)
 {
+    const struct service *service = plan->service;
+
     if (service->is_floating) {
         return;
     }
     if (is_held) {
         add_address(service, SET_HELD, NULL, out);
-    } else if (service->has_own_target && !service->is_direct) {
+    } else if (plan->node.has_own_target && !service->is_direct) {
         add_address(service, SET_VISITORS, NULL, out);
     }
-    if (service->has_own_target && (!is_held || service->source_pool.is_elsewhere)) {
+    if (plan->node.has_own_target && (!is_held || plan->node.source_pool.is_elsewhere)) {
         for (size_t i = 0; i < service->source_pool.n; i++) {
             elements_add(out, &(struct element){.address = service->source_pool.addresses[i],
                                                 .set = SET_VISITORS});
@@ -314,12 +311,12 @@ void nat_add_hold_elements(const struct service *service, bool is_held, struct e
     if (is_held && !service_trusts_checks(service)) {
         add_address(service, SET_UNCHECKED, NULL, out);
     }
-    if (is_held && (service->is_bgp || service->parent[0] != '\0')) {
+    if (is_held && (service->is_bgp || plan->parent[0] != '\0')) {
         struct ip name = {0};
 
-        static_assert(sizeof name.bytes == sizeof service->parent, "FIELD_PARENT");
-        memcpy(name.bytes, service->is_bgp ? SERVICE_PARENT_BGP : service->parent,
-               service->is_bgp ? sizeof SERVICE_PARENT_BGP : sizeof name.bytes);
+        static_assert(sizeof name.bytes == sizeof plan->parent, "FIELD_PARENT");
+        memcpy(name.bytes, service->is_bgp ? PLAN_PARENT_BGP : plan->parent,
+               service->is_bgp ? sizeof PLAN_PARENT_BGP : sizeof name.bytes);
         add_address(service, SET_PARENTS, &name, out);
     }
 }
@@ -346,20 +343,9 @@ static void add_forwarded(const struct service *service, struct elements *out)
     }
 }
 
-size_t nat_slots_per_target(const struct service *service)
+void nat_add_elements(const struct plan *plan, bool is_held, struct elements *out)
 {
-    size_t n_targets = 0;
-
-    for (size_t i = 0; i < service->n_ports; i++) {
-        n_targets += service->ports[i].n_targets;
-    }
-    assert(n_targets <= SERVICE_TARGETS_MAX);
-    return (size_t)NAT_SLOTS_MAX / (n_targets == 0 ? 1 : n_targets);
-}
-
-void nat_add_elements(const struct service *service, bool is_held, struct elements *out)
-{
-    size_t slots_per_target;
+    const struct service *service = plan->service;
 
     add_forwarded(service, out);
     if (service->is_floating) {
@@ -370,10 +356,10 @@ void nat_add_elements(const struct service *service, bool is_held, struct elemen
     add_address(service, SET_CONNECTIONS, NULL, out);
     add_address(service, SET_REFUSED, NULL, out);
     add_counters(service, out);
-    nat_add_hold_elements(service, is_held, out);
+    nat_add_hold_elements(plan, is_held, out);
     if (service->allowed.n_subnets > 0) {
-        add_guard(service, out);
-    } else if (service->has_default && !service->is_over_flow_limit) {
+        add_guard(plan, out);
+    } else if (service->has_default && !plan->node.is_over_flow_limit) {
         add_address(service, SET_DEFAULTS, &service->default_target, out);
     }
     if (get_source(service) == SOURCE_CLIENT) {
@@ -381,20 +367,18 @@ void nat_add_elements(const struct service *service, bool is_held, struct elemen
     } else if (get_source(service) == SOURCE_NODE) {
         add_address(service, SET_NODE_SOURCE, NULL, out);
     }
-    source_slots_add_elements(service, out);
-    if (service->lent_source.family != 0) {
-        add_address(service, SET_LENT_SOURCES, &service->lent_source, out);
+    source_slots_add_elements(plan, out);
+    if (plan->node.lent_source.family != 0) {
+        add_address(service, SET_LENT_SOURCES, &plan->node.lent_source, out);
     }
-    slots_per_target = nat_slots_per_target(service);
-    for (size_t i = 0; i < service->n_ports; i++) {
-        const struct service_port in_use = service_port_in_use(service, &service->ports[i]);
 
-        add_port(service, &in_use, slots_per_target * in_use.n_targets, out);
+    for (size_t i = 0; i < service->n_ports; i++) {
+        add_port(plan, &service->ports[i], out);
     }
     if (service->is_direct) {
         add_address(service, SET_PASSED, NULL, out);
     } else if (service->n_checks > 0) {
-        add_second_try(service, out);
+        add_second_try(plan, out);
     }
 }
 
@@ -433,31 +417,25 @@ static bool is_established(const struct flow *flow)
 }
 
 /* True: TARGET is a backup of PORT, and another target is usable. */
-static bool is_waiting(const struct service *service, const struct service_port *port,
+static bool is_waiting(const struct plan *plan, const struct service_port *port,
                        const struct target *target)
 {
-    struct service_port in_use;
-
-    if (!target->is_backup || target->is_chosen) {
-        return false;
-    }
-    in_use = service_port_in_use(service, port);
-    return !service_port_has_backups(&in_use);
+    return target->is_backup && plan_choice(plan, port)->target != target &&
+           !plan_uses_backups(plan, port);
 }
 
-static bool is_superseded(const struct service_port *port, const struct flow *flow)
+static bool is_superseded(const struct port_choice *choice, const struct flow *flow)
 {
-    const struct target *chosen = service_port_find_chosen(port);
-
-    return chosen != NULL ? !nat_flow_goes_to(flow, chosen) : port->is_switching;
+    return choice->target != NULL ? !nat_flow_goes_to(flow, choice->target) : choice->is_switching;
 }
 
 /* An edit has removed the listen port of FLOW. Any port that switches may be its replacement. */
-static bool is_superseded_without_port(const struct service *service, const struct flow *flow)
+static bool is_superseded_without_port(const struct plan *plan, const struct flow *flow)
 {
-    for (size_t i = 0; service->switch_number != 0 && i < service->n_ports; i++) {
-        const struct service_port *port = &service->ports[i];
-        const struct target *chosen = port->is_switching ? service_port_find_chosen(port) : NULL;
+    for (size_t i = 0; plan->node.switch_number != 0 && i < plan->service->n_ports; i++) {
+        const struct service_port *port = &plan->service->ports[i];
+        const struct target *chosen =
+            plan_choice(plan, port)->is_switching ? plan_choice(plan, port)->target : NULL;
 
         if (chosen != NULL && port->protocol == flow->protocol &&
             ip_compare(&chosen->address, &flow->target) != 0) {
@@ -467,15 +445,16 @@ static bool is_superseded_without_port(const struct service *service, const stru
     return false;
 }
 
-bool nat_supersedes_flow(const struct service *service, const struct flow *flow)
+bool nat_supersedes_flow(const struct plan *plan, const struct flow *flow)
 {
-    const struct service_port *port = nat_find_port(service, flow);
+    const struct service_port *port = nat_find_port(plan->service, flow);
 
-    return port != NULL ? is_superseded(port, flow) : is_superseded_without_port(service, flow);
+    return port != NULL ? is_superseded(plan_choice(plan, port), flow)
+                        : is_superseded_without_port(plan, flow);
 }
 
 /* Several backends may have the same target. The one that allows most decides. */
-static bool port_keeps_flow(const struct service *service, const struct service_port *port,
+static bool port_keeps_flow(const struct plan *plan, const struct service_port *port,
                             const struct flow *flow, bool *busy_backends)
 {
     bool is_connection = is_established(flow);
@@ -488,13 +467,13 @@ static bool port_keeps_flow(const struct service *service, const struct service_
         if (!nat_flow_goes_to(flow, target)) {
             continue;
         }
-        if (service_target_is_offline(service, target) &&
-            (!is_connection || ((service->closes_offline || service->closes_missed) &&
-                                !service_target_has_error(service, target)))) {
+        if (target_is_offline(plan->conditions, target) &&
+            (!is_connection || ((plan->service->closes_offline || plan->node.closes_missed) &&
+                                plan_condition(plan, target) != CONDITION_ERROR))) {
             return false;
         }
         is_known = true;
-        if (service->closes_offline && is_waiting(service, port, target)) {
+        if (plan->service->closes_offline && is_waiting(plan, port, target)) {
             continue;
         }
         if (target->state == TARGET_ACTIVE) {
@@ -512,16 +491,17 @@ static bool port_keeps_flow(const struct service *service, const struct service_
 
 /* True: FLOW has a source that SERVICE no longer gives. The holder's own clients have the same
  * address with the sources node and client, but with node their UDP port changes. */
-static bool has_former_source(const struct service *service, const struct flow *flow)
+static bool has_former_source(const struct plan *plan, const struct flow *flow)
 {
     bool is_listen = ip_compare(&flow->source, &flow->address) == 0;
     bool is_client = ip_compare(&flow->source, &flow->client) == 0;
-    const struct ip *of_pool = service_find_source(service, &flow->source);
+    const struct ip *of_pool = service_find_source(plan->service, &flow->source);
 
     if (of_pool != NULL) {
-        return (service->source_pool.used & 1U << (of_pool - service->source_pool.addresses)) == 0;
+        return (plan->node.source_pool.used &
+                1U << (of_pool - plan->service->source_pool.addresses)) == 0;
     }
-    switch (get_source(service)) {
+    switch (get_source(plan->service)) {
     case SOURCE_LISTEN:
         return !is_listen;
     case SOURCE_NODE:
@@ -529,7 +509,8 @@ static bool has_former_source(const struct service *service, const struct flow *
                              flow->source_port == flow->client_port);
     default:
         return is_listen && ip_compare(&flow->client, &flow->target) != 0 &&
-               !(service->lends_address && ip_compare(&flow->client, &export_routes_source) == 0);
+               !(plan->service->lends_address &&
+                 ip_compare(&flow->client, &export_routes_source) == 0);
     }
 }
 
@@ -545,56 +526,57 @@ uint32_t nat_find_check(const struct service *service, const struct flow *flow)
     return SERVICE_NO_CHECK;
 }
 
-bool nat_diverts_flow(const struct service *service, const struct flow *flow)
+bool nat_diverts_flow(const struct plan *plan, const struct flow *flow)
 {
-    const struct service_port *port = service != NULL && flow->is_translated && flow->is_opening
-                                          ? nat_find_port(service, flow)
+    const struct service_port *port = plan != NULL && flow->is_translated && flow->is_opening
+                                          ? nat_find_port(plan->service, flow)
                                           : NULL;
 
-    if (port != NULL && service_find_source(service, &flow->source) != NULL &&
-        has_former_source(service, flow)) {
+    if (port != NULL && service_find_source(plan->service, &flow->source) != NULL &&
+        has_former_source(plan, flow)) {
         return true;
     }
     for (size_t i = 0; port != NULL && i < port->n_targets; i++) {
         const struct target *target = &port->targets[i];
 
         if (nat_flow_goes_to(flow, target) &&
-            (target->is_diverted || diversion_leaves(service, port, target))) {
+            (plan_is_diverted(plan, target) || diversion_leaves(plan, port, target))) {
             return true;
         }
     }
     return false;
 }
 
-bool nat_keeps_flow(const struct service *service, const struct flow *flow, bool *busy_backends)
+bool nat_keeps_flow(const struct plan *plan, const struct flow *flow, bool *busy_backends)
 {
     const struct service_port *port;
 
     if (flow->protocol == IPPROTO_ICMP || flow->protocol == IPPROTO_ICMPV6) {
-        return flow->is_translated && service != NULL;
+        return flow->is_translated && plan != NULL;
     }
     if (!flow->is_translated) {
         /* It began before this node held the address, and would never be translated. Under direct
          * return it is one of a backend on this node. */
-        return service == NULL || service->is_direct;
+        return plan == NULL || plan->service->is_direct;
     }
-    if (service != NULL && !flow->is_admitted && !allow_has(&service->allowed, &flow->client)) {
+    if (plan != NULL && !flow->is_admitted && !allow_has(&plan->service->allowed, &flow->client)) {
         return false;
     }
-    if (service != NULL && flow->is_unanswered && has_former_source(service, flow)) {
+    if (plan != NULL && flow->is_unanswered && has_former_source(plan, flow)) {
         /* The source may be why it has no answer, and a client that goes on sending would keep it. */
         return false;
     }
-    port = service == NULL ? NULL : nat_find_port(service, flow);
+    port = plan == NULL ? NULL : nat_find_port(plan->service, flow);
     if (port != NULL) {
-        return !is_superseded(port, flow) && port_keeps_flow(service, port, flow, busy_backends);
+        return !is_superseded(plan_choice(plan, port), flow) &&
+               port_keeps_flow(plan, port, flow, busy_backends);
     }
-    if (service != NULL && is_superseded_without_port(service, flow)) {
+    if (plan != NULL && is_superseded_without_port(plan, flow)) {
         return false;
     }
     return is_established(flow) ||
-           (service != NULL && service->has_default && flow->target_port == flow->port &&
-            ip_compare(&flow->target, &service->default_target) == 0);
+           (plan != NULL && plan->service->has_default && flow->target_port == flow->port &&
+            ip_compare(&flow->target, &plan->service->default_target) == 0);
 }
 
 bool nat_drains_flow(const struct service *service, const struct flow *flow)
@@ -629,8 +611,8 @@ size_t nat_count_backends(const struct service *service)
 }
 
 /* Both ports have only the targets that are in use, which are ordered by address and port. */
-static bool port_loses_target(const struct service *before, const struct service_port *old_port,
-                              const struct service *after, const struct service_port *new_port)
+static bool port_loses_target(const struct plan *before, const struct service_port *old_port,
+                              const struct plan *after, const struct service_port *new_port)
 {
     const struct target *kept = new_port->targets;
     size_t n_left = new_port->n_targets;
@@ -638,7 +620,7 @@ static bool port_loses_target(const struct service *before, const struct service
     for (size_t i = 0; i < old_port->n_targets; i++) {
         const struct target *target = &old_port->targets[i];
 
-        if (service_target_is_offline(before, target)) {
+        if (target_is_offline(before->conditions, target)) {
             continue;
         }
         while (n_left > 0 &&
@@ -646,7 +628,7 @@ static bool port_loses_target(const struct service *before, const struct service
             kept++;
             n_left--;
         }
-        if (n_left == 0 || service_target_is_offline(after, kept)) {
+        if (n_left == 0 || target_is_offline(after->conditions, kept)) {
             return true;
         }
     }
@@ -654,34 +636,39 @@ static bool port_loses_target(const struct service *before, const struct service
 }
 
 /* True: a target has kept its connections while it answered with an error, and now fails otherwise. */
-static bool fails_after_error(const struct service *before, const struct service *after)
+static bool fails_after_error(const struct plan *before, const struct plan *after)
 {
-    for (size_t i = 0; i < before->n_checks; i++) {
+    for (size_t i = 0; i < before->service->n_checks; i++) {
         const struct service_check *check =
-            before->checks[i].has_error ? service_find_check(after, &before->checks[i]) : NULL;
+            before->conditions[i] == CONDITION_ERROR
+                ? service_find_check(after->service, &before->service->checks[i])
+                : NULL;
+        const enum target_condition now =
+            check == NULL ? CONDITION_UNKNOWN : after->conditions[check - after->service->checks];
 
-        if (check != NULL && check->status == CHECK_OFFLINE && !check->has_error) {
+        if (condition_is_offline(now) && now != CONDITION_ERROR) {
             return true;
         }
     }
     return false;
 }
 
-bool nat_loses_target(const struct service *before, const struct service *after)
+bool nat_loses_target(const struct plan *before, const struct plan *after)
 {
     if (fails_after_error(before, after)) {
         return true;
     }
-    for (size_t i = 0; i < before->n_ports && before->ports[i].protocol == IPPROTO_TCP; i++) {
-        const struct service_port old_port = service_port_in_use(before, &before->ports[i]);
+    for (size_t i = 0;
+         i < before->service->n_ports && before->service->ports[i].protocol == IPPROTO_TCP; i++) {
+        const struct service_port old_port = plan_port_in_use(before, &before->service->ports[i]);
         const struct flow first = {.protocol = IPPROTO_TCP, .port = old_port.first};
-        const struct service_port *found = nat_find_port(after, &first);
+        const struct service_port *found = nat_find_port(after->service, &first);
         struct service_port new_port;
 
         if (found == NULL || found->last < old_port.last) {
             return true;
         }
-        new_port = service_port_in_use(after, found);
+        new_port = plan_port_in_use(after, found);
         if (port_loses_target(before, &old_port, after, &new_port)) {
             return true;
         }

@@ -7,11 +7,8 @@
 #ifndef LBSTATE_TRAFFIC_NAT_H
 #define LBSTATE_TRAFFIC_NAT_H
 
-#include "traffic/catalog/service.h"
 #include "traffic/kernel/element.h"
-
-/* Slots of one service, without those for repeated SYNs. Beyond this, weights become less exact. */
-#define NAT_SLOTS_MAX (4 * SERVICE_TARGETS_MAX)
+#include "traffic/plan/plan.h"
 
 /* The highest byte of a slot table is the number of its picker. */
 #define NAT_PICKER_SHIFT 24
@@ -30,14 +27,11 @@
  * A client is looked up once for each such length. */
 #define NAT_PREFIX_STEP 4U
 
-/* Returns how many slots a port of SERVICE may have for each target. */
-size_t nat_slots_per_target(const struct service *service);
-
 /* Appends the elements to OUT, unsorted. Check elements_failed(). */
-void nat_add_elements(const struct service *service, bool is_held, struct elements *out);
+void nat_add_elements(const struct plan *plan, bool is_held, struct elements *out);
 
 /* The same for only those that depend on IS_HELD. */
-void nat_add_hold_elements(const struct service *service, bool is_held, struct elements *out);
+void nat_add_hold_elements(const struct plan *plan, bool is_held, struct elements *out);
 
 /* These append the elements that lead from the listen ports of PORT to SLOT_TABLE, and those of the allowed
  * subnets. */
@@ -45,8 +39,8 @@ void nat_add_range(const struct service *service, const struct service_port *por
                    uint32_t slot_table, bool is_direct, struct elements *out);
 void nat_add_allowed(const struct service *service, enum set_id set, struct elements *out);
 
-/* True: SERVICE has allowed subnets, and admits the node's own clients whatever their source is. */
-bool nat_admits_own_clients(const struct service *service);
+/* True: PLAN has allowed subnets, and admits the node's own clients whatever their source is. */
+bool nat_admits_own_clients(const struct plan *plan);
 
 /* Returns the element that counts the hidden resets of the TCP target with CHECK. All ranges of ports of a
  * host share one. */
@@ -78,7 +72,7 @@ struct flow {
     bool is_trial;     /* It has a port of trial_mark.h, and is no established TCP connection. */
     uint32_t left_s;   /* Until it expires. */
     bool is_offloaded; /* To a flowtable, so its packets don't change LEFT_S. */
-    bool is_admitted;  /* By nat_admits_own_clients(). Only the sweeper knows that. */
+    bool is_admitted;  /* traffic.allow doesn't apply, as after nat_admits_own_clients(). */
 };
 
 /* Returns the port that has the client's destination, or NULL. */
@@ -90,13 +84,13 @@ bool nat_flow_goes_to(const struct flow *flow, const struct target *target);
 uint32_t nat_find_check(const struct service *service, const struct flow *flow);
 
 /* True: the client of FLOW waits for a diverted target, or for one that diversion_leaves(), or with an
- * address of the source pool that is out of use. Without the flow, its next SYN draws anew. SERVICE may be NULL. */
-bool nat_diverts_flow(const struct service *service, const struct flow *flow);
+ * address of the source pool that is out of use. Without the flow, its next SYN draws anew. PLAN may be NULL. */
+bool nat_diverts_flow(const struct plan *plan, const struct flow *flow);
 
-/* Says whether any other FLOW goes on at the holder. SERVICE is NULL if the record is gone. If the flow goes
+/* Says whether any other FLOW goes on at the holder. PLAN is NULL if the record is gone. If the flow goes
  * on, this sets the flags in BUSY_BACKENDS of the backends that must wait for it to be drained. That
  * array has nat_count_backends() entries. */
-bool nat_keeps_flow(const struct service *service, const struct flow *flow, bool *busy_backends);
+bool nat_keeps_flow(const struct plan *plan, const struct flow *flow, bool *busy_backends);
 
 /* True: FLOW is an open TCP connection of a target that is to be drained. SERVICE may be NULL. */
 bool nat_drains_flow(const struct service *service, const struct flow *flow);
@@ -106,13 +100,13 @@ size_t nat_count_backends(const struct service *service);
 
 /* True: a TCP target that got connections with BEFORE has failed with AFTER, is gone, or is no
  * longer in use. */
-bool nat_loses_target(const struct service *before, const struct service *after);
+bool nat_loses_target(const struct plan *before, const struct plan *after);
 
 /* True: SERVICE translates other protocols than TCP. */
 bool nat_has_datagrams(const struct service *service);
 
-/* FLOW is translated. True: its port has BALANCE_SINGLE, and has chosen another target. Or its port
+/* FLOW is translated. True: its port has an exclusive method, and has chosen another target. Or its port
  * is gone, and such a port is switching to another host. */
-bool nat_supersedes_flow(const struct service *service, const struct flow *flow);
+bool nat_supersedes_flow(const struct plan *plan, const struct flow *flow);
 
 #endif

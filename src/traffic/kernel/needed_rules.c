@@ -1,5 +1,6 @@
 #include "traffic/kernel/needed_rules.h"
 
+#include "traffic/balance/methods.h"
 #include "traffic/catalog/service.h"
 #include "traffic/direct/barriers.h"
 
@@ -11,14 +12,15 @@ static bool add(bool *has_rules, bool is_needed)
     return is_new;
 }
 
-bool needed_rules_add(struct ruleset_extras *needed, const struct service *service)
+bool needed_rules_add(struct ruleset_extras *needed, const struct plan *plan)
 {
-    bool is_new = add(&needed->has_own_targets, service->has_own_target);
+    const struct service *service = plan->service;
+    bool is_new = add(&needed->has_own_targets, plan->node.has_own_target);
 
     is_new |= add(&needed->has_bgp, service->is_bgp);
-    is_new |= add(&needed->has_barriers, barriers_are_needed(service));
+    is_new |= add(&needed->has_barriers, barriers_are_needed(service, &plan->node));
     is_new |= add(&needed->has_source_pools, service->source_pool.n > 0);
     is_new |= add(&needed->has_affinity, service->affinity_timeout_s != 0);
-    is_new |= add(&needed->has_connection_events, service_has_least_connections(service));
+    is_new |= add(&needed->has_connection_events, methods_need_readings(service));
     return is_new;
 }

@@ -7,9 +7,9 @@
 
 void ruleset_queue_assign(struct address_state *state, struct address_state from)
 {
-    shared_service_ref(from.shared);
-    shared_service_unref(state->shared);
-    *state = (struct address_state){from.shared, from.shared != NULL && from.is_held};
+    plan_ref(from.plan);
+    plan_unref(state->plan);
+    *state = (struct address_state){from.plan, from.plan != NULL && from.is_held};
 }
 
 struct frontend *ruleset_queue_find(const struct ruleset_queue *queue, const struct ip *address)
@@ -47,10 +47,10 @@ void ruleset_queue_remove(struct ruleset_queue *queue, struct frontend *frontend
     hash_table_remove(&queue->frontends, &frontend->entry);
     queue_remove(&frontend->noted_link);
     queue_remove(&frontend->committed_link);
-    shared_service_unref(frontend->noted.shared);
-    shared_service_unref(frontend->committed.shared);
-    shared_service_unref(frontend->loading.shared);
-    shared_service_unref(frontend->loaded.shared);
+    plan_unref(frontend->noted.plan);
+    plan_unref(frontend->committed.plan);
+    plan_unref(frontend->loading.plan);
+    plan_unref(frontend->loaded.plan);
     free(frontend);
 }
 
@@ -67,15 +67,12 @@ void ruleset_queue_note(struct ruleset_queue *queue, struct frontend *frontend)
     enqueue(&queue->noted, &frontend->noted_link);
 }
 
-void ruleset_queue_note_weights(struct ruleset_queue *queue, const struct service *service)
+void ruleset_queue_note_weights(struct ruleset_queue *queue, const struct plan *plan)
 {
-    struct frontend *frontend = ruleset_queue_find(queue, &service->address);
-    struct shared_service *before;
+    struct frontend *frontend = ruleset_queue_find(queue, &plan->service->address);
 
-    assert(frontend != NULL && frontend->noted.shared != NULL && !service->is_direct);
-    before = frontend->noted.shared;
-    frontend->noted.shared = shared_service_new(service, before->tag);
-    shared_service_unref(before);
+    assert(frontend != NULL && frontend->noted.plan != NULL && !plan->service->is_direct);
+    ruleset_queue_assign(&frontend->noted, (struct address_state){plan, frontend->noted.is_held});
     frontend->notes_weights |= queue_empty(&frontend->noted_link);
     enqueue(&queue->noted, &frontend->noted_link);
 }

@@ -53,7 +53,7 @@ void ruleset_queue_assign(struct address_state *state, struct address_state from
 void ruleset_queue_note(struct ruleset_queue *queue, struct frontend *frontend);
 
 /* Notes a copy of SERVICE, which differs from the noted one only in its adapted weights. */
-void ruleset_queue_note_weights(struct ruleset_queue *queue, const struct service *service);
+void ruleset_queue_note_weights(struct ruleset_queue *queue, const struct plan *plan);
 
 /* These add to COMMITTED: all noted frontends, or the refused ones. */
 void ruleset_queue_commit(struct ruleset_queue *queue);

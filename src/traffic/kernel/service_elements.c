@@ -8,39 +8,41 @@
 #include "traffic/flows/timeouts.h"
 #include "traffic/kernel/nat.h"
 
-void service_elements(const struct service *service, bool is_held, struct elements *out)
+void service_elements(const struct plan *plan, bool is_held, struct elements *out)
 {
     elements_clear(out);
-    if (service == NULL) {
+    if (plan == NULL) {
         return;
     }
-    nat_add_elements(service, is_held, out);
-    affinity_rules_add_elements(service, out);
-    connection_events_add_elements(service, out);
-    if (service->idle_timeout_s != 0) {
+    nat_add_elements(plan, is_held, out);
+    affinity_rules_add_elements(plan, out);
+    connection_events_add_elements(plan, out);
+    if (plan->service->idle_timeout_s != 0) {
+        elements_add(
+            out, &(struct element){.address = plan->service->address,
+                                   .set = SET_IDLE_TIMEOUTS,
+                                   .classid = idle_timeout_round(plan->service->idle_timeout_s)});
+    }
+    if (plan->service->has_long_dns &&
+        (plan->service->has_default || nat_has_datagrams(plan->service))) {
         elements_add(out,
-                     &(struct element){.address = service->address,
-                                       .set = SET_IDLE_TIMEOUTS,
-                                       .classid = idle_timeout_round(service->idle_timeout_s)});
+                     &(struct element){.address = plan->service->address, .set = SET_LONG_DNS});
     }
-    if (service->has_long_dns && (service->has_default || nat_has_datagrams(service))) {
-        elements_add(out, &(struct element){.address = service->address, .set = SET_LONG_DNS});
+    if (!plan->service->is_floating) {
+        reconnects_add_elements(plan, out);
     }
-    if (!service->is_floating) {
-        reconnects_add_elements(service, out);
-    }
-    if (service->is_direct) {
-        direct_add_elements(service, is_held, out);
+    if (plan->service->is_direct) {
+        direct_add_elements(plan, is_held, out);
     }
     elements_sort(out);
 }
 
-void service_hold_elements(const struct service *service, bool is_held, struct elements *out)
+void service_hold_elements(const struct plan *plan, bool is_held, struct elements *out)
 {
     elements_clear(out);
-    nat_add_hold_elements(service, is_held, out);
-    if (service->is_direct) {
-        direct_add_hold_elements(service, is_held, out);
+    nat_add_hold_elements(plan, is_held, out);
+    if (plan->service->is_direct) {
+        direct_add_hold_elements(plan, is_held, out);
     }
     elements_sort(out);
 }

@@ -2,14 +2,14 @@
 #ifndef LBSTATE_TRAFFIC_SERVICE_ELEMENTS_H
 #define LBSTATE_TRAFFIC_SERVICE_ELEMENTS_H
 
-#include "traffic/catalog/service.h"
+#include "traffic/plan/plan.h"
 #include "traffic/kernel/element.h"
 
-/* Replaces OUT by the sorted elements. SERVICE may be NULL, which has none. Check
+/* Replaces OUT by the sorted elements. PLAN may be NULL, which has none. Check
  * elements_failed(). */
-void service_elements(const struct service *service, bool is_held, struct elements *out);
+void service_elements(const struct plan *plan, bool is_held, struct elements *out);
 
-/* The same for only the few that depend on IS_HELD. SERVICE isn't NULL. */
-void service_hold_elements(const struct service *service, bool is_held, struct elements *out);
+/* The same for only the few that depend on IS_HELD. PLAN isn't NULL. */
+void service_hold_elements(const struct plan *plan, bool is_held, struct elements *out);
 
 #endif

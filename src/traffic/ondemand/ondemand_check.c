@@ -214,14 +214,17 @@ static int start_attempt(struct ondemand_check *e, struct ondemand_probe *probe,
 static int probe_targets(struct ondemand_check *e, const struct vip *vip,
                          const struct catalog_record *record, struct error *error)
 {
-    const struct service *service = vip_service(vip, record);
+    const struct service *service = record->service;
+    const struct plan *plan;
     int rv;
 
     if (service == NULL || vip->health == NULL ||
         !(vip_is_answered(vip) || (e->is_bgp && vip->is_held))) {
         return ERROR_NONE;
     }
-    rv = ondemand_probes_prepare_targets(&e->probes, service, record->backends, error);
+    plan = vip_ref_plan(vip, record);
+    rv = ondemand_probes_prepare_targets(&e->probes, plan, record->backends, error);
+    plan_unref(plan);
     for (size_t i = 0; i < e->probes.n && rv == ERROR_NONE; i++) {
         struct ondemand_probe *probe = &e->probes.all[i];
 

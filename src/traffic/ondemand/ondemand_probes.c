@@ -1,5 +1,7 @@
 #include "traffic/ondemand/ondemand_probes.h"
 
+#include "traffic/balance/methods.h"
+
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,11 +14,11 @@ void ondemand_probes_close(struct ondemand_probes *probes)
     *probes = (struct ondemand_probes){0};
 }
 
-static bool has_other_role(const struct service *service, const struct service_port *port)
+static bool has_other_role(const struct plan *plan, const struct service_port *port)
 {
     for (size_t i = 0; i < port->n_targets; i++) {
         if (port->targets[i].state == TARGET_ACTIVE &&
-            service_target_has_other_role(service, &port->targets[i])) {
+            plan_condition(plan, &port->targets[i]) == CONDITION_OTHER_ROLE) {
             return true;
         }
     }
@@ -51,11 +53,11 @@ static void add_probe(struct ondemand_probes *probes, const struct ondemand_prob
 }
 
 /* PORT has only the targets that are in use. */
-static void add_target(struct ondemand_probes *probes, const struct service *service,
+static void add_target(struct ondemand_probes *probes, const struct plan *plan,
                        const struct service_port *port, const struct target *target,
                        const struct catalog_backend *backends)
 {
-    const struct service_check *check = service_check_of(service, target);
+    const struct service_check *check = service_check_of(plan->service, target);
     struct ondemand_probe probe = {.address = target->address,
                                    .protocol = port->protocol,
                                    .port = target->port != 0 ? target->port : port->first,
@@ -64,10 +66,10 @@ static void add_target(struct ondemand_probes *probes, const struct service *ser
                                    .state = target->state,
                                    .is_backup = target->is_backup,
                                    .is_waiting =
-                                       (target->is_backup || port->balance == BALANCE_SINGLE) &&
-                                       !service_port_has_target(port, target),
-                                   .is_single = port->balance == BALANCE_SINGLE,
-                                   .is_offline = service_target_has_failed(service, target),
+                                       (target->is_backup || method_of(port)->is_exclusive) &&
+                                       !plan_is_in_use(plan, port, target),
+                                   .is_single = method_of(port)->is_exclusive,
+                                   .is_offline = condition_has_failed(plan_condition(plan, target)),
                                    .is_checked = check != NULL};
 
     if (backends != NULL) {
@@ -76,21 +78,22 @@ static void add_target(struct ondemand_probes *probes, const struct service *ser
     if (check != NULL) {
         probe.port = check->first;
         /* A check of another port may pass while the clients' port is closed. */
-        if (check->is_elsewhere && service_target_is_usable(service, target)) {
+        if (check->is_elsewhere && target_is_usable(plan->conditions, target)) {
             add_probe(probes, &probe);
         }
         probe.check = check;
         probe.keys_port = check->listen_port;
         probe.is_elsewhere = check->is_elsewhere;
-        probe.asks_role = service->settings[check->settings].asks_role;
-        probe.has_payload = service->settings[check->settings].texts[CHECK_SEND] != NULL;
+        probe.asks_role = plan->service->settings[check->settings].asks_role;
+        probe.has_payload = plan->service->settings[check->settings].texts[CHECK_SEND] != NULL;
     }
     add_probe(probes, &probe);
 }
 
-int ondemand_probes_prepare_targets(struct ondemand_probes *probes, const struct service *service,
+int ondemand_probes_prepare_targets(struct ondemand_probes *probes, const struct plan *plan,
                                     const struct catalog_backend *backends, struct error *error)
 {
+    const struct service *service = plan->service;
     int rv = begin(probes, service, error);
 
     if (rv == ERROR_NONE && service->has_default) {
@@ -102,15 +105,15 @@ int ondemand_probes_prepare_targets(struct ondemand_probes *probes, const struct
     }
     for (size_t i = 0; i < service->n_ports && rv == ERROR_NONE; i++) {
         const struct service_port *port = &service->ports[i];
-        const struct service_port in_use = service_port_in_use(service, port);
+        const struct service_port in_use = plan_port_in_use(plan, port);
 
-        if (service_port_count_usable(service, port) == 0 && probes->n_closed_ports++ == 0) {
+        if (plan_count_usable(plan, port) == 0 && probes->n_closed_ports++ == 0) {
             probes->closed_port = (struct service_port){
                 .protocol = port->protocol, .first = port->first, .last = port->last};
-            probes->lacks_role = has_other_role(service, port);
+            probes->lacks_role = has_other_role(plan, port);
         }
         for (size_t j = 0; j < port->n_targets && !probes->has_more; j++) {
-            add_target(probes, service, &in_use, &port->targets[j], backends);
+            add_target(probes, plan, &in_use, &port->targets[j], backends);
         }
     }
     return rv;

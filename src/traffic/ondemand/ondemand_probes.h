@@ -3,6 +3,7 @@
 #define LBSTATE_TRAFFIC_ONDEMAND_PROBES_H
 
 #include "traffic/catalog/catalog.h"
+#include "traffic/plan/plan.h"
 #include "traffic/probes/prober.h"
 
 #define ONDEMAND_PROBES_MAX 256
@@ -53,10 +54,10 @@ struct ondemand_probes {
 
 void ondemand_probes_close(struct ondemand_probes *probes);
 
-/* Lists a probe for each target of SERVICE; of a port range, for the first port. A target whose
+/* Lists a probe for each target of PLAN; of a port range, for the first port. A target whose
  * health check uses another port gets two. BACKENDS are the record's, or NULL. ERROR_NO_MEMORY. */
 MUST_CHECK int ondemand_probes_prepare_targets(struct ondemand_probes *probes,
-                                               const struct service *service,
+                                               const struct plan *plan,
                                                const struct catalog_backend *backends,
                                                struct error *error);
 

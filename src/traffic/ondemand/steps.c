@@ -172,9 +172,10 @@ static bool say_small_mtu(const struct step *step, const struct vip *vip, const 
     for (size_t i = 0; front != NULL && service != NULL && i < service->n_ports; i++) {
         for (size_t k = 0; k < service->ports[i].n_targets; k++) {
             const struct target *target = &service->ports[i].targets[k];
-            const struct interface *back = link_get_interface(link, (int)target->interface);
+            const struct target_place place = plan_place(vip->plan, target);
+            const struct interface *back = link_get_interface(link, (int)place.interface);
 
-            if (!target->is_own && back != NULL && back->mtu < front->mtu) {
+            if (!place.is_own && back != NULL && back->mtu < front->mtu) {
                 say(step, WARNING,
                     "Raise that MTU, or give the backends' routes to the clients an advmss that "
                     "fits",

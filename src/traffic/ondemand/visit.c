@@ -18,10 +18,10 @@ static void on_part_done(void *data)
     }
 }
 
-static size_t count_trials(const struct service *service, const struct service_port *port)
+static size_t count_trials(const struct plan *plan, const struct service_port *port)
 {
-    size_t n = service_port_count_usable(service, port);
-    size_t n_least = service->is_bgp ? TRIALS_PER_SERIES : 1;
+    size_t n = plan_count_usable(plan, port);
+    size_t n_least = plan->service->is_bgp ? TRIALS_PER_SERIES : 1;
 
     if (n == 0 || port->continues) {
         return 0;
@@ -53,9 +53,10 @@ static void add_port(struct visit *visit, struct trials *trials, const struct vi
 bool visit_start(struct visit *visit, struct trials *trials, const struct vip *vip,
                  const struct catalog_record *record)
 {
-    const struct service *service = vip_service(vip, record);
+    const struct service *service = record->service;
+    const struct plan *plan;
     const struct client_ports floating = own_service_list_ports(record);
-    struct trial_plan plan;
+    struct trial_plan checked;
     struct trial_way way;
 
     visit->has_begun = true;
@@ -64,25 +65,27 @@ bool visit_start(struct visit *visit, struct trials *trials, const struct vip *v
     if (visit->obstacle != TRIAL_POSSIBLE) {
         return false;
     }
-    trial_plan_make(record, service, false, &plan);
+    plan = vip_ref_plan(vip, record);
+    trial_plan_make(record, plan, false, &checked);
     for (size_t i = 0; i < floating.n; i++) {
         const struct trial_port port = {.protocol = floating.all[i].protocol,
                                         .number = floating.all[i].number,
                                         .may_refuse = record->client_ports == NULL};
 
-        add_port(visit, trials, vip, &plan, port, 1);
+        add_port(visit, trials, vip, &checked, port, 1);
     }
     for (size_t i = 0; service != NULL && i < service->n_ports && !visit->has_more; i++) {
         const struct service_port *port = &service->ports[i];
-        size_t n_trials = count_trials(service, port);
+        size_t n_trials = count_trials(plan, port);
 
         visit->has_more = n_trials > 0 && visit->n_ports == TRIAL_PLAN_PORTS_MAX;
         if (n_trials > 0 && !visit->has_more) {
-            add_port(visit, trials, vip, &plan,
+            add_port(visit, trials, vip, &checked,
                      (struct trial_port){.protocol = port->protocol, .number = port->first},
                      n_trials);
         }
     }
+    plan_unref(plan);
     return visit->n_open > 0;
 }
 

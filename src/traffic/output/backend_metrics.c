@@ -74,7 +74,7 @@ static bool add_address(struct listing *listing, const struct vips *vips, const 
     if (n == 0) {
         return true;
     }
-    tallies = tally_backends(vip_service(vip, record), record->n_backends, counts);
+    tallies = tally_backends(vip, record, counts);
     if (tallies == NULL) {
         return false;
     }

@@ -192,7 +192,7 @@ static void write_targets(struct rpc *rpc, const struct vip *vip,
 
     if (vip->health == NULL || vip->health->version != record->version) {
         json_write_member(&rpc->writer, "targets_unknown", "It hasn't applied the record yet");
-    } else if (target_figures_write(&rpc->writer, vip->health, record, rpc->asked_ms,
+    } else if (target_figures_write(&rpc->writer, vip->health, vip->plan, record, rpc->asked_ms,
                                     TARGETS_SIZE_MAX, &error) != ERROR_NONE) {
         json_write_member(&rpc->writer, "targets_unknown", error.message);
     }
@@ -220,7 +220,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
         refuse(rpc, RPC_CODE_NO_RULES, RPC_NO_RULES);
         return;
     }
-    tallies = tally_backends(vip_service(vip, record), record->n_backends, counts);
+    tallies = tally_backends(vip, record, counts);
     if (tallies == NULL) {
         refuse(rpc, RPC_CODE_BUSY, "Its lbtrafficd is out of memory");
         return;

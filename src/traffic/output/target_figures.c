@@ -12,6 +12,7 @@
 
 struct figures {
     const struct health *health;
+    const struct plan *plan;
     const struct catalog_record *record;
     uint64_t asked_ms;
     size_t size_limit;
@@ -72,12 +73,12 @@ static void write_probes(struct json_writer *w, const struct figures *figures, s
     }
 }
 
-/* Returns 0 if TARGET gets no new connections. IN_USE is its port with only the targets in use. */
-static uint64_t get_weight(const struct service *service, const struct service_port *in_use,
+/* Returns 0 if TARGET gets no new connections.  */
+static uint64_t get_weight(const struct plan *plan, const struct service_port *port,
                            const struct target *target)
 {
-    return service_port_has_target(in_use, target) && service_target_gets_clients(service, target)
-               ? service_target_weight(target)
+    return plan_is_in_use(plan, port, target) && plan_gets_clients(plan, target)
+               ? plan_weight(plan, target)
                : 0;
 }
 
@@ -85,15 +86,14 @@ static void write_port(struct json_writer *w, const struct figures *figures,
                        const struct service_port *port)
 {
     const struct service *service = figures->health->service;
-    const struct service_port in_use = service_port_in_use(service, port);
     uint64_t sum = 0;
 
     for (size_t i = 0; i < port->n_targets; i++) {
-        sum += get_weight(service, &in_use, &port->targets[i]);
+        sum += get_weight(figures->plan, port, &port->targets[i]);
     }
     for (size_t i = 0; i < port->n_targets && w->buffer->size < figures->size_limit; i++) {
         const struct target *target = &port->targets[i];
-        const uint64_t weight = get_weight(service, &in_use, target);
+        const uint64_t weight = get_weight(figures->plan, port, target);
         /* A small share is rounded up to 1, so that 0 means no new connections. */
         const uint64_t percent = weight == 0 ? 0 : MAX((100 * weight + sum / 2) / MAX(sum, 1), 1);
 
@@ -111,12 +111,13 @@ static void write_port(struct json_writer *w, const struct figures *figures,
 }
 
 int target_figures_write(struct json_writer *w, const struct health *health,
-                         const struct catalog_record *record, uint64_t asked_ms, size_t size_limit,
-                         struct error *error)
+                         const struct plan *plan, const struct catalog_record *record,
+                         uint64_t asked_ms, size_t size_limit, struct error *error)
 {
     const struct service *service = health->service;
-    struct figures figures = {health, record, asked_ms, size_limit,
-                              calloc(service->n_checks + 1, sizeof(uint64_t))};
+    struct figures figures = {health,     plan,
+                              record,     asked_ms,
+                              size_limit, calloc(service->n_checks + 1, sizeof(uint64_t))};
 
     assert(health->version == record->version);
     if (figures.n_resets == NULL) {

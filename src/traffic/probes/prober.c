@@ -118,7 +118,8 @@ void prober_renew(struct probe_subscriber *subscriber)
 }
 
 void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
-                const struct service_check *check, const struct check_settings *settings)
+                const struct service_check *check, enum check_status known,
+                const struct check_settings *settings)
 {
     const struct probe_target target = {check->address, check->first};
     bool is_direct = subscriber->destination != NULL;
@@ -135,7 +136,7 @@ void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
         hash_table_object(hash_table_find(&prober->probes, &key, sizeof key), struct probe, entry);
     if (probe == NULL) {
         probe = probe_new(&prober->scheduler, &key,
-                          subscriber->rechecks_status ? CHECK_UNKNOWN : check->status);
+                          subscriber->rechecks_status ? CHECK_UNKNOWN : known);
         probe->state.timing.quickness = subscriber->was_quick ? QUICK_BEFORE : QUICK_NEVER;
         hash_table_add(&prober->probes, &probe->entry, &probe->subject.key, sizeof key);
     } else {
@@ -144,7 +145,7 @@ void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
     probe->subject.expects_answer |= subscriber->expects_answer;
     subscriber->probe = probe;
     queue_push(&probe->subscribers, &subscriber->link);
-    introduce(subscriber, check->status);
+    introduce(subscriber, known);
 }
 
 void prober_remove(struct prober *prober, struct probe_subscriber *subscriber)

@@ -43,13 +43,14 @@ uint32_t prober_get_interval_ms(const struct prober *prober, const struct check_
 /* Returns what all attempts share, for probe_once.h. */
 struct probe_tools *prober_get_tools(struct prober *prober);
 
-/* Probes the target of CHECK, whose status is what the subscriber knows. If the probes know better,
+/* Probes the target of CHECK. KNOWN is its status so far. If the probes know better,
  * ON_CHANGE is called soon, but not before this returns. An unknown target is probed at once, and
  * its first result decides. To keep a target's state across an edit, add the new subscriber before
- * removing the old one. Of CHECK, only the address, protocol, first port and status count. The texts
+ * removing the old one. Of CHECK, only the address, protocol and first port count. The texts
  * of SETTINGS are copied. */
 void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
-                const struct service_check *check, const struct check_settings *settings);
+                const struct service_check *check, enum check_status known,
+                const struct check_settings *settings);
 
 /* For a subscriber that has ignored ON_CHANGE, and takes the target for offline. It begins anew
  * with that status, and soon learns what the probes have found. */

@@ -37,7 +37,7 @@ bool quick_probe_is_needed(uint32_t waited_ms, uint32_t usual_ms, bool is_direct
 
 uint32_t quick_probe_timeout_ms(enum quick_probe_state state, uint32_t usual_ms, bool has_control)
 {
-    bool is_long = usual_ms == 0 || quick_probe_symptom(state) != SYMPTOM_NONE;
+    bool is_long = usual_ms == 0 || quick_probe_condition(state) != CONDITION_UNKNOWN;
 
     if (state == QUICK_PROBE_SILENT && !has_control) {
         return MAX(LAST_TIMEOUT_MS, TIMEOUT_FACTOR * usual_ms);
@@ -55,13 +55,13 @@ enum quick_probe_state quick_probe_next_state(enum quick_probe_state state,
         return QUICK_PROBE_CLEARED;
     }
     if (outcome == PROBE_UNKNOWN ||
-        (probe_cause_has_advice(cause) && quick_probe_symptom(state) != SYMPTOM_NONE)) {
-        return quick_probe_symptom(state) == SYMPTOM_NONE ? QUICK_PROBE_CLEARED : state;
+        (probe_cause_has_advice(cause) && quick_probe_condition(state) != CONDITION_UNKNOWN)) {
+        return quick_probe_condition(state) == CONDITION_UNKNOWN ? QUICK_PROBE_CLEARED : state;
     }
     if (cause != CAUSE_TIMEOUT || state == QUICK_PROBE_REFUSING) {
         return QUICK_PROBE_REFUSING;
     }
-    if (quick_probe_symptom(state) == SYMPTOM_SILENT) {
+    if (condition_is_silent(quick_probe_condition(state))) {
         return QUICK_PROBE_STILL_SILENT;
     }
     return state == QUICK_PROBE_ASKED ? QUICK_PROBE_ASKED_AGAIN : QUICK_PROBE_SILENT;
@@ -83,9 +83,10 @@ enum quick_probe_state quick_probe_next_source_state(enum quick_probe_state stat
     }
 }
 
-enum target_symptom quick_probe_symptom(enum quick_probe_state state)
+enum target_condition quick_probe_condition(enum quick_probe_state state)
 {
-    return state == QUICK_PROBE_SILENT || state == QUICK_PROBE_STILL_SILENT ? SYMPTOM_SILENT
-           : state == QUICK_PROBE_REFUSING                                  ? SYMPTOM_REFUSING
-                                                                            : SYMPTOM_NONE;
+    return state == QUICK_PROBE_SILENT         ? CONDITION_SILENT
+           : state == QUICK_PROBE_STILL_SILENT ? CONDITION_STILL_SILENT
+           : state == QUICK_PROBE_REFUSING     ? CONDITION_REFUSING
+                                               : CONDITION_UNKNOWN;
 }

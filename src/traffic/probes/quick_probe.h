@@ -16,6 +16,7 @@
 #ifndef LBSTATE_TRAFFIC_QUICK_PROBE_H
 #define LBSTATE_TRAFFIC_QUICK_PROBE_H
 
+#include "traffic/plan/condition.h"
 #include "traffic/probes/probe_rules.h"
 
 enum quick_probe_state {
@@ -54,6 +55,7 @@ enum quick_probe_state quick_probe_next_state(enum quick_probe_state state,
 enum quick_probe_state quick_probe_next_source_state(enum quick_probe_state state,
                                                      enum probe_outcome outcome);
 
-enum target_symptom quick_probe_symptom(enum quick_probe_state state);
+/* Returns what STATE says about the target. CONDITION_UNKNOWN: no failure is certain. */
+enum target_condition quick_probe_condition(enum quick_probe_state state);
 
 #endif

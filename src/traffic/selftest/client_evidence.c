@@ -31,7 +31,7 @@ static struct served_ports read_served(const struct client_evidence *client_evid
     struct served_ports served = {.plan.n_ports = 0};
 
     if (record != NULL && vip != NULL) {
-        trial_plan_make(record, vip_service(vip, record), false, &served.plan);
+        trial_plan_of_vip(vip, record, false, &served.plan);
     }
     for (size_t i = 0; i < served.plan.n_ports; i++) {
         const struct trial_port *port = &served.plan.ports[i];

@@ -110,7 +110,7 @@ static bool find_ports(const struct router_test *test, const struct ip *address,
     if (vip == NULL || record == NULL || !record->has_self_test || vip->advertisement.is_bgp) {
         return false;
     }
-    trial_plan_make(record, vip_service(vip, record), false, &plan);
+    trial_plan_of_vip(vip, record, false, &plan);
     if (plan.n_ports > 0) {
         ret_subject->port = plan.ports[0];
     } else if (!find_unchecked_port(vip, record, &ret_subject->port)) {

@@ -182,8 +182,7 @@ static bool find_subject(const struct self_test *test, const struct ip *address,
     }
     ret_subject->vip = vip;
     ret_subject->record = record;
-    trial_plan_make(record, vip_service(vip, record), is_served_without_records(vip),
-                    &ret_subject->plan);
+    trial_plan_of_vip(vip, record, is_served_without_records(vip), &ret_subject->plan);
     return ret_subject->plan.n_ports > 0 &&
            (record->is_floating ? !vip->advertisement.is_bgp : vip->health != NULL);
 }
@@ -368,10 +367,13 @@ static void on_port_testimony(void *data, enum clients clients)
 }
 
 /* True: no backend fails this node's own probes, so none is known to single it out. */
-static bool admits_this_node(const struct service *service)
+static bool admits_this_node(const struct health *health)
 {
+    const struct service *service = health->service;
+
     for (size_t i = 0; service->source == SOURCE_CLIENT && i < service->n_checks; i++) {
-        if (service->checks[i].status == CHECK_OFFLINE && !service->checks[i].has_other_role) {
+        if (condition_is_offline(health->conditions[i]) &&
+            health->conditions[i] != CONDITION_OTHER_ROLE) {
             return false;
         }
     }
@@ -393,7 +395,7 @@ static void blame_port(struct port_test *port, const struct subject *subject)
     port->fault.has_wrong_source = tally->result.outcome == TRIAL_WRONG_SOURCE;
     port->fault.lost_way =
         tally->lost_source.family != 0 ? port->series.suspected_way : (struct trial_way){0};
-    if (trial_series_is_split(&port->series) && admits_this_node(subject->vip->health->service)) {
+    if (trial_series_is_split(&port->series) && admits_this_node(subject->vip->health)) {
         port->fault.n_inexcusable = SPLIT_SERIES;
     } else if (port->fault.n_inexcusable > 0) {
         port->fault.n_inexcusable--;

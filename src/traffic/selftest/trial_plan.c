@@ -1,5 +1,6 @@
 #include "traffic/selftest/trial_plan.h"
 
+#include "traffic/core/vips.h"
 #include "traffic/floating/own_service.h"
 #include "traffic/probes/exchange.h"
 
@@ -18,31 +19,32 @@ static void add(struct trial_plan *plan, struct trial_port port)
 }
 
 /* NULL: PORT isn't tried. */
-static const struct target *find_target(const struct service *service,
-                                        const struct service_port *port, bool with_closed)
+static const struct target *find_target(const struct plan *plan, const struct service_port *port,
+                                        bool with_closed)
 {
     for (size_t i = 0; i < port->n_targets; i++) {
-        if (service_target_is_usable(service, &port->targets[i])) {
+        if (target_is_usable(plan->conditions, &port->targets[i])) {
             return &port->targets[i];
         }
     }
     return with_closed && port->n_targets > 0 ? &port->targets[0] : NULL;
 }
 
-static void add_listen_port(struct trial_plan *plan, const struct service *service, size_t index,
+static void add_listen_port(struct trial_plan *trials, const struct plan *plan, size_t index,
                             bool with_closed)
 {
-    const struct service_port *port = &service->ports[index];
+    const struct service_port *port = &plan->service->ports[index];
     bool is_range =
-        port->first != port->last || (index + 1 < service->n_ports && port[1].continues);
-    const struct target *target = port->continues ? NULL : find_target(service, port, with_closed);
-    const struct service_check *check = target == NULL ? NULL : service_check_of(service, target);
+        port->first != port->last || (index + 1 < plan->service->n_ports && port[1].continues);
+    const struct target *target = port->continues ? NULL : find_target(plan, port, with_closed);
+    const struct service_check *check =
+        target == NULL ? NULL : service_check_of(plan->service, target);
 
     if (check != NULL && (port->protocol == IPPROTO_TCP || !check->is_elsewhere)) {
-        add(plan, (struct trial_port){.protocol = port->protocol,
-                                      .number = port->first,
-                                      .may_refuse = is_range && check->is_elsewhere,
-                                      .check = service->settings[check->settings]});
+        add(trials, (struct trial_port){.protocol = port->protocol,
+                                        .number = port->first,
+                                        .may_refuse = is_range && check->is_elsewhere,
+                                        .check = plan->service->settings[check->settings]});
     }
 }
 
@@ -63,18 +65,27 @@ static void add_floating_ports(struct trial_plan *plan, const struct catalog_rec
     }
 }
 
-void trial_plan_make(const struct catalog_record *record, const struct service *service,
-                     bool with_closed, struct trial_plan *ret_plan)
+void trial_plan_make(const struct catalog_record *record, const struct plan *plan, bool with_closed,
+                     struct trial_plan *ret_plan)
 {
     ret_plan->n_ports = 0;
     if (record->is_floating) {
         add_floating_ports(ret_plan, record);
     }
-    for (size_t i = 0; service != NULL && service->n_checks > 0 && i < service->n_ports &&
+    for (size_t i = 0; plan != NULL && plan->service->n_checks > 0 && i < plan->service->n_ports &&
                        ret_plan->n_ports < TRIAL_PLAN_PORTS_MAX;
          i++) {
-        add_listen_port(ret_plan, service, i, with_closed);
+        add_listen_port(ret_plan, plan, i, with_closed);
     }
+}
+
+void trial_plan_of_vip(const struct vip *vip, const struct catalog_record *record, bool with_closed,
+                       struct trial_plan *ret_plan)
+{
+    const struct plan *plan = vip_ref_plan(vip, record);
+
+    trial_plan_make(record, plan, with_closed, ret_plan);
+    plan_unref(plan);
 }
 
 const struct trial_port *trial_plan_find(const struct trial_plan *plan, uint8_t protocol,

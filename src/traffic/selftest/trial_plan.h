@@ -4,11 +4,14 @@
 #define LBSTATE_TRAFFIC_TRIAL_PLAN_H
 
 #include "traffic/catalog/catalog.h"
+#include "traffic/plan/plan.h"
 #include "traffic/selftest/trial_packet.h"
 
 #define TRIAL_PLAN_PORTS_MAX 16
 
 #define TRIAL_PORT_TEXT_SIZE sizeof "tcp/65535"
+
+struct vip;
 
 struct trial_port {
     uint8_t protocol;
@@ -26,10 +29,14 @@ struct trial_plan {
 };
 
 /* Lists the first checked ports of RECORD that have a usable target; of a range, its first port. A
- * floating address has those of own_service_list_ports(). UDP needs a check of that very port which expects an answer. SERVICE is that of RECORD with the statuses
+ * floating address has those of own_service_list_ports(). UDP needs a check of that very port which expects an answer. PLAN is that of RECORD with the statuses
  * of its checks, and NULL if it has none. WITH_CLOSED: ports without a usable target count, too. */
-void trial_plan_make(const struct catalog_record *record, const struct service *service,
-                     bool with_closed, struct trial_plan *ret_plan);
+void trial_plan_make(const struct catalog_record *record, const struct plan *plan, bool with_closed,
+                     struct trial_plan *ret_plan);
+
+/* As trial_plan_make(), with the plan that VIP has for RECORD. */
+void trial_plan_of_vip(const struct vip *vip, const struct catalog_record *record, bool with_closed,
+                       struct trial_plan *ret_plan);
 
 /* NULL: PLAN lacks that port. */
 const struct trial_port *trial_plan_find(const struct trial_plan *plan, uint8_t protocol,

@@ -90,7 +90,7 @@ static int start_one(struct trial_slot *slot, struct trials *trials, const struc
 /* NAT, and a backend on this node, would answer where no packet socket sees it. */
 static bool passes_on(const struct vip *vip)
 {
-    return vip->is_direct && vip->health != NULL && !vip->health->service->has_own_target;
+    return vip->is_direct && vip->health != NULL && !vip->plan->node.has_own_target;
 }
 
 /* Returns a way of SERIES through ROUTER, or else its first one. */

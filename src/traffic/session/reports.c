@@ -105,7 +105,7 @@ static void write_report(struct json_writer *w, const struct vip *vip,
     json_write_member(w, "network", record->network);
     write_address(w, "name", vip);
     json_write_key(w, "record");
-    health_report_write(vip->health, record, w);
+    health_report_write(vip->health, vip->plan, record, w);
 }
 
 void reports_write_health(const struct vips *vips, struct queue *due, struct queue *sent,
@@ -143,7 +143,7 @@ void reports_write_unstored(const struct vips *vips, struct json_writer *w)
 
         if (record == NULL || vip->health == NULL || vip->health->prober == NULL ||
             vip->health->version != record->version ||
-            !health_report_differs(vip->health, record)) {
+            !health_report_differs(vip->health, vip->plan, record)) {
             continue;
         }
         json_write_object_begin(w);

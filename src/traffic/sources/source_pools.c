@@ -5,6 +5,7 @@
 #include "traffic/sources/source_probes.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 enum source_state {
@@ -28,7 +29,8 @@ struct vip_source_pool {
     struct queue addresses;
     struct source_probes *probes; /* NULL: no address has been held with this VERSION. */
     int64_t version;
-    bool was_announced; /* The VIP, since the last update. */
+    struct source_pool_use use; /* With VERSION. */
+    bool was_announced;         /* The VIP, since the last update. */
 };
 
 static struct pool_address *find(const struct vips *vips, const struct ip *address)
@@ -277,11 +279,11 @@ static void update_probes(struct vip *vip)
         own->version = health->version;
         own->probes = NULL;
     }
-    if (own->probes == NULL && health->service->source_pool.held != 0) {
+    if (own->probes == NULL && own->use.held != 0) {
         own->probes = source_probes_new(health->service, vip->vips->prober, on_result, vip);
     }
     if (own->probes != NULL) {
-        source_probes_update(own->probes, health);
+        source_probes_update(own->probes, health, own->use.held);
     }
     /* Last, so that the prober keeps the results that both versions need. */
     if (own->probes != before) {
@@ -309,7 +311,7 @@ static uint16_t choose_used(struct vip *vip, struct finding_text *finding)
         struct pool_address *source = find(vip->vips, &pool->addresses[i]);
         struct source_judgement judgement;
 
-        if ((pool->held & 1U << i) == 0) {
+        if ((vip->source_pool->use.held & 1U << i) == 0) {
             continue;
         }
         judgement = source_probes_judge(vip->source_pool->probes, vip->health, i);
@@ -344,26 +346,30 @@ void source_pools_forget(struct vip *vip)
     }
 }
 
-static void change_rules(struct vip *vip)
+struct source_pool_use source_pools_get_use(const struct vip *vip)
 {
-    vip->are_rules_stale = true;
-    vips_mark(vip);
+    const struct vip_source_pool *own = vip->source_pool;
+
+    if (vip->health->service->source_pool.n == 0) {
+        return (struct source_pool_use){.was_unset = vip->had_source_pool || own != NULL};
+    }
+    return own != NULL && own->version == vip->health->version ? own->use
+                                                               : (struct source_pool_use){0};
 }
 
 static void update_pool(struct vip *vip, const struct source_pool_facts *facts)
 {
-    struct service_source_pool *pool = &vip->health->service->source_pool;
-    const struct service_source_pool before = *pool;
     struct finding_text finding = {.code = CODE_NONE};
+    struct source_pool_use *use;
 
     prepare(vip);
-    pool->held = update_addresses(vip, facts, &finding);
-    pool->is_elsewhere = vip->advertisement.is_bgp && !vip->is_assigned;
+    use = &vip->source_pool->use;
+    use->held = update_addresses(vip, facts, &finding);
+    use->is_elsewhere = vip->advertisement.is_bgp && !vip->is_assigned;
     update_probes(vip);
-    pool->used = choose_used(vip, &finding);
-    if (pool->held != before.held || pool->used != before.used ||
-        pool->is_elsewhere != before.is_elsewhere) {
-        change_rules(vip);
+    use->used = choose_used(vip, &finding);
+    if (memcmp(use, &vip->plan->node.source_pool, sizeof *use) != 0) {
+        vips_mark(vip);
     }
     if (finding.code == CODE_NONE) {
         findings_clear(vip->findings, OWNER_SOURCE_POOLS);
@@ -374,7 +380,7 @@ static void update_pool(struct vip *vip, const struct source_pool_facts *facts)
 
 void source_pools_update(struct vip *vip, const struct source_pool_facts *facts)
 {
-    struct service *service = vip->health == NULL ? NULL : vip->health->service;
+    const struct service *service = vip->health == NULL ? NULL : vip->health->service;
 
     vip->had_source_pool |= vip->source_pool != NULL;
     drop_former(vip, service);
@@ -384,10 +390,6 @@ void source_pools_update(struct vip *vip, const struct source_pool_facts *facts)
     }
     source_pools_forget(vip);
     findings_clear(vip->findings, OWNER_SOURCE_POOLS);
-    if (service != NULL && vip->had_source_pool && !service->source_pool.was_unset) {
-        service->source_pool.was_unset = true;
-        change_rules(vip);
-    }
 }
 
 void source_pools_release(struct vip *vip)

@@ -9,6 +9,7 @@
 #define LBSTATE_TRAFFIC_SOURCE_POOLS_H
 
 #include "traffic/catalog/catalog.h"
+#include "traffic/plan/plan.h"
 
 struct vip;
 struct vips;
@@ -22,6 +23,9 @@ struct source_pool_facts {
 /* Follows the state, the rank and the health of VIP, which must be up to date. If the rules must change,
  * it marks VIP. It sets the findings of the topic `source_pool`. */
 void source_pools_update(struct vip *vip, const struct source_pool_facts *facts);
+
+/* VIP has a health. Returns the result of the last update, if that had the same version of the record. */
+struct source_pool_use source_pools_get_use(const struct vip *vip);
 
 /* This node no longer answers for VIP. */
 void source_pools_release(struct vip *vip);

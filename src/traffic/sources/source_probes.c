@@ -183,7 +183,7 @@ static void start(struct source_probes *probes, const struct service *service,
     probe->subscriber =
         (struct probe_subscriber){.data = probes, .source = source, .on_change = on_probes_change};
     probe->is_running = true;
-    prober_add(probes->prober, &probe->subscriber, &target->check, &settings);
+    prober_add(probes->prober, &probe->subscriber, &target->check, CHECK_UNKNOWN, &settings);
 }
 
 static bool is_failure(enum probe_outcome outcome)
@@ -203,13 +203,13 @@ static enum probe_outcome get_usual_outcome(const struct source_probes *probes,
     }
     outcome = health_get_outcome(health, target->health_check);
     return outcome == PROBE_UNKNOWN &&
-                   health->service->checks[target->health_check].status == CHECK_OFFLINE
+                   condition_is_offline(health->conditions[target->health_check])
                ? PROBE_DOWN
                : outcome;
 }
 
 /* Results from while a target was down say nothing about an address, so its probes then begin anew. */
-static void update_target(struct source_probes *probes, const struct health *health,
+static void update_target(struct source_probes *probes, const struct health *health, uint16_t held,
                           const struct probed_target *target)
 {
     const struct service *service = health->service;
@@ -220,7 +220,7 @@ static void update_target(struct source_probes *probes, const struct health *hea
 
     for (size_t i = 0; i < pool->n; i++) {
         struct source_probe *probe = &target->probes[i];
-        const bool is_held = (pool->held & 1U << i) != 0;
+        const bool is_held = (held & 1U << i) != 0;
 
         if (!is_held || is_down) {
             forget(probes, probe);
@@ -242,10 +242,10 @@ static void update_target(struct source_probes *probes, const struct health *hea
               : NULL);
 }
 
-void source_probes_update(struct source_probes *probes, const struct health *health)
+void source_probes_update(struct source_probes *probes, const struct health *health, uint16_t held)
 {
     for (size_t i = 0; i < probes->n_targets; i++) {
-        update_target(probes, health, &probes->targets[i]);
+        update_target(probes, health, held, &probes->targets[i]);
     }
 }
 

@@ -39,7 +39,7 @@ void source_probes_free(struct source_probes *probes);
 
 /* Starts and stops probes, for the addresses that the service's pool has as held. To be called after
  * each change of those, of HEALTH, and of a result. */
-void source_probes_update(struct source_probes *probes, const struct health *health);
+void source_probes_update(struct source_probes *probes, const struct health *health, uint16_t held);
 
 /* INDEX is that of a held address in the pool. */
 struct source_judgement source_probes_judge(const struct source_probes *probes,

@@ -11,15 +11,15 @@
 #ifndef LBSTATE_TRAFFIC_SOURCE_SLOTS_H
 #define LBSTATE_TRAFFIC_SOURCE_SLOTS_H
 
-#include "traffic/catalog/service.h"
 #include "traffic/kernel/element.h"
+#include "traffic/plan/plan.h"
 
 #define SOURCE_SLOTS 240 /* Most numbers of sources divide it. */
 
 /* Appends the elements of the service's pool, if it has one, to OUT. */
-void source_slots_add_elements(const struct service *service, struct elements *out);
+void source_slots_add_elements(const struct plan *plan, struct elements *out);
 
 /* True: flows may have a source of the pool of BEFORE that AFTER no longer has here, or no longer uses. */
-bool source_slots_lose_address(const struct service *before, const struct service *after);
+bool source_slots_lose_address(const struct plan *before, const struct plan *after);
 
 #endif

@@ -52,15 +52,13 @@ void tenants_judge(struct tenants *tenants, enum tenant_bound bound,
     tenants_set(tenants, bound, &at);
 }
 
-void tenants_follow(struct vip *vip, bool is_held)
+bool tenants_follow(struct vip *vip, bool is_held)
 {
     const struct usage_counts *at = vip->vips->tenants.at;
-    struct service *service = vip->health->service;
+    const struct service *service = vip->health->service;
     const bool is_over_flow_limit =
         has(&at[service->is_direct ? BOUND_DIRECT : BOUND_FLOWS], service->tenant);
 
-    vip->are_rules_stale |= service->is_over_flow_limit != is_over_flow_limit;
-    service->is_over_flow_limit = is_over_flow_limit;
     if (is_held && is_over_flow_limit && service->is_direct) {
         findings_set(vip->findings, OWNER_TENANTS, CODE_SHARE_OF_DSR_USED_UP, NULL);
     } else if (is_held && is_over_flow_limit) {
@@ -70,4 +68,5 @@ void tenants_follow(struct vip *vip, bool is_held)
     } else {
         findings_clear(vip->findings, OWNER_TENANTS);
     }
+    return is_over_flow_limit;
 }

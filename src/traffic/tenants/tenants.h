@@ -32,7 +32,7 @@ void tenants_set(struct tenants *tenants, enum tenant_bound bound, struct usage_
 void tenants_judge(struct tenants *tenants, enum tenant_bound bound,
                    const struct usage_counts *counts, size_t size, size_t n_used);
 
-/* Sets IS_OVER_FLOW_LIMIT of the service of VIP, which has rules, and the VIP's finding. IS_HELD: by this node. */
-void tenants_follow(struct vip *vip, bool is_held);
+/* Sets the finding of VIP, which has rules. IS_HELD: by this node. True: its tenant has too many flows. */
+bool tenants_follow(struct vip *vip, bool is_held);
 
 #endif

@@ -195,7 +195,7 @@ int forwarding_open(const struct forwarding_options *options, struct forwarding 
         kernel->switch_numbers[address->index] = 0;
         if (kernel->translates[address->index]) {
             options->on_adopted(options->data, &address->ip,
-                                address->network == NETWORK_BGP ? SERVICE_PARENT_BGP : "");
+                                address->network == NETWORK_BGP ? PLAN_PARENT_BGP : "");
         }
     }
     *ret_forwarding = (void *)kernel;
@@ -209,12 +209,16 @@ void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data),
     closed(data);
 }
 
-void forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag)
+void forwarding_set(struct forwarding *forwarding, const struct plan *plan)
 {
     (void)forwarding;
-    (void)tag;
-    own()->switch_numbers[index_of(&service->address)] = service->switch_number;
-    single_note_rules(service);
+    own()->switch_numbers[index_of(&plan->service->address)] = plan->node.switch_number;
+    single_note_rules(plan);
+}
+
+void forwarding_set_weights(struct forwarding *forwarding, const struct plan *plan)
+{
+    forwarding_set(forwarding, plan);
 }
 
 void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held)

@@ -27,13 +27,13 @@ void single_reset(void)
     memset(all, 0, sizeof all);
 }
 
-void single_note_rules(const struct service *service)
+void single_note_rules(const struct plan *plan)
 {
-    const struct address *address = world_find_address(&service->address);
+    const struct address *address = world_find_address(&plan->service->address);
 
     if (single_is_used(address)) {
-        const struct service_port *port = &service->ports[service->n_ports - 1];
-        const struct target *chosen = port->is_switching ? NULL : service_port_find_chosen(port);
+        const struct port_choice *choice = &plan->ports[plan->service->n_ports - 1].choice;
+        const struct target *chosen = choice->is_switching ? NULL : choice->target;
 
         all[address->index].targets[running->node->index] =
             chosen == NULL ? 0 : world_host_of(&chosen->address);

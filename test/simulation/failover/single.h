@@ -3,7 +3,7 @@
 #define LBSTATE_TEST_FAILOVER_SINGLE_H
 
 #include "test/simulation/failover/world.h"
-#include "traffic/catalog/service.h"
+#include "traffic/plan/plan.h"
 
 #define SINGLE_PORT 82 /* It has both backends. */
 
@@ -16,7 +16,7 @@ static inline bool single_is_used(const struct address *address)
 void single_reset(void);
 
 /* The running lbtrafficd gives SERVICE to its kernel. */
-void single_note_rules(const struct service *service);
+void single_note_rules(const struct plan *plan);
 
 /* Fails the run if a rule is broken after its time. True: all rules hold. Call it often. */
 bool single_check(void);

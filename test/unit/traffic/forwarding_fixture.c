@@ -4,6 +4,7 @@
 #include "test/lib/cmocka_all.h"
 #include "traffic/host/host_commands.h"
 
+#include "test/unit/traffic/plan_fixture.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -365,16 +366,11 @@ void fixture_commit(void)
     }
 }
 
-static void serve(const struct service *service, int64_t tag)
+void fixture_serve(const struct plan *plan)
 {
-    forwarding_set(fixture.forwarding, service, tag);
-    forwarding_hold(fixture.forwarding, &service->address, true);
+    forwarding_set(fixture.forwarding, plan);
+    forwarding_hold(fixture.forwarding, &plan->service->address, true);
     fixture_commit();
-}
-
-void fixture_serve(const struct service *service)
-{
-    serve(service, 1);
 }
 
 /* A service with an idle, draining backend is reported at the end of the next sweep. */
@@ -386,7 +382,7 @@ void fixture_await_sweep(void)
     struct service service = {.address = lan_address(250), .ports = &port, .n_ports = 1};
 
     is_swept = false;
-    serve(&service, SWEEP_TAG);
+    fixture_serve(PLAN_OF(&service, .version = SWEEP_TAG));
     while (!is_swept) {
         fixture_step();
     }

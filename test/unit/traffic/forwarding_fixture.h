@@ -87,7 +87,7 @@ void fixture_step(void);
 void fixture_commit(void);
 
 /* Sets and holds SERVICE with the tag 1, and commits. */
-void fixture_serve(const struct service *service);
+void fixture_serve(const struct plan *plan);
 
 /* Waits until the flows of all earlier commits have been swept. */
 void fixture_await_sweep(void);

@@ -73,16 +73,26 @@ void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data),
 }
 
 /* The line has a character for each check: unknown, online or offline. */
-void forwarding_set(struct forwarding *forwarding, const struct service *service, int64_t tag)
+void forwarding_set(struct forwarding *forwarding, const struct plan *plan)
 {
+    const struct service *service = plan->service;
     char statuses[8] = "";
 
     (void)forwarding;
     for (size_t i = 0; i < service->n_checks && i < sizeof statuses - 1; i++) {
-        statuses[i] = "?+-"[service->checks[i].status];
+        const enum target_condition condition = plan->conditions[i];
+
+        statuses[i] = condition_is_offline(condition)                                    ? '-'
+                      : condition == CONDITION_UNKNOWN || condition == CONDITION_AWAITED ? '?'
+                                                                                         : '+';
     }
-    world.last_tag = tag;
+    world.last_tag = plan->version;
     note("set", &service->address, service->n_checks == 0 ? NULL : statuses);
+}
+
+void forwarding_set_weights(struct forwarding *forwarding, const struct plan *plan)
+{
+    forwarding_set(forwarding, plan);
 }
 
 void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held)
@@ -590,16 +600,17 @@ uint32_t prober_get_interval_ms(const struct prober *prober, const struct check_
 }
 
 void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
-                const struct service_check *check, const struct check_settings *settings)
+                const struct service_check *check, enum check_status known,
+                const struct check_settings *settings)
 {
     (void)prober;
     world.recovery_ms = (settings->n_successes - 1) * settings->interval_ms;
     subscriber->probe = malloc(sizeof *subscriber->probe);
     assert_non_null(subscriber->probe);
     subscriber->probe->target = check->address;
-    subscriber->status = check->status;
+    subscriber->status = known;
     queue_push(&world.subscribers, &subscriber->link);
-    note("probe", &check->address, (char[]){"?+-"[check->status], '\0'});
+    note("probe", &check->address, (char[]){"?+-"[known], '\0'});
 }
 
 void prober_remind(struct probe_subscriber *subscriber)

@@ -1,4 +1,5 @@
 /* The ids of the affinity table, and what a sweep does with its entries. */
+#include "test/unit/traffic/plan_fixture.h"
 #include "traffic/balance/affinity_groups.h"
 #include "traffic/balance/affinity_sweep.h"
 #include "traffic/direct/direct.h"
@@ -44,18 +45,22 @@ static void init(struct balancer *lb, size_t number)
 /* UINT32_MAX: the port has no group. */
 static uint32_t get_id(const struct service *service, size_t port, size_t target)
 {
+    const struct service *made = service_new(service);
+    struct plan *plan = plan_make(&(struct plan_inputs){.service = made});
     struct affinity_groups groups;
     uint32_t id;
 
-    assert_true(affinity_groups_init(&groups, service));
+    assert_true(affinity_groups_init(&groups, plan));
     id = groups.of_port[port] == NULL ? UINT32_MAX : groups.of_port[port][target].id;
     affinity_groups_close(&groups);
+    plan_unref(plan);
+    service_unref(made);
     return id;
 }
 
 static void add_address(struct affinity_sweep *sweep, struct balancer *lb)
 {
-    affinity_sweep_add_address(sweep, &lb->service.address, &lb->service, lb->is_busy);
+    affinity_sweep_add_address(sweep, &lb->service.address, PLAN_OF(&lb->service), lb->is_busy);
 }
 
 /* It names the second target. */

@@ -1,5 +1,6 @@
 /* When a slow start begins, which weights a reading gives, and the schedule of both. */
 #include "test/lib/cmocka_all.h"
+#include "test/unit/traffic/plan_fixture.h"
 #include "traffic/balance/share_schedule.h"
 #include "traffic/balance/shares.h"
 #include "traffic/balance/slots.h"
@@ -10,9 +11,11 @@
 #define N_TARGETS_MAX 4
 
 static struct target targets[N_TARGETS_MAX];
-static struct service_check checks[N_TARGETS_MAX];
+static const struct service_check checks[N_TARGETS_MAX];
+static bool is_too_slow[N_TARGETS_MAX];
 static struct service_port port;
 static struct service service;
+static struct plan *plan;
 static struct shares *shares;
 static uint64_t now_ms;
 static bool is_held;
@@ -21,8 +24,11 @@ static int set_up(void **state)
 {
     (void)state;
     port = (struct service_port){.targets = targets};
-    service = (struct service){
-        .ports = &port, .n_ports = 1, .checks = checks, .n_checks = 1, .slow_start_s = 100};
+    service = (struct service){.ports = &port,
+                               .n_ports = 1,
+                               .checks = checks,
+                               .n_checks = N_TARGETS_MAX,
+                               .slow_start_s = 100};
     shares = NULL;
     now_ms = 0;
     is_held = true;
@@ -42,17 +48,19 @@ static const char *weights_after(unsigned seconds)
     int size = 0;
 
     now_ms += seconds * UINT64_C(1000);
-    shares_set_weights(shares, now_ms);
+    shares_set_weights(shares, plan, now_ms);
     for (size_t i = 0; i < port.n_targets; i++) {
-        size += snprintf(text + size, sizeof text - (size_t)size, " %u", targets[i].adapted_weight);
+        size += snprintf(text + size, sizeof text - (size_t)size, " %u", plan->adapted_weights[i]);
     }
     return text + 1;
 }
 
-/* A letter is a target: healthy, Heavy, offline, unknown, drained, refusing, silent, or a backup. A dash
- * is a host that the record lacks. Returns the weights. */
+/* A letter is a target: healthy, Heavy, offline, unknown, drained, refusing, silent, too slow, or a backup.
+ * A dash is a host that the record lacks. Returns the weights. */
 static const char *follow(const char *letters)
 {
+    uint8_t conditions[N_TARGETS_MAX] = {0};
+
     port.n_targets = 0;
     for (uint8_t i = 0; letters[i] != '\0'; i++) {
         const char letter = letters[i];
@@ -62,17 +70,17 @@ static const char *follow(const char *letters)
                             .state = letter == 'd' ? TARGET_DRAIN : TARGET_ACTIVE,
                             .weight = letter == 'H' ? 4 : 1,
                             .check = i,
-                            .is_backup = letter == 'b',
-                            .is_diverted = letter == 'r' || letter == 's'};
-        checks[i] =
-            (struct service_check){.status = letter == 'o'   ? CHECK_OFFLINE
-                                             : letter == 'u' ? CHECK_UNKNOWN
-                                                             : CHECK_ONLINE,
-                                   .symptom = letter == 'r' ? SYMPTOM_REFUSING : SYMPTOM_NONE,
-                                   .starts_offline = true};
+                            .is_backup = letter == 'b'};
+        conditions[i] = letter == 'o'                    ? CONDITION_OFFLINE
+                        : letter == 'u'                  ? CONDITION_AWAITED
+                        : letter == 'r'                  ? CONDITION_REFUSING
+                        : letter == 's' || letter == 't' ? CONDITION_SILENT
+                                                         : CONDITION_ONLINE;
+        is_too_slow[i] = letter == 't';
         port.n_targets += letter != '-';
     }
-    shares = shares_follow(shares, &service, is_held, now_ms);
+    plan = PLAN_OF(&service, .conditions = conditions);
+    shares = shares_follow(shares, plan, is_too_slow, is_held, now_ms);
     return weights_after(0);
 }
 
@@ -82,7 +90,7 @@ static struct target_count count_target(const void *data, const struct service *
 {
     (void)counted;
     (void)of_port;
-    return (struct target_count){.n_open = ((const unsigned *)data)[target - targets]};
+    return (struct target_count){.n_open = ((const unsigned *)data)[target->index]};
 }
 
 static const char *observe(unsigned first, unsigned second, unsigned third)
@@ -98,13 +106,13 @@ static void other_services_have_no_state(void **state)
     (void)state;
     follow("hh");
     service.slow_start_s = 0;
-    shares = shares_follow(shares, &service, true, 0);
+    shares = shares_follow(shares, PLAN_OF(&service), is_too_slow, true, 0);
     assert_null(shares);
 }
 
 static void a_target_that_returns_starts_slowly(void **state)
 {
-    static const char *const absences[] = {"hoh", "hdh", "hrh", "h-h"};
+    static const char *const absences[] = {"hoh", "hdh", "hrh", "hth", "h-h"};
 
     (void)state;
     assert_string_equal(follow("hhh"), "0 0 0");
@@ -160,6 +168,7 @@ static void a_single_port_has_no_slow_start(void **state)
 
 static void connections_count_by_weight(void **state)
 {
+    struct spread spread;
     unsigned picker;
 
     (void)state;
@@ -168,11 +177,12 @@ static void connections_count_by_weight(void **state)
     assert_string_equal(observe(0, 0, 0), "0 0 0");
     assert_string_equal(observe(0, 0, 0), "0 0 0");
     assert_string_equal(observe(400, 100, 100), "1000 250 250");
-    assert_false(shares_set_weights(shares, now_ms + 1000));
-    picker = slots_choose_picker(&service, &port, SLOTS_MAX);
+    assert_string_equal(weights_after(1), "1000 250 250");
+    spread = slots_spread(plan, &port);
+    picker = slots_choose_picker(&spread);
     observe(100, 100, 100);
-    assert_true(targets[0].adapted_weight > 100 * targets[1].adapted_weight);
-    assert_int_equal(slots_choose_picker(&service, &port, SLOTS_MAX), picker);
+    assert_true(plan->adapted_weights[0] > 100 * plan->adapted_weights[1]);
+    assert_int_equal(slots_choose_picker(&spread), picker);
     is_held = false;
     assert_string_equal(follow("Hhh"), "0 0 0");
     assert_false(shares_need_readings(shares));

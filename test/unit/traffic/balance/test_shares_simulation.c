@@ -1,6 +1,7 @@
 /* The controller of least connections, with its real schedule and slots, against three simulated servers.
  * Each case has fixed seeds, and runs with random choice, too. The argument --verbose prints the figures. */
 #include "test/lib/cmocka_all.h"
+#include "test/unit/traffic/plan_fixture.h"
 #include "traffic/balance/share_schedule.h"
 #include "traffic/balance/shares.h"
 #include "traffic/balance/slots.h"
@@ -60,6 +61,7 @@ static struct {
     uint32_t slots[SLOTS_MAX];
     uint32_t n_slots;
 
+    struct plan *plan;
     struct shares *shares;
     struct share_schedule schedule;
     uint64_t due_ms;
@@ -80,10 +82,10 @@ static double draw_exponential(double mean)
 
 static void load_slots(void)
 {
-    const struct picker picker =
-        picker_get(slots_choose_picker(&world.service, &world.port, SLOTS_MAX));
+    const struct spread spread = slots_spread(world.plan, &world.port);
+    const struct picker picker = picker_get(slots_choose_picker(&spread));
 
-    slots_fill(&world.service, &world.port, picker, world.slots);
+    slots_fill(&spread, picker, world.slots);
     world.n_slots = picker.n_slots;
 }
 
@@ -100,7 +102,8 @@ static void begin(struct scenario scenario, enum balance balance, unsigned short
                                        .targets = world.targets,
                                        .n_targets = N_TARGETS};
     world.service = (struct service){.ports = &world.port, .n_ports = 1};
-    world.shares = shares_follow(NULL, &world.service, true, 0);
+    world.plan = PLAN_OF(&world.service);
+    world.shares = shares_follow(NULL, world.plan, NULL, true, 0);
     load_slots();
 }
 
@@ -136,7 +139,7 @@ static void connect_client(double now_s)
 
     server->count.n_total++;
     server->count.n_open++;
-    world.n_events += world.port.is_long_lived;
+    world.n_events += world.plan->is_long_lived[0];
     if (end_s / TICK_S < N_TICKS_MAX) {
         server->n_ending[(size_t)(end_s / TICK_S)]++;
     }
@@ -145,7 +148,7 @@ static void connect_client(double now_s)
 static void close_connections(struct server *server, uint32_t n)
 {
     server->count.n_open -= n;
-    world.n_events += world.port.is_long_lived ? n : 0;
+    world.n_events += world.plan->is_long_lived[0] ? n : 0;
 }
 
 static struct target_count count_target(const void *data, const struct service *service,
@@ -172,6 +175,18 @@ static bool has_burst(void)
         has |= shares_note_event(world.shares, world.port.first);
     }
     return has;
+}
+
+/* True: the weights have changed. */
+static bool set_weights(uint64_t now_ms)
+{
+    struct plan *before = plan_copy(world.plan);
+    bool has_changed;
+
+    shares_set_weights(world.shares, world.plan, now_ms);
+    has_changed = plan_compare(before, world.plan) != PLAN_SAME;
+    plan_unref(before);
+    return has_changed;
 }
 
 static bool is_due(uint64_t now_ms)
@@ -202,7 +217,7 @@ static void run_controller(uint64_t now_ms)
     }
     reading.period_ms = share_schedule_note_reading(&world.schedule, cost_ms, now_ms);
     shares_observe(world.shares, &reading);
-    if (shares_set_weights(world.shares, now_ms)) {
+    if (set_weights(now_ms)) {
         load_slots();
         n_slots = world.n_slots;
     }
@@ -229,9 +244,9 @@ static double get_last_share(void)
     double sum = 0;
 
     for (size_t i = 0; i < N_TARGETS; i++) {
-        sum += service_target_weight(&world.targets[i]);
+        sum += plan_weight(world.plan, &world.plan->service->ports->targets[i]);
     }
-    return service_target_weight(&world.targets[N_TARGETS - 1]) / sum;
+    return plan_weight(world.plan, &world.plan->service->ports->targets[N_TARGETS - 1]) / sum;
 }
 
 static struct result run(struct scenario scenario, enum balance balance)

@@ -1,10 +1,12 @@
 /* The choice of a single target, its frame, and the flows that it ends. */
 #include "test/lib/cmocka_all.h"
-#include "traffic/balance/single_target_sync.h"
+#include "test/unit/traffic/plan_fixture.h"
+#include "traffic/balance/methods.h"
 #include "traffic/balance/single_port.h"
+#include "traffic/link/frame.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/flows/sweep_need.h"
-#include "traffic/health/diversion.h"
+#include "traffic/plan/diversion.h"
 
 #include <netinet/in.h>
 #include <string.h>
@@ -14,6 +16,8 @@
 
 static struct target targets[N_TARGETS];
 static struct service_check checks[N_TARGETS];
+static uint8_t conditions[N_TARGETS];
+static struct port_choice choice;
 static struct check_settings settings;
 static struct service_port port;
 static struct service service;
@@ -24,9 +28,9 @@ static enum single_probe get_probe(const void *data, const struct target *target
 {
     const char letter = ((const char *)data)[target->check];
 
-    return strchr("pus", letter) != NULL  ? SINGLE_PROBE_PENDING
-           : strchr("fo", letter) != NULL ? SINGLE_PROBE_FAILED
-                                          : SINGLE_PROBE_PASSED;
+    return strchr("pus", letter) != NULL   ? SINGLE_PROBE_PENDING
+           : strchr("foO", letter) != NULL ? SINGLE_PROBE_FAILED
+                                           : SINGLE_PROBE_PASSED;
 }
 
 static int set_up(void **state)
@@ -48,20 +52,26 @@ static int set_up(void **state)
     settings = (struct check_settings){0};
     service.settings = &settings;
     single = (struct single_port){0};
-    facts = (struct single_facts){
-        .service = &service, .port = &port, .may_choose = true, .get_probe = get_probe};
+    choice = (struct port_choice){0};
+    memset(conditions, CONDITION_AWAITED, sizeof conditions);
+    facts = (struct single_facts){.service = &service,
+                                  .conditions = conditions,
+                                  .port = &port,
+                                  .may_choose = true,
+                                  .get_probe = get_probe};
     return 0;
 }
 
-/* A letter is a target. Online: healthy, pending, failing, or drained. Offline: offline, rising, or only
- * in the store. Unknown. */
+/* A letter is a target. Online: healthy, pending, failing, or drained. Offline: offline, with
+ * anOther role, rising, or only in the store. Unknown. */
 static enum single_action step(const char *letters)
 {
     for (size_t i = 0; i < N_TARGETS; i++) {
         targets[i].state = letters[i] == 'd' ? TARGET_DRAIN : TARGET_ACTIVE;
-        checks[i].status = letters[i] == 'u'                   ? CHECK_UNKNOWN
-                           : strchr("ors", letters[i]) != NULL ? CHECK_OFFLINE
-                                                               : CHECK_ONLINE;
+        conditions[i] = letters[i] == 'u'                   ? CONDITION_AWAITED
+                        : letters[i] == 'O'                 ? CONDITION_OTHER_ROLE
+                        : strchr("ors", letters[i]) != NULL ? CONDITION_OFFLINE
+                                                            : CONDITION_ONLINE;
     }
     facts.data = letters;
     return single_port_advance(&single, &facts);
@@ -151,19 +161,19 @@ static void test_order_of_the_returns_moves_no_client(void **state)
     assert_int_equal(settle("hhh"), 1);
 }
 
+static const struct plan *plan(void)
+{
+    return PLAN_OF(&service, .conditions = conditions, .choices = &choice,
+                   .node.switch_number = choice.is_switching ? choice.generation : 0);
+}
+
 /* Returns the sweep that this change of the port needs. */
 static enum sweep_need load(uint32_t generation, bool is_switching)
 {
-    struct service_port old_port = port;
-    struct service old = service;
+    const struct address_state old = {plan(), true};
 
-    old.ports = &old_port;
-    port.generation = generation;
-    port.is_switching = is_switching;
-    service.switch_number = is_switching ? generation : 0;
-    return sweep_need_get(
-        SWEEPER_CLOSING, &(struct address_state){&(struct shared_service){.service = &old}, true},
-        &(struct address_state){&(struct shared_service){.service = &service}, true}, false);
+    choice = (struct port_choice){.generation = generation, .is_switching = is_switching};
+    return sweep_need_get(SWEEPER_CLOSING, &old, &(struct address_state){plan(), true}, false);
 }
 
 static void test_only_first_choices_share_a_sweep(void **state)
@@ -180,10 +190,8 @@ static void test_promotion_awaits_no_probe_of_the_former_target(void **state)
 {
     (void)state;
     settings.asks_role = true;
-    checks[1].has_other_role = true;
-    assert_int_equal(settle("hoo"), 0);
-    assert_int_equal(settle("ooo"), 0);
-    checks[1].has_other_role = false;
+    assert_int_equal(settle("hOo"), 0);
+    assert_int_equal(settle("oOo"), 0);
     assert_int_equal(step("rho"), SINGLE_SWITCH);
 }
 
@@ -258,7 +266,7 @@ static bool keeps_flow(size_t index)
                               .is_open = true};
     bool is_busy[N_TARGETS] = {0};
 
-    return nat_keeps_flow(&service, &flow, is_busy);
+    return nat_keeps_flow(plan(), &flow, is_busy);
 }
 
 static void test_only_the_chosen_target_has_clients(void **state)
@@ -267,23 +275,23 @@ static void test_only_the_chosen_target_has_clients(void **state)
 
     (void)state;
     step("dhh");
-    assert_int_equal(service_port_count_usable(&service, &port), 0);
+    assert_int_equal(plan_count_usable(plan(), &port), 0);
     assert_true(keeps_flow(0));
 
-    targets[2].is_chosen = targets[2].is_backup = port.is_switching = service.closes_offline = true;
-    assert_int_equal(service_port_count_usable(&service, &port), 0);
+    choice.target = &targets[2];
+    targets[2].is_backup = choice.is_switching = service.closes_offline = true;
+    assert_int_equal(plan_count_usable(plan(), &port), 0);
     assert_false(keeps_flow(0));
     assert_false(keeps_flow(1));
     assert_true(keeps_flow(2));
 
-    port.is_switching = false;
-    checks[2].symptom = SYMPTOM_REFUSING;
-    diversion_apply(&service);
-    in_use = service_port_in_use(&service, &port);
+    choice.is_switching = false;
+    conditions[2] = CONDITION_REFUSING;
+    in_use = plan_port_in_use(plan(), &port);
     assert_int_equal(in_use.n_targets, 1);
-    assert_ptr_equal(in_use.targets, &targets[2]);
-    assert_true(service_target_gets_clients(&service, &targets[2]));
-    assert_false(diversion_helps(&service, &in_use));
+    assert_int_equal(in_use.targets->index, 2);
+    assert_true(plan_gets_clients(plan(), in_use.targets));
+    assert_false(diversion_helps(plan(), &port));
 }
 
 static void test_refusals(void **state)
@@ -296,13 +304,13 @@ static void test_refusals(void **state)
     }
     service.ports = ports;
     service.n_ports = BALANCE_SINGLE_PORTS_MAX;
-    assert_null(single_target_sync_find_refusal(&service));
+    assert_null(methods_find_refusal(PLAN_OF(&service)->service));
     service.n_ports++;
-    assert_non_null(strstr(single_target_sync_find_refusal(&service), "too many ports"));
+    assert_non_null(strstr(methods_find_refusal(PLAN_OF(&service)->service), "too many ports"));
     service.n_checks = 0;
-    assert_non_null(strstr(single_target_sync_find_refusal(&service), "health check"));
+    assert_non_null(strstr(methods_find_refusal(PLAN_OF(&service)->service), "health check"));
     service.is_bgp = true;
-    assert_non_null(strstr(single_target_sync_find_refusal(&service), "BGP"));
+    assert_non_null(strstr(methods_find_refusal(PLAN_OF(&service)->service), "BGP"));
     service.ports = NULL;
 }
 

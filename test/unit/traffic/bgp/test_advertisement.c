@@ -299,7 +299,7 @@ static void test_a_node_without_records_gives_way_until_it_is_confirmed(void **s
     (void)state;
     world.has_bgp = true;
     world.rank = shown.rank;
-    world.forwarding.on_adopted(&vips, &shown.subnet.address, SERVICE_PARENT_BGP);
+    world.forwarding.on_adopted(&vips, &shown.subnet.address, PLAN_PARENT_BGP);
     assert_true(world.adopts_offer(&vips, &shown));
     expect_rank(OFFER_PREFERRED);
     simulated_clock_skip_to(clock_monotonic_us() + 10000000);
@@ -430,8 +430,8 @@ static void test_a_restart_keeps_a_whole_route_during_a_drain(void **state)
 
     (void)state;
     world.has_bgp = true;
-    world.forwarding.on_adopted(&vips, &draining, SERVICE_PARENT_BGP);
-    world.forwarding.on_adopted(&vips, &shown.subnet.address, SERVICE_PARENT_BGP);
+    world.forwarding.on_adopted(&vips, &draining, PLAN_PARENT_BGP);
+    world.forwarding.on_adopted(&vips, &shown.subnet.address, PLAN_PARENT_BGP);
     assert_true(world.adopts_offer(&vips, &shown));
     anchor = &vips_find(&vips, &shown.subnet.address)->advertisement;
     network("lan", WHOLE_LAN);
@@ -654,13 +654,13 @@ static void test_only_nat_in_the_same_route_keeps_a_node_from_giving_way(void **
     line("load-balancer", "lan", "192.0.2.81", NULL);
     deliver(NULL);
     assert_int_equal(get_rank(), OFFER_STANDBY);
-    assert_false(vips_find(&vips, &address)->health->service->closes_missed);
+    assert_false(vips_find(&vips, &address)->plan->node.closes_missed);
 
     line("load-balancer", "lan", "192.0.2.81", BACKENDS "," PORTS);
     deliver(NULL);
     finish_commit(NULL, NULL);
     assert_int_equal(get_rank(), OFFER_PREFERRED);
-    assert_true(vips_find(&vips, &address)->health->service->closes_missed);
+    assert_true(vips_find(&vips, &address)->plan->node.closes_missed);
 }
 
 /* The backends of a repaired link pass their probes one after the other. */
@@ -679,14 +679,14 @@ static void test_a_returning_node_resets_no_connection_at_once(void **state)
     world_probe("10.0.0.2", CHECK_OFFLINE, "Timed out");
     set_unfit(true);
     hear_of_better_node(1, 10);
-    assert_false(vips_find(&vips, &other)->health->service->closes_missed);
+    assert_false(vips_find(&vips, &other)->plan->node.closes_missed);
     set_unfit(false);
     expect(NULL);
     hear_of_better_node(11, 14);
     assert_int_equal(get_rank(), OFFER_PREFERRED);
-    assert_false(vips_find(&vips, &address)->health->service->closes_missed);
+    assert_false(vips_find(&vips, &address)->plan->node.closes_missed);
     hear_of_better_node(15, 15);
-    assert_true(vips_find(&vips, &address)->health->service->closes_missed);
+    assert_true(vips_find(&vips, &address)->plan->node.closes_missed);
 }
 
 /* Its connections survive on the other nodes, and come back when the link is repaired. */
@@ -708,7 +708,7 @@ static void test_a_node_that_is_about_to_give_way_resets_no_connection(void **st
     hear_of_better_node(1, 10);
     assert_int_equal(get_rank(), OFFER_PREFERRED);
     assert_true(vips_find(&vips, &address)->advertisement.missing_backends.is_behind);
-    assert_false(vips_find(&vips, &address)->health->service->closes_missed);
+    assert_false(vips_find(&vips, &address)->plan->node.closes_missed);
 }
 
 static void expect_told(const char *text)

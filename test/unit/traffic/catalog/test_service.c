@@ -1,6 +1,7 @@
 /* Records become services. */
 #include "base/buffer.h"
 #include "test/lib/cmocka_all.h"
+#include "test/unit/traffic/plan_fixture.h"
 #include "traffic/catalog/service_builder.h"
 
 #include <netinet/in.h>
@@ -59,30 +60,30 @@ static void assert_ports(const struct service *service, const char *expected)
 }
 
 /* Returns a copy, so that each test shows that a copy needs nothing of its original. */
-static struct service *make(const struct lbstate_load_balancer *record)
+static const struct service *make(const struct lbstate_load_balancer *record)
 {
-    struct service *service;
-    struct service *copy;
+    const struct service *service;
+    const struct service *copy;
     struct error error;
 
     assert_int_equal(service_from_load_balancer(record, &service, &error), ERROR_NONE);
-    copy = service_copy(service);
+    copy = service_new(service);
     assert_non_null(copy);
-    free(service);
+    service_unref(service);
     return copy;
 }
 
 static void assert_lb(const struct lbstate_load_balancer *record, const char *expected)
 {
-    struct service *service = make(record);
+    const struct service *service = make(record);
 
     assert_ports(service, expected);
-    free(service);
+    service_unref(service);
 }
 
 static void assert_refused(const struct lbstate_load_balancer *record, int code, const char *text)
 {
-    struct service *service = NULL;
+    const struct service *service = NULL;
     struct error error;
 
     assert_int_equal(service_from_load_balancer(record, &service, &error), code);
@@ -129,7 +130,7 @@ static void test_the_same_backend_twice(void **state)
 
 static void test_targets_share_checks(void **state)
 {
-    struct service *service =
+    const struct service *service =
         make(LB(CONFIG({"healthcheck", "on"}),
                 BACKENDS(BACKEND("a", "10.0.0.1", "80"), BACKEND("b", "10.0.0.1", "80")),
                 PORTS(PORT("tcp", "1,3", "a", "b"), PORT("udp", "1", "a"))));
@@ -141,14 +142,15 @@ static void test_targets_share_checks(void **state)
     assert_ptr_equal(service_find_check(service, &key), &service->checks[1]);
     key.last = 81;
     assert_null(service_find_check(service, &key));
-    free(service);
+    service_unref(service);
 }
 
 static void test_settings(void **state)
 {
-    struct service *service = make(LB(CONFIG({"healthcheck", "true"}, {"healthcheck.interval", "0"},
-                                             {"healthcheck.failure_count", "0"}),
-                                      PORTS({.protocol = "tcp", .listen_port = "80"})));
+    const struct service *service =
+        make(LB(CONFIG({"healthcheck", "true"}, {"healthcheck.interval", "0"},
+                       {"healthcheck.failure_count", "0"}),
+                PORTS({.protocol = "tcp", .listen_port = "80"})));
 
     (void)state;
     assert_int_equal(service->settings->interval_ms, 10000);
@@ -158,7 +160,7 @@ static void test_settings(void **state)
     assert_int_equal(service->settings->n_failures, 3);
     assert_null(service->settings->texts[CHECK_HTTP_PATH]);
     assert_false(service->has_affinity || service->source != SOURCE_LISTEN || service->has_default);
-    free(service);
+    service_unref(service);
 
     service = make(LB(CONFIG({"healthcheck.interval", "2"}, {"healthcheck.timeout", "4294967295"},
                              {"healthcheck.success_count", "5"}, {"healthcheck.failure_count", "1"},
@@ -172,12 +174,12 @@ static void test_settings(void **state)
     assert_int_equal(service->settings->n_failures, 1);
     assert_string_equal(service->settings->texts[CHECK_HTTP_PATH], "/up");
     assert_true(service->has_affinity && service->source == SOURCE_CLIENT);
-    free(service);
+    service_unref(service);
 }
 
 static void test_ports_have_their_own_checks(void **state)
 {
-    struct service *service =
+    const struct service *service =
         make(LB(CONFIG({"healthcheck", "true"}, {"healthcheck.http_path", "/primary"},
                        {"healthcheck.tls_ca", "PEM"}, {"tcp.3.healthcheck.http_path", "/replica"},
                        {"tcp.3.healthcheck.initial", "offline"}, {"tcp.3.healthcheck.port", "8008"},
@@ -206,16 +208,14 @@ static void test_ports_have_their_own_checks(void **state)
     assert_false(service_check_of(service, general)->is_elsewhere);
     assert_true(service_check_of(service, own)->is_elsewhere);
 
-    assert_false(service_target_has_failed(service, general));
-    assert_true(service_target_has_failed(service, own));
-    service->checks[own->check].status = CHECK_ONLINE;
-    assert_false(service_target_has_failed(service, own));
-    free(service);
+    assert_int_equal(plan_condition(PLAN_OF(service), general), CONDITION_UNKNOWN);
+    assert_int_equal(plan_condition(PLAN_OF(service), own), CONDITION_AWAITED);
+    service_unref(service);
 }
 
 static void test_ports_have_their_own_methods(void **state)
 {
-    struct service *service =
+    const struct service *service =
         make(LB(CONFIG({"healthcheck", "true"}, {"traffic.balance", "least-connections"},
                        {"tcp.4.traffic.balance", "single"}, {"tcp.6.traffic.balance", "random"},
                        {"traffic.slow_start", "3600"}, {"traffic.affinity_timeout", "7"}),
@@ -231,12 +231,12 @@ static void test_ports_have_their_own_methods(void **state)
     assert_int_equal(service->slow_start_s, 3600);
     assert_int_equal(service->affinity_timeout_s, 7);
     assert_true(service->has_affinity);
-    free(service);
+    service_unref(service);
 }
 
 static void test_invalid_balancing_keys_count_as_unset(void **state)
 {
-    struct service *service =
+    const struct service *service =
         make(LB(CONFIG({"traffic.balance", "first"}, {"traffic.slow_start", "3601"},
                        {"traffic.affinity_timeout", "-1"}),
                 PORTS({.protocol = "tcp", .listen_port = "80"})));
@@ -246,17 +246,17 @@ static void test_invalid_balancing_keys_count_as_unset(void **state)
     assert_int_equal(service->slow_start_s, 0);
     assert_int_equal(service->affinity_timeout_s, 0);
     assert_false(service->has_affinity);
-    free(service);
+    service_unref(service);
 }
 
 static void test_size_limit(void **state)
 {
-    struct service *service =
+    const struct service *service =
         make(LB(BACKENDS(BACKEND("a", "10.0.0.1", "2-32769")), PORTS(PORT("tcp", "1-32768", "a"))));
 
     (void)state;
     assert_int_equal(service->n_ports, 32768);
-    free(service);
+    service_unref(service);
     assert_refused(
         LB(BACKENDS(BACKEND("a", "10.0.0.1", "2-32770")), PORTS(PORT("tcp", "1-32769", "a"))),
         ERROR_TOO_LARGE, "more than 65536");
@@ -294,7 +294,7 @@ static void test_forward(void **state)
               .snat = true}),
     };
     char address[IP_TEXT_SIZE];
-    struct service *service;
+    const struct service *service;
     struct error error;
 
     (void)state;
@@ -305,7 +305,7 @@ static void test_forward(void **state)
     assert_true(service->has_default && service->source == SOURCE_CLIENT);
     ip_format(&service->default_target, address);
     assert_string_equal(address, "2001:db8::1");
-    free(service);
+    service_unref(service);
 }
 
 static void the_record_decides_the_source_before_its_network(void **state)

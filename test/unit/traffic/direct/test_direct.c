@@ -1,5 +1,6 @@
 /* The elements of direct return, and the interfaces that get its hook. */
 #include "test/lib/cmocka_all.h"
+#include "test/unit/traffic/plan_fixture.h"
 #include "traffic/direct/direct.h"
 #include "traffic/direct/entrances.h"
 #include "traffic/kernel/nat.h"
@@ -11,6 +12,7 @@
 #define N_TARGETS 4
 
 static struct target targets[N_TARGETS];
+static struct target_place places[N_TARGETS];
 static struct service_port port;
 static struct service service;
 static struct elements elements;
@@ -27,8 +29,8 @@ static int make_service(void **state)
 {
     (void)state;
     for (uint8_t i = 0; i < N_TARGETS; i++) {
-        targets[i] = (struct target){
-            .address = {4, {10, 0, 0, i}}, .weight = 1, .backend = i, .interface = 2};
+        targets[i] = (struct target){.address = {4, {10, 0, 0, i}}, .weight = 1, .backend = i};
+        places[i] = (struct target_place){.interface = 2};
     }
     port = (struct service_port){.protocol = IPPROTO_TCP,
                                  .first = 80,
@@ -60,7 +62,7 @@ static size_t count_in(const struct elements *all, enum set_id set)
 
 static size_t count(enum set_id set)
 {
-    service_elements(&service, true, &elements);
+    service_elements(PLAN_OF(&service, .places = places), true, &elements);
     return count_in(&elements, set);
 }
 
@@ -120,10 +122,10 @@ static void only_removed_targets_become_former(void **state)
     struct elements former = {0};
 
     (void)state;
-    targets[3].is_own = true;
-    service_elements(&service, true, &old);
-    targets[0].interface = 0;
-    targets[1].interface = 3;
+    places[3].is_own = true;
+    service_elements(PLAN_OF(&service, .places = places), true, &old);
+    places[0].interface = 0;
+    places[1].interface = 3;
     port.n_targets = 2;
     assert_int_equal(count(SET_DIRECT_AWAY), 1);
     elements_subtract(&old, &elements, &deleted);

@@ -1,4 +1,5 @@
 /* The notes, the sync table, the audit and the removed targets of src/traffic/sync. */
+#include "test/unit/traffic/plan_fixture.h"
 #include "traffic/direct/direct.h"
 #include "traffic/direct/removed_targets.h"
 #include "traffic/flows/counters.h"
@@ -207,7 +208,7 @@ struct bench {
     struct target targets[2];
     struct service_port port;
     struct service service;
-    struct shared_service shared;
+
     struct audited audited;
     bool is_busy[2];
     bool is_behind; /* Another node has later records. */
@@ -228,14 +229,14 @@ static void open_bench(struct bench *bench)
                     .is_direct = true,
                     .ports = &bench->port,
                     .n_ports = 1},
-        .shared = {.service = &bench->service},
-        .audited = {.shared = &bench->shared,
-                    .family = 4,
+
+        .audited = {.family = 4,
                     .address = {192, 0, 2, 80},
                     .is_held = true,
                     .n_backends = 2,
                     .is_busy = bench->is_busy},
     };
+    bench->audited.plan = PLAN_OF(&bench->service);
     sync_table_init(&bench->sync_table, 1, 1);
 }
 
@@ -251,6 +252,7 @@ static uint64_t audit_at(struct bench *bench, int64_t after_s)
     struct audited *services[] = {&bench->audited};
     uint64_t n = 0;
 
+    bench->audited.plan = PLAN_OF(&bench->service);
     audit_close(&bench->audit);
     assert_int_equal(audit_run(&bench->sync_table, services, 1, !bench->is_behind, NOW_S + after_s,
                                &bench->audit, &error),

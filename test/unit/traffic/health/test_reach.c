@@ -37,9 +37,11 @@ static void renew_record(void)
 {
     health_free(facts.health);
     record.version++;
+    service_unref(record.service);
+    record.service = service_new(&service);
     facts.health = health_new(&record, NULL);
     assert_non_null(facts.health);
-    facts.health->on_changed = facts.health->on_outcome = ignore;
+    facts.health->on_changed = ignore;
 }
 
 /* Returns the severity after SECONDS more, or NONE. */
@@ -48,7 +50,10 @@ static int after(unsigned seconds)
     const struct finding *finding;
 
     facts.now_us += seconds * UINT64_C(1000000);
+    facts.plan = plan_make(
+        &(struct plan_inputs){.service = record.service, .conditions = facts.health->conditions});
     reach_update(&reach, &facts, of);
+    plan_unref(facts.plan);
     finding = findings_get(of, FINDING_BACKENDS);
     return finding == NULL ? NONE : (int)finding->severity;
 }
@@ -62,7 +67,7 @@ static void store(const char *reason_a, const char *reason_b)
         stored_targets[i] = (struct stored_target){.check = checks[i],
                                                    .cause = (uint8_t)probe_cause_parse(reasons[i]),
                                                    .reason = reasons[i]};
-        stored_targets[i].check.status = *reasons[i] == '\0' ? CHECK_ONLINE : CHECK_OFFLINE;
+        stored_targets[i].status = *reasons[i] == '\0' ? CHECK_ONLINE : CHECK_OFFLINE;
     }
     stored = (struct stored_health){.targets = stored_targets, .n_targets = 2};
     record.health = &stored;
@@ -122,7 +127,7 @@ static int set_up(void **state)
                                .n_checks = 2,
                                .settings = &settings,
                                .n_settings = 1};
-    record = (struct catalog_record){.service = &service};
+    record = (struct catalog_record){0};
     facts = (struct reach_facts){.record = &record, .parent = "", .now_us = 1};
     reach = (struct reach){.service_routes.on_changed = ignore};
     host = findings_new(NULL, NULL);
@@ -137,6 +142,7 @@ static int tear_down(void **state)
     (void)state;
     reach_stop(&reach);
     health_free(facts.health);
+    service_unref(record.service);
     findings_free(of);
     findings_free(host);
     prober_close(facts.prober, ignore, NULL);
@@ -165,8 +171,8 @@ static void a_slow_target_of_another_port_keeps_no_holder_fit(void **state)
     hold();
     probe(DOWN, "");
     store(DOWN, "");
-    facts.health->service->checks[1].is_too_slow = true;
-    stored_targets[1].check.is_too_slow = true;
+    facts.health->is_too_slow[1] = true;
+    stored_targets[1].is_too_slow = true;
     assert_int_equal(after(0), NONE);
     assert_int_equal(after(1), FINDING_UNFIT);
 }
@@ -345,10 +351,10 @@ static void another_node_outwaits_a_holder_with_a_stretched_interval(void **stat
     lan.interval_ms = 2000;
     lan.has_default_interval = true;
     service.settings = &lan;
+    renew_record();
     store("refused", "refused");
     assert_int_equal(after(0), FINDING_UNFIT);
     assert_true(world.recovery_ms > CHECK_OVN_INTERVAL_MS);
-    service.settings = &settings;
 }
 
 static void another_role_makes_no_node_unfit(void **state)

@@ -1,5 +1,6 @@
 /* When the second try starts its quick probes, on simulated time. Each address has one port. */
 #include "test/lib/cmocka_all.h"
+#include "test/unit/traffic/plan_fixture.h"
 #include "traffic/core/vips.h"
 #include "traffic/health/second_try.h"
 #include "traffic/health/waiting_targets.h"
@@ -18,7 +19,7 @@ enum conduct { ACCEPTS, REFUSES, DROPS };
 struct probe_once {
     enum conduct conduct;
     bool is_waiting; /* Its clients wait. */
-    enum target_symptom verdict;
+    enum target_condition verdict;
     unsigned n_probes;
 
     struct probe_once_options options; /* DONE is NULL while none runs. */
@@ -29,6 +30,7 @@ struct probe_once {
 struct balancer {
     struct vip vip;
     struct health health;
+    uint64_t tenant; /* For make_balancer(). */
     struct service service;
     struct service_port port;
     struct target targets[N_TARGETS_MAX];
@@ -115,7 +117,7 @@ void __wrap_health_set_verdict(struct health *health, size_t check, enum quick_p
                                bool blames_listen)
 {
     assert_false(blames_listen);
-    ((struct balancer *)health->data)->backends[check].verdict = quick_probe_symptom(verdict);
+    ((struct balancer *)health->data)->backends[check].verdict = quick_probe_condition(verdict);
 }
 
 uint32_t __wrap_health_get_connect_ms(const struct health *health, size_t check)
@@ -130,14 +132,14 @@ static struct probe_once *make_balancer(uint8_t number, size_t n_targets)
 {
     static struct check_settings settings;
     struct balancer *lb = &balancers[number];
+    const struct plan *plan;
 
     for (uint32_t i = 0; i < n_targets; i++) {
         const struct ip address = {4, {10, number, (uint8_t)(i >> 8), (uint8_t)i}};
 
         lb->targets[i] =
             (struct target){.state = TARGET_ACTIVE, .address = address, .weight = 1, .check = i};
-        lb->checks[i] = (struct service_check){
-            .address = address, .status = CHECK_ONLINE, .has_second_try = true};
+        lb->checks[i] = (struct service_check){.address = address, .has_second_try = true};
     }
     lb->port = (struct service_port){.protocol = IPPROTO_TCP,
                                      .first = 80,
@@ -149,9 +151,15 @@ static struct probe_once *make_balancer(uint8_t number, size_t n_targets)
                                    .n_ports = 1,
                                    .checks = lb->checks,
                                    .n_checks = n_targets,
-                                   .settings = &settings};
-    lb->health = (struct health){.service = &lb->service, .prober = (void *)&loop, .data = lb};
-    lb->vip = (struct vip){.vips = &vips, .health = &lb->health};
+                                   .settings = &settings,
+                                   .n_settings = 1,
+                                   .tenant = lb->tenant};
+    plan = plan_ref(PLAN_OF(&lb->service));
+    lb->health = (struct health){.service = plan->service,
+                                 .conditions = plan->conditions,
+                                 .prober = (void *)&loop,
+                                 .data = lb};
+    lb->vip = (struct vip){.vips = &vips, .health = &lb->health, .plan = plan};
     hash_table_add(&vips.table, &lb->vip.entry, &lb->service.address, sizeof(struct ip));
     return lb->backends;
 }
@@ -202,7 +210,7 @@ static void behave(struct probe_once *backend, enum conduct conduct)
 }
 
 /* Returns the time until BACKEND has VERDICT. */
-static uint64_t await_verdict(const struct probe_once *backend, enum target_symptom verdict)
+static uint64_t await_verdict(const struct probe_once *backend, enum target_condition verdict)
 {
     const uint64_t start_ms = now_ms;
 
@@ -231,6 +239,7 @@ static int tear_down(void **state)
     (void)state;
     for (size_t i = 0; i < N_BALANCERS; i++) {
         second_try_forget(&balancers[i].vip);
+        plan_unref(balancers[i].vip.plan);
     }
     second_try_close(vips.second_try);
     hash_table_close(&vips.table);
@@ -258,7 +267,7 @@ static void an_address_has_a_limit_of_suspects(void **state)
     run_for(5000);
     for (size_t i = 0; i < N_TARGETS_MAX; i++) {
         n_probed += many_targets[i].n_probes > 0;
-        n_silent += many_targets[i].verdict == SYMPTOM_SILENT;
+        n_silent += condition_is_silent(many_targets[i].verdict);
     }
     assert_int_equal(n_probed, SECOND_TRY_SUSPECTS_MAX);
     assert_int_equal(n_silent, SECOND_TRY_SUSPECTS_MAX);
@@ -272,9 +281,9 @@ static void expect_no_delay_beside_many_targets(void)
     connect_ms = 200;
     while (now_ms < 10000) {
         behave(other, REFUSES);
-        assert_in_range(await_verdict(other, SYMPTOM_REFUSING), 0, TICK_MS + connect_ms);
+        assert_in_range(await_verdict(other, CONDITION_REFUSING), 0, TICK_MS + connect_ms);
         behave(other, ACCEPTS);
-        assert_in_range(await_verdict(other, SYMPTOM_NONE), 0, 500 + 2 * TICK_MS + connect_ms);
+        assert_in_range(await_verdict(other, CONDITION_UNKNOWN), 0, 500 + 2 * TICK_MS + connect_ms);
         run_for(500 + TICK_MS);
     }
 }
@@ -291,8 +300,8 @@ static void many_addresses_of_a_tenant_delay_no_other_address(void **state)
 {
     (void)state;
     for (uint8_t number = 2; number < N_BALANCERS; number++) {
+        balancers[number].tenant = 1;
         make_silent_many_targets(number, 16);
-        balancers[number].service.tenant = 1;
     }
     expect_no_delay_beside_many_targets();
 }
@@ -312,9 +321,10 @@ static void a_rolling_restart_always_leaves_a_target(void **state)
         behave(stopped, REFUSES);
         while (now_ms < end_ms) {
             step();
-            assert_true(stopped->verdict == SYMPTOM_NONE || back->verdict == SYMPTOM_NONE);
+            assert_true(stopped->verdict == CONDITION_UNKNOWN ||
+                        back->verdict == CONDITION_UNKNOWN);
         }
-        assert_int_equal(stopped->verdict, SYMPTOM_REFUSING);
+        assert_int_equal(stopped->verdict, CONDITION_REFUSING);
     }
 }
 
@@ -328,7 +338,7 @@ static void all_dead_targets_are_known_before_the_second_syn(void **state)
     all[1].conduct = all[2].conduct = REFUSES;
     run_for(900);
     for (size_t i = 0; i < 3; i++) {
-        assert_int_equal(all[i].verdict, SYMPTOM_REFUSING);
+        assert_int_equal(all[i].verdict, CONDITION_REFUSING);
     }
 }
 

@@ -1,6 +1,7 @@
 /* The forwarding module against the kernel: real connections through its rules. */
 #include "test/lib/cmocka_all.h"
 #include "test/unit/traffic/forwarding_fixture.h"
+#include "test/unit/traffic/plan_fixture.h"
 #include "traffic/flows/counters.h"
 #include "traffic/host/host_commands.h"
 
@@ -19,13 +20,23 @@ struct web {
     struct service_port ports[2];
     struct target targets[3];
     struct service_check checks[3];
+    uint8_t conditions[3];
+    struct node_facts node;
 };
+
+static const struct plan *plan_web(const struct web *web)
+{
+    return PLAN_OF(&web->service, .version = 1, .conditions = web->conditions, .node = web->node);
+}
 
 static void web_init(struct web *web)
 {
     *web = (struct web){
-        .service = {lan_address(LISTEN_ADDRESS), .ports = web->ports, .n_ports = 2,
-                    .checks = web->checks, .n_checks = 3},
+        .service = {.address = lan_address(LISTEN_ADDRESS),
+                    .ports = web->ports,
+                    .n_ports = 2,
+                    .checks = web->checks,
+                    .n_checks = 3},
         .ports = {{.protocol = IPPROTO_TCP,
                    .first = 80,
                    .last = 80,
@@ -51,7 +62,7 @@ static void web_init(struct web *web)
 static void web_serve(struct web *web)
 {
     web_init(web);
-    fixture_serve(&web->service);
+    fixture_serve(plan_web(web));
 }
 
 /* Connects, and closes again. */
@@ -157,8 +168,8 @@ static void connections_are_balanced_by_weight(void **state)
     (void)state;
     web_init(&web);
     web.targets[1].weight = 4;
-    web.checks[2].status = CHECK_OFFLINE;
-    fixture_serve(&web.service);
+    web.conditions[2] = CONDITION_OFFLINE;
+    fixture_serve(plan_web(&web));
     for (int i = 0; i < 300; i++) {
         struct connection connection = i % 2 == 0 ? try(CLIENTS, 0, 80) : try_udp(80);
 
@@ -190,7 +201,7 @@ static void ranges_and_the_default_target_keep_the_port(void **state)
                                          .last = 65535,
                                          .targets = &web.targets[1],
                                          .n_targets = 1};
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     assert_int_equal(try(CLIENTS, 0, SERVER_PORT).target, SERVER_A);
     assert_int_equal(try(CLIENTS, 0, SERVER_PORT + 1).target, SERVER_C);
     assert_int_equal(try(CLIENTS, 0, SERVER_PORT + 1).port, SERVER_PORT + 1);
@@ -218,10 +229,10 @@ static void a_held_address_answers_ping_and_refuses_the_rest(void **state)
     assert_int_equal(try(CLIENTS, 0, 80).error, 0);
     assert_counts(1, 0);
 
-    web.checks[0].status = CHECK_OFFLINE;
+    web.conditions[0] = CONDITION_OFFLINE;
     web.targets[1].state = TARGET_DRAIN;
     web.targets[2].state = TARGET_OFF;
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     assert_int_equal(try(CLIENTS, 0, 80).error, ECONNREFUSED);
     assert_int_equal(try_udp(80).error, ECONNREFUSED);
     assert_counts(1, 2);
@@ -234,13 +245,13 @@ static void backends_and_the_node_can_be_clients(void **state)
     (void)state;
     web_init(&web);
     web.ports[0].n_targets = 1;
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     assert_int_equal(try(SERVERS, SERVER_A, 80).target, SERVER_A);
     assert_int_equal(try(SERVERS, SERVER_B, 80).target, SERVER_A);
     assert_int_equal(try(NODE, 0, 80).source, LISTEN_ADDRESS);
 
     web.targets[0].address = lan_address(NODE_ADDRESS);
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     assert_int_equal(try(CLIENTS, 0, 80).target, NODE_ADDRESS);
     assert_int_equal(try(CLIENTS, 0, 80).source, LISTEN_ADDRESS);
     assert_int_equal(try(NODE, 0, 80).target, NODE_ADDRESS);
@@ -254,7 +265,7 @@ static void a_backend_can_see_the_source(void **state)
     web_init(&web);
     web.service.source = SOURCE_CLIENT;
     web.ports[0].n_targets = 1;
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     assert_int_equal(try(CLIENTS, ROUTED_CLIENT, 80).source, ROUTED_CLIENT);
     assert_int_equal(try(NODE, 0, 80).source, NODE_ADDRESS);
     assert_int_equal(try(SERVERS, SERVER_A, 80).source, LISTEN_ADDRESS);
@@ -270,7 +281,7 @@ static void affinity_survives_a_new_table_and_a_failure(void **state)
     (void)state;
     web_init(&web);
     web.service.has_affinity = true;
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     for (int i = 0; i < N_CLIENTS; i++) {
         targets[i] = try(CLIENTS, FIRST_CLIENT + i, 80).target;
         seen |= 1U << (targets[i] - SERVER_A);
@@ -279,8 +290,8 @@ static void affinity_survives_a_new_table_and_a_failure(void **state)
 
     assert_int_equal(host_clean_up(&error), ERROR_NONE);
     fixture_restart();
-    web.checks[0].status = CHECK_OFFLINE;
-    fixture_serve(&web.service);
+    web.conditions[0] = CONDITION_OFFLINE;
+    fixture_serve(plan_web(&web));
     for (int i = 0; i < N_CLIENTS; i++) {
         int target = try(CLIENTS, FIRST_CLIENT + i, 80).target;
 
@@ -304,14 +315,14 @@ static void a_udp_socket_follows_the_changes(void **state)
     first = lan_exchange(fd).target;
     assert_in_range(first, SERVER_A, SERVER_C);
 
-    web.checks[first - SERVER_A].status = CHECK_OFFLINE;
-    fixture_serve(&web.service);
+    web.conditions[first - SERVER_A] = CONDITION_OFFLINE;
+    fixture_serve(plan_web(&web));
     fixture_await_sweep();
     assert_int_not_equal(lan_exchange(fd).target, first);
 
     /* The closing sweeper deletes this flow, and may end after the general one. */
     web.service.n_ports = 1;
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     while (lan_exchange(fd).error == 0) {
         fixture_await_sweep();
     }
@@ -322,7 +333,7 @@ static void a_udp_socket_follows_the_changes(void **state)
     forwarding_remove(fixture.forwarding, &web.service.address);
     fixture_await_sweep();
     web.service.n_ports = 0;
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     assert_int_equal(lan_exchange(fd).error, ECONNREFUSED);
     close(fd);
 }
@@ -338,7 +349,7 @@ static void draining_waits_for_open_connections(void **state)
     connection = lan_connect(CLIENTS, 0, 80);
     backend = (size_t)(connection.target - SERVER_A);
     web.targets[backend].state = TARGET_DRAIN;
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     fixture_await_sweep();
     assert_int_equal(fixture.n_drained, 0);
     assert_int_equal(lan_send(connection.client, connection.server), 0);
@@ -352,7 +363,7 @@ static void draining_waits_for_open_connections(void **state)
     }
     assert_int_equal(fixture.drained_backend, backend);
     assert_int_equal(fixture.drained_tag, 1);
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     fixture_await_sweep();
     assert_int_equal(fixture.n_drained, 1);
 }
@@ -367,7 +378,7 @@ static void both_ends_of_a_deleted_flow_are_reset(void **state)
     web_serve(&web);
     connection = lan_connect(CLIENTS, 0, 80);
     web.targets[connection.target - SERVER_A].state = TARGET_OFF;
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     while (fixture.n_drained == 0) {
         fixture_step();
     }
@@ -420,7 +431,7 @@ static void invalid_segments_cause_no_reset(void **state)
         struct connection connection;
 
         web.service.source = i == 1 ? SOURCE_CLIENT : SOURCE_LISTEN;
-        fixture_serve(&web.service);
+        fixture_serve(plan_web(&web));
         connection = lan_connect(CLIENTS, ROUTED_CLIENT, 80);
         for (int j = 0; j < 2; j++) {
             inject(CLIENTS, connection.client, j == 0 ? 0x10 : 0x13);
@@ -447,7 +458,7 @@ static void clients_with_the_same_port_dont_collide(void **state)
     (void)state;
     web_init(&web);
     web.ports[0].n_targets = 1;
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     for (int i = 0; i < N_CLIENTS; i++) {
         fds[i] = lan_socket(CLIENTS, SOCK_STREAM, 0, FIRST_CLIENT + i, 20000);
         assert_int_equal(lan_connect_socket(fds[i], LISTEN_ADDRESS, 80), 0);
@@ -498,7 +509,7 @@ static void many_services_load_in_parts(void **state)
     for (int i = 1; i <= 1000; i++) {
         web.service.address.bytes[8] = (uint8_t)(i >> 8);
         web.service.address.bytes[9] = (uint8_t)i;
-        forwarding_set(fixture.forwarding, &web.service, 1);
+        forwarding_set(fixture.forwarding, plan_web(&web));
     }
     web_serve(&web);
     assert_int_equal(try(CLIENTS, 0, 80).error, 0);
@@ -525,10 +536,10 @@ static void the_translation_of_many_direct_services_follows(void **state)
     for (int i = 1; i <= 1000; i++) {
         web.service.address.bytes[8] = (uint8_t)(i >> 8);
         web.service.address.bytes[9] = (uint8_t)i;
-        forwarding_set(fixture.forwarding, &web.service, 1);
+        forwarding_set(fixture.forwarding, plan_web(&web));
     }
     web.service.address = lan_address(LISTEN_ADDRESS);
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     while (read_sums().n_elements[SET_SENT_PORTS] < 3003) {
     }
     assert_int_equal(try(CLIENTS, 0, 80).source, NODE_ADDRESS); /* No interface has a hook. */
@@ -546,14 +557,14 @@ static void a_restart_keeps_flows_and_counters(void **state)
     web_serve(&web);
     web_init(&other);
     other.service.address = lan_address(LISTEN_ADDRESS + 1);
-    fixture_serve(&other.service);
+    fixture_serve(plan_web(&other));
     connection = lan_connect(CLIENTS, 0, 80);
     target = lan_exchange(fd).target;
 
     fixture_restart();
     assert_int_equal(fixture.n_adopted, 2);
     assert_int_equal(try(CLIENTS, 0, 80).error, 0);
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     fixture_await_sweep();
     assert_int_equal(lan_send(connection.server, connection.client), 0);
     assert_int_equal(lan_exchange(fd).target, target);
@@ -571,7 +582,7 @@ static void a_restart_keeps_flows_and_counters(void **state)
 static void a_floating_address_keeps_the_flows_of_other_programs(void **state)
 {
     const struct ip address = lan_address(LISTEN_ADDRESS);
-    struct service *service =
+    const struct service *service =
         service_from_floating(&address, &(struct client_ports){{{IPPROTO_TCP, 80}}, 1}, false);
     int fd = open_udp(53);
 
@@ -580,12 +591,12 @@ static void a_floating_address_keeps_the_flows_of_other_programs(void **state)
     assert_int_equal(lan_exchange(fd).target, SERVER_A);
     assert_true(lan_run(NODE, PUBLISH_PORT("192.0.2.12")));
 
-    forwarding_set(fixture.forwarding, service, 1);
+    forwarding_set(fixture.forwarding, PLAN_OF(service, .version = 1));
     fixture_commit();
     fixture_await_sweep();
     assert_int_equal(lan_exchange(fd).target, SERVER_A);
     assert_true(lan_run(NODE, "nft delete table ip other"));
-    free(service);
+    service_unref(service);
     close(fd);
 }
 
@@ -598,8 +609,8 @@ static void set_local_service(void)
 
     web_init(&web);
     web.service.address = lan_address(LISTEN_ADDRESS + 1);
-    web.service.is_direct = web.service.is_local = true;
-    forwarding_set(fixture.forwarding, &web.service, 1);
+    web.service.is_direct = web.node.is_local = true;
+    forwarding_set(fixture.forwarding, plan_web(&web));
 }
 
 /* A socket would keep the bit for its life. */
@@ -632,7 +643,7 @@ static void the_table_is_repaired(void **state)
     web.service.source = SOURCE_CLIENT;
     web.service.is_bgp = true;
     set_local_service();
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     assert_true(lan_run(NODE, SETS_MARK " && nft list ruleset | grep -q 'maxseg size set'"));
     for (size_t i = 0; i < sizeof(damages) / sizeof(damages[0]); i++) {
         assert_true(lan_run(NODE, damages[i]));
@@ -658,7 +669,7 @@ static void in_a_long_fight_no_rebuild_waits_for_a_tick(void **state)
 
     (void)state;
     web_init(&web);
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     for (int n_ticks = 0; n_ticks < 6; n_ticks++) {
         uv_walk(&fixture.loop, tick, fixture.forwarding);
         assert_false(forwarding_keeps_losing_rules(fixture.forwarding));
@@ -683,7 +694,7 @@ static void a_reload_counts_once_if_its_rebuild_ends_in_the_next_tick(void **sta
 
     (void)state;
     web_init(&web);
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     for (int n_reloads = 0; n_reloads < 5; n_reloads++) {
         fixture_await_sweep();
         assert_true(lan_run(NODE, "nft flush ruleset"));
@@ -712,7 +723,7 @@ static void the_table_loads_with_many_descriptors(void **state)
         assert_true(fds[i] >= 0);
     }
     web_init(&web);
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     for (size_t i = 0; i < FD_SETSIZE; i++) {
         close(fds[i]);
     }
@@ -730,7 +741,7 @@ static void a_refused_service_stops_no_other(void **state)
     web_init(&other);
     other.service.address = lan_address(LISTEN_ADDRESS + 1);
     other.service.source = SOURCE_CLIENT;
-    forwarding_set(fixture.forwarding, &other.service, 1);
+    forwarding_set(fixture.forwarding, plan_web(&other));
     web_serve(&web);
     assert_string_equal(fixture.refusal, "netfilter: a set is full");
     assert_int_equal(fixture.refused.bytes[3], LISTEN_ADDRESS + 1);
@@ -739,11 +750,11 @@ static void a_refused_service_stops_no_other(void **state)
 
     /* A record that is deleted and made again within one job looks like a change. */
     fixture.refusal[0] = '\0';
-    fixture_serve(&other.service);
+    fixture_serve(plan_web(&other));
     assert_string_equal(fixture.refusal, "netfilter: a set is full");
 
     other.service.source = SOURCE_LISTEN;
-    fixture_serve(&other.service);
+    fixture_serve(plan_web(&other));
     assert_string_equal(fixture.refusal, "");
 }
 
@@ -792,7 +803,7 @@ static void the_clean_up_removes_table_and_flows(void **state)
     assert_true(lan_run(NODE, "test -z \"$(nft list ruleset)\""));
     /* A flow that was left would go on in the new table. */
     web.service.n_ports = 0;
-    fixture_serve(&web.service);
+    fixture_serve(plan_web(&web));
     assert_int_equal(lan_exchange(fd).error, ECONNREFUSED);
     close(fd);
 }

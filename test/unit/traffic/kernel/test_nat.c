@@ -1,6 +1,7 @@
 /* The elements and flows that a service should have in the kernel. */
 #include "rules/keys/idle_timeout.h"
 #include "test/lib/cmocka_all.h"
+#include "test/unit/traffic/plan_fixture.h"
 #include "traffic/balance/slots.h"
 #include "traffic/flows/drain_probes.h"
 #include "traffic/flows/timeouts.h"
@@ -16,6 +17,7 @@
 
 static struct target targets[N_TARGETS_MAX];
 static struct service_check checks[N_TARGETS_MAX];
+static uint8_t conditions[N_TARGETS_MAX];
 static struct service_port ports[2];
 static struct service service;
 static struct elements elements;
@@ -30,22 +32,30 @@ static void make_service(size_t n_targets)
 {
     for (uint32_t i = 0; i < n_targets; i++) {
         targets[i] = (struct target){address(i), 8080, 1, TARGET_ACTIVE, i, i, .is_backup = false};
-        checks[i].status = CHECK_UNKNOWN;
+        conditions[i] = CONDITION_UNKNOWN;
     }
     ports[0] = (struct service_port){.protocol = IPPROTO_TCP,
                                      .first = 80,
                                      .last = 80,
                                      .targets = targets,
                                      .n_targets = n_targets};
-    service = (struct service){address(5000), .ports = ports, .n_ports = 1, .checks = checks,
+    service = (struct service){.address = address(5000),
+                               .ports = ports,
+                               .n_ports = 1,
+                               .checks = checks,
                                .n_checks = n_targets};
+}
+
+static const struct plan *plan(void)
+{
+    return PLAN_OF(&service, .conditions = conditions);
 }
 
 static size_t count(enum set_id set)
 {
     size_t n = 0;
 
-    service_elements(&service, true, &elements);
+    service_elements(plan(), true, &elements);
     assert_false(elements_failed(&elements));
     for (size_t i = 0; i < elements_count(&elements); i++) {
         n += elements_at(&elements, i)->set == set;
@@ -56,9 +66,12 @@ static size_t count(enum set_id set)
 /* Returns the number of slots of the first port. */
 static uint32_t fill(uint32_t *out_targets)
 {
-    struct picker picker = picker_get(slots_choose_picker(&service, ports, SLOTS_MAX));
+    struct spread spread = slots_spread(plan(), ports);
+    struct picker picker;
 
-    slots_fill(&service, ports, picker, out_targets);
+    spread.max_slots = SLOTS_MAX;
+    picker = picker_get(slots_choose_picker(&spread));
+    slots_fill(&spread, picker, out_targets);
     return picker.n_slots;
 }
 
@@ -97,12 +110,12 @@ static void a_plain_service_has_few_elements(void **state)
 
     (void)state;
     make_service(3);
-    checks[1].status = CHECK_OFFLINE;
+    conditions[1] = CONDITION_OFFLINE;
     targets[2].port = 0;
-    service_elements(&service, true, &elements);
+    service_elements(plan(), true, &elements);
     assert_int_equal(elements.buffer.size, sizeof(expected));
     assert_memory_equal(elements.buffer.data, expected, sizeof(expected));
-    service_elements(&service, false, &elements);
+    service_elements(plan(), false, &elements);
     assert_int_equal(elements_count(&elements), 12);
     service_elements(NULL, true, &elements);
     assert_int_equal(elements_count(&elements), 0);
@@ -112,7 +125,7 @@ static bool is_unchecked(bool is_held)
 {
     bool is_found = false;
 
-    service_elements(&service, is_held, &elements);
+    service_elements(plan(), is_held, &elements);
     for (size_t i = 0; i < elements_count(&elements); i++) {
         is_found |= elements_at(&elements, i)->set == SET_UNCHECKED;
     }
@@ -198,7 +211,7 @@ static void the_slots_of_a_service_are_limited(void **state)
     }
     service.ports = many;
     service.n_ports = SERVICE_TARGETS_MAX / 2;
-    assert_int_equal(count(SET_TCP_TARGETS), NAT_SLOTS_MAX);
+    assert_int_equal(count(SET_TCP_TARGETS), 4 * SERVICE_TARGETS_MAX);
 }
 
 static void affinity_moves_only_the_clients_of_a_failed_target(void **state)
@@ -213,7 +226,7 @@ static void affinity_moves_only_the_clients_of_a_failed_target(void **state)
     targets[8].weight = 8;
     for (uint32_t failed = 3; failed < 7; failed++) {
         assert_int_equal(fill(before), 1024);
-        checks[failed].status = CHECK_OFFLINE;
+        conditions[failed] = CONDITION_OFFLINE;
         assert_int_equal(fill(after), 1024);
         for (size_t i = 0; i < 1024; i++) {
             assert_true(before[i] == failed ? after[i] != failed : after[i] == before[i]);
@@ -330,7 +343,7 @@ static bool keeps(uint8_t protocol, size_t target, uint16_t target_port, bool *b
 {
     struct flow flow = make_flow(protocol, target, target_port);
 
-    return nat_keeps_flow(&service, &flow, busy);
+    return nat_keeps_flow(plan(), &flow, busy);
 }
 
 static void flows_go_on_or_end(void **state)
@@ -345,14 +358,14 @@ static void flows_go_on_or_end(void **state)
     service.n_ports = 2;
     targets[1].state = TARGET_DRAIN;
     targets[2].state = TARGET_OFF;
-    checks[3].status = CHECK_OFFLINE;
+    conditions[3] = CONDITION_OFFLINE;
     assert_int_equal(nat_count_backends(&service), 3);
     for (size_t i = 0; i < 5; i++) {
         assert_int_equal(keeps(IPPROTO_TCP, i, 8080, busy), i != 2);
         assert_int_equal(keeps(IPPROTO_UDP, i, 8080, busy), i < 2);
         flow = make_flow(IPPROTO_TCP, i, 8080);
         flow.is_opening = true;
-        assert_int_equal(nat_keeps_flow(&service, &flow, busy), i < 2);
+        assert_int_equal(nat_keeps_flow(plan(), &flow, busy), i < 2);
     }
     assert_memory_equal(busy, ((bool[]){false, true, false}), sizeof(busy));
     assert_false(keeps(IPPROTO_UDP, 0, 8081, busy));
@@ -364,13 +377,13 @@ static void flows_go_on_or_end(void **state)
     busy[1] = false;
     flow = make_flow(IPPROTO_TCP, 1, 8080);
     flow.is_open = false;
-    assert_true(nat_keeps_flow(&service, &flow, busy));
+    assert_true(nat_keeps_flow(plan(), &flow, busy));
     assert_false(busy[1]);
     assert_true(nat_keeps_flow(NULL, &flow, busy));
     flow.protocol = IPPROTO_UDP;
     assert_false(nat_keeps_flow(NULL, &flow, busy));
     flow.is_translated = false;
-    assert_false(nat_keeps_flow(&service, &flow, busy));
+    assert_false(nat_keeps_flow(plan(), &flow, busy));
     assert_true(nat_keeps_flow(NULL, &flow, busy));
 
     service.n_ports = 0;
@@ -547,25 +560,23 @@ static void each_timeout_object_is_declared_once(void **state)
 
 static void only_a_lost_target_needs_a_sweep(void **state)
 {
-    struct service *before;
+    const struct plan *before;
 
     (void)state;
     make_service(3);
-    checks[2].status = CHECK_OFFLINE;
-    before = service_copy(&service);
-    assert_non_null(before);
+    conditions[2] = CONDITION_OFFLINE;
+    before = plan();
     make_service(4);
     targets[0].weight = 5;
-    assert_false(nat_loses_target(before, &service));
+    assert_false(nat_loses_target(before, plan()));
     ports[0].n_targets = 2;
-    assert_false(nat_loses_target(before, &service));
-    checks[1].status = CHECK_OFFLINE;
-    assert_true(nat_loses_target(before, &service));
+    assert_false(nat_loses_target(before, plan()));
+    conditions[1] = CONDITION_OFFLINE;
+    assert_true(nat_loses_target(before, plan()));
     make_service(1);
-    assert_true(nat_loses_target(before, &service));
+    assert_true(nat_loses_target(before, plan()));
     service.n_ports = 0;
-    assert_true(nat_loses_target(before, &service));
-    free(before);
+    assert_true(nat_loses_target(before, plan()));
 }
 
 static void a_host_is_usable_only_with_all_its_ports(void **state)
@@ -592,32 +603,30 @@ static void backups_change_nothing_until_they_are_used(void **state)
 {
     struct elements without = {0};
     struct elements lacking = {0};
-    struct service *before;
+    const struct plan *before;
 
     (void)state;
     make_service(2);
     service.has_affinity = true;
-    service_elements(&service, true, &without);
+    service_elements(plan(), true, &without);
     make_service(4);
     service.has_affinity = true;
     targets[2].is_backup = true;
     targets[3].is_backup = true;
-    service_elements(&service, true, &elements);
+    service_elements(plan(), true, &elements);
     elements_subtract(&without, &elements, &lacking);
     assert_int_equal(elements_count(&lacking), 0);
     elements_close(&without);
     elements_close(&lacking);
 
     service.has_affinity = false;
-    checks[0].status = CHECK_OFFLINE;
+    conditions[0] = CONDITION_OFFLINE;
     assert_int_equal(count(SET_TCP_TARGETS), 1);
     targets[1].state = TARGET_DRAIN;
     assert_int_equal(count(SET_TCP_TARGETS), 2);
-    before = service_copy(&service);
-    assert_non_null(before);
-    checks[0].status = CHECK_ONLINE;
-    assert_true(nat_loses_target(before, &service));
-    free(before);
+    before = plan();
+    conditions[0] = CONDITION_ONLINE;
+    assert_true(nat_loses_target(before, plan()));
 }
 
 static void close_offline_ends_more_flows(void **state)
@@ -626,7 +635,7 @@ static void close_offline_ends_more_flows(void **state)
 
     (void)state;
     make_service(3);
-    checks[0].status = CHECK_OFFLINE;
+    conditions[0] = CONDITION_OFFLINE;
     targets[2].is_backup = true;
     for (size_t i = 0; i < 3; i++) {
         service.closes_offline = false;
@@ -735,9 +744,9 @@ static void an_unanswered_flow_ends_with_its_source(void **state)
         };
 
         service.source = cases[i].wanted;
-        assert_true(nat_keeps_flow(&service, &flow, NULL));
+        assert_true(nat_keeps_flow(plan(), &flow, NULL));
         flow.is_unanswered = true;
-        assert_int_equal(nat_keeps_flow(&service, &flow, NULL), cases[i].stays);
+        assert_int_equal(nat_keeps_flow(plan(), &flow, NULL), cases[i].stays);
     }
 }
 
@@ -757,7 +766,7 @@ static void change_at_random(void)
     target->weight = (uint16_t)(1 + draw(draw(8) == 0 ? 100 : 3));
     target->state = draw(3) == 0 ? (enum target_state)draw(3) : TARGET_ACTIVE;
     target->port = (uint16_t)draw(2);
-    checks[draw(6)].status = (enum check_status)draw(3);
+    conditions[draw(6)] = (uint8_t)draw(CONDITION_OFFLINE + 1);
     port->n_targets = 1 + draw(6);
     if (draw(4) == 0) {
         port->first = (uint16_t)(250 + draw(10));
@@ -805,7 +814,7 @@ static void differences_lead_to_the_wanted_state(void **state)
         struct elements swapped = old;
 
         change_at_random();
-        service_elements(draw(20) == 0 ? NULL : &service, draw(2) == 0, &elements);
+        service_elements(draw(20) == 0 ? NULL : plan(), draw(2) == 0, &elements);
         elements_subtract(&old, &elements, &difference);
         for (size_t i = 0; i < elements_count(&difference); i++) {
             size_t place = find_key(&kernel, elements_at(&difference, i));

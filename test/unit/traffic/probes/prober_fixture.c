@@ -45,12 +45,12 @@ void on_change(struct probe_subscriber *subscriber, const char *reason)
 struct check *add_known(struct ip address, uint8_t protocol, unsigned port,
                         const struct check_settings *settings, enum check_status status)
 {
-    const struct service_check target = TARGET(address, protocol, (uint16_t)port, status);
+    const struct service_check target = TARGET(address, protocol, (uint16_t)port);
     struct check *check = &checks[n_checks++];
 
     *check =
         (struct check){.subscriber = {.data = check, .on_change = on_change}, .status = status};
-    prober_add(prober, &check->subscriber, &target, settings);
+    prober_add(prober, &check->subscriber, &target, status, settings);
     assert_int_equal(check->n_changes, 0);
     return check;
 }

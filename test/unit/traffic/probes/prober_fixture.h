@@ -19,10 +19,9 @@
         .n_failures = __VA_ARGS__                                                                  \
     }
 #define PATH(TEXT) .texts[CHECK_HTTP_PATH] = (TEXT)
-#define TARGET(ADDRESS, PROTOCOL, PORT, STATUS)                                                    \
+#define TARGET(ADDRESS, PROTOCOL, PORT)                                                            \
     {                                                                                              \
-        .address = (ADDRESS), .protocol = (PROTOCOL), .first = (PORT), .last = (PORT),             \
-        .status = (STATUS)                                                                         \
+        .address = (ADDRESS), .protocol = (PROTOCOL), .first = (PORT), .last = (PORT)              \
     }
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 

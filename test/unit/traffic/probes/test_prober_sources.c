@@ -64,20 +64,19 @@ static void tells_a_missing_way_back_from_a_dead_target(void **state)
 static struct check *add_from(const struct ip *source, uint16_t port,
                               const struct check_settings *settings)
 {
-    const struct service_check target = TARGET(wire_ip(peers[0]), IPPROTO_TCP, port, CHECK_UNKNOWN);
+    const struct service_check target = TARGET(wire_ip(peers[0]), IPPROTO_TCP, port);
     struct check *check = &checks[n_checks++];
 
     *check =
         (struct check){.subscriber = {.data = check, .source = source, .on_change = on_change}};
-    prober_add(prober, &check->subscriber, &target, settings);
+    prober_add(prober, &check->subscriber, &target, CHECK_UNKNOWN, settings);
     return check;
 }
 
 static void counts_late_errors_of_the_control(void **state)
 {
     const struct check_settings settings = SETTINGS(500, 20, 3, 3);
-    const struct service_check target =
-        TARGET(wire_ip("198.18.0.3"), IPPROTO_UDP, PORT_ECHO, CHECK_ONLINE);
+    const struct service_check target = TARGET(wire_ip("198.18.0.3"), IPPROTO_UDP, PORT_ECHO);
     const struct ip source = wire_ip("192.0.2.200");
     struct check *check = &checks[n_checks++];
 
@@ -86,7 +85,7 @@ static void counts_late_errors_of_the_control(void **state)
     wire_do(&node, "echo 100 >/proc/sys/net/ipv4/neigh/eth0/retrans_time_ms");
     *check =
         (struct check){.subscriber = {.data = check, .source = &source, .on_change = on_change}};
-    prober_add(prober, &check->subscriber, &target, &settings);
+    prober_add(prober, &check->subscriber, &target, CHECK_ONLINE, &settings);
     WIRE_WAIT(check->status == CHECK_OFFLINE);
     assert_string_equal(check->reason, "No route to host");
 }

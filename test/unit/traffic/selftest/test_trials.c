@@ -1,4 +1,5 @@
 /* The packets of tries, and when failed tries are a fault. */
+#include "test/unit/traffic/plan_fixture.h"
 #include "traffic/net/checksum.h"
 #include "traffic/net/trial_mark.h"
 #include "traffic/probes/tcp_segment.h"
@@ -218,7 +219,7 @@ static void test_only_the_first_ports_are_tried(void **state)
             (struct service_port){.protocol = IPPROTO_TCP, .targets = &target, .n_targets = 1};
         ports[i].first = ports[i].last = (uint16_t)(80 + i);
     }
-    trial_plan_make(&(struct catalog_record){0}, &service, false, &plan);
+    trial_plan_make(&(struct catalog_record){0}, PLAN_OF(&service), false, &plan);
     assert_int_equal(plan.n_ports, 16);
     assert_non_null(trial_plan_find(&plan, IPPROTO_TCP, 95));
     assert_null(trial_plan_find(&plan, IPPROTO_TCP, 96));

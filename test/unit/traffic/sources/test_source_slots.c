@@ -1,4 +1,5 @@
 /* The elements that spread connections over a source pool. */
+#include "test/unit/traffic/plan_fixture.h"
 #include "traffic/sources/source_slots.h"
 
 #include <setjmp.h>
@@ -20,15 +21,15 @@ struct summary {
 
 static struct summary summarise(enum service_source source, uint16_t used, bool has_affinity)
 {
-    const struct service service = {
-        .address = {.family = 4, .bytes = {192, 0, 2, LISTEN}},
-        .source = source,
-        .has_affinity = has_affinity,
-        .source_pool = {.addresses = addresses, .n = 3, .held = 7, .used = used}};
+    const struct service service = {.address = {.family = 4, .bytes = {192, 0, 2, LISTEN}},
+                                    .source = source,
+                                    .has_affinity = has_affinity,
+                                    .source_pool = {.addresses = addresses, .n = 3}};
     struct elements elements = {0};
     struct summary summary = {0};
 
-    source_slots_add_elements(&service, &elements);
+    source_slots_add_elements(PLAN_OF(&service, .node.source_pool = {.held = 7, .used = used}),
+                              &elements);
     for (size_t i = 0; i < elements_count(&elements); i++) {
         const struct element *element = elements_at(&elements, i);
 

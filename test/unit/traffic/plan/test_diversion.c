@@ -1,6 +1,7 @@
 /* What the quick probes of the second try conclude, and which targets that diverts. */
 #include "test/lib/cmocka_all.h"
-#include "traffic/health/diversion.h"
+#include "test/unit/traffic/plan_fixture.h"
+#include "traffic/plan/diversion.h"
 #include "traffic/health/symptoms.h"
 #include "traffic/kernel/service_elements.h"
 #include "traffic/probes/quick_probe.h"
@@ -12,28 +13,30 @@
 
 static struct target targets[N_TARGETS_MAX];
 static struct service_check checks[N_TARGETS_MAX];
+static uint8_t conditions[N_TARGETS_MAX];
+static bool is_too_slow[N_TARGETS_MAX];
 static struct service_port port;
 static struct service service;
 
 /* A letter is a target: healthy, Late (slow), Silent, Refusing, offline, drained, or a backup. */
 static void make_service(const char *letters)
 {
-    static const char symptoms[] = "hLSR";
+
     size_t n = strlen(letters);
 
     for (uint32_t i = 0; i < n; i++) {
-        const char *symptom = strchr(symptoms, letters[i]);
 
         targets[i] = (struct target){.state = letters[i] == 'd' ? TARGET_DRAIN : TARGET_ACTIVE,
                                      .address = {4, {10, 0, 0, (uint8_t)i}},
                                      .weight = 1,
                                      .check = i,
-                                     .is_backup = letters[i] == 'b',
-                                     .is_diverted = true};
-        checks[i] =
-            (struct service_check){.status = letters[i] == 'o' ? CHECK_OFFLINE : CHECK_ONLINE,
-                                   .symptom = (uint8_t)(symptom == NULL ? 0 : symptom - symptoms),
-                                   .has_second_try = true};
+                                     .is_backup = letters[i] == 'b'};
+        checks[i] = (struct service_check){.has_second_try = true};
+        conditions[i] = letters[i] == 'o'   ? CONDITION_OFFLINE
+                        : letters[i] == 'L' ? CONDITION_SLOW
+                        : letters[i] == 'S' ? CONDITION_SILENT
+                        : letters[i] == 'R' ? CONDITION_REFUSING
+                                            : CONDITION_ONLINE;
     }
     port = (struct service_port){.protocol = IPPROTO_TCP, .targets = targets, .n_targets = n};
     service = (struct service){.address = {4, {10, 0, 1, 1}},
@@ -43,11 +46,14 @@ static void make_service(const char *letters)
                                .n_checks = n};
 }
 
+static const struct plan *plan(void)
+{
+    return PLAN_OF(&service, .conditions = conditions);
+}
+
 static bool helps(void)
 {
-    const struct service_port in_use = service_port_in_use(&service, &port);
-
-    return diversion_helps(&service, &in_use);
+    return diversion_helps(plan(), &port);
 }
 
 static void diverts_only_while_a_better_target_stays(void **state)
@@ -71,14 +77,13 @@ static void diverts_only_while_a_better_target_stays(void **state)
         char diverted[N_TARGETS_MAX + 1] = "";
 
         make_service(cases[i].targets);
-        diversion_apply(&service);
         for (size_t k = 0; k < port.n_targets; k++) {
-            diverted[k] = targets[k].is_diverted ? 'x' : '.';
+            diverted[k] = plan()->targets[k].is_diverted ? 'x' : '.';
         }
         if (strcmp(diverted, cases[i].diverted) != 0 || helps() != cases[i].helps) {
             fail_msg("%s: diverts %s, and helps: %d", cases[i].targets, diverted, helps());
         }
-        assert_int_equal(diversion_is_active(&service), strchr(diverted, 'x') != NULL);
+        assert_int_equal(diversion_is_active(plan()), strchr(diverted, 'x') != NULL);
     }
 }
 
@@ -95,19 +100,18 @@ static void needs_tcp_and_its_key(void **state)
 
 static void only_a_further_diversion_is_a_growth(void **state)
 {
-    struct target earlier_targets[3] = {{.is_diverted = true}};
-    struct service_port earlier_port = {.targets = earlier_targets, .n_targets = 3};
-    const struct service earlier = {.ports = &earlier_port, .n_ports = 1};
+    const struct plan *earlier;
     static const struct {
         const char *targets;
         bool grows;
     } cases[] = {{"Rhh", false}, {"hhh", false}, {"hRh", true}, {"RRh", true}, {"RhhR", true}};
 
     (void)state;
+    make_service("Rhh");
+    earlier = plan();
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         make_service(cases[i].targets);
-        diversion_apply(&service);
-        assert_int_equal(diversion_grows(&earlier, &service), cases[i].grows);
+        assert_int_equal(diversion_grows(earlier, plan()), cases[i].grows);
     }
 }
 
@@ -116,7 +120,7 @@ static size_t count_elements(enum set_id set)
     struct elements elements = {0};
     size_t n = 0;
 
-    service_elements(&service, true, &elements);
+    service_elements(plan(), true, &elements);
     for (size_t i = 0; i < elements_count(&elements); i++) {
         n += elements_at(&elements, i)->set == set;
     }
@@ -129,12 +133,11 @@ static void direct_return_watches_one_port_of_a_range(void **state)
 {
     (void)state;
     make_service("hh");
-    diversion_apply(&service);
     service.is_direct = true;
     port.first = 1000;
     port.last = 2000;
     assert_int_equal(count_elements(SET_DIRECT_RETRIED), 1);
-    checks[1].status = CHECK_OFFLINE;
+    conditions[1] = CONDITION_OFFLINE;
     assert_int_equal(count_elements(SET_DIRECT_RETRIED), 0);
 }
 
@@ -144,11 +147,10 @@ static void a_slow_target_is_named_unless_it_is_listed_as_offline(void **state)
 
     (void)state;
     make_service("Lh");
-    diversion_apply(&service);
-    checks[0].is_too_slow = true;
-    assert_false(symptoms_name_worst(&service, &obstacle));
-    checks[0].is_too_slow = false;
-    assert_true(symptoms_name_worst(&service, &obstacle));
+    is_too_slow[0] = true;
+    assert_false(symptoms_name_worst(plan(), is_too_slow, &obstacle));
+    is_too_slow[0] = false;
+    assert_true(symptoms_name_worst(plan(), is_too_slow, &obstacle));
     assert_int_equal(obstacle.finding.severity, FINDING_WARNING);
     assert_non_null(
         strstr(obstacle.finding.cause, "10.0.0.0 port 0 doesn't answer its checks in time"));
@@ -164,8 +166,7 @@ static void a_failing_target_is_not_named_as_the_only_one(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         make_service(cases[i][0]);
-        diversion_apply(&service);
-        assert_true(symptoms_name_worst(&service, &obstacle));
+        assert_true(symptoms_name_worst(plan(), is_too_slow, &obstacle));
         assert_non_null(strstr(obstacle.finding.cause, cases[i][1]));
     }
 }
@@ -179,9 +180,9 @@ static void an_error_counts_at_once_and_silence_twice(void **state)
         quick_probe_next_state(QUICK_PROBE_ASKED, PROBE_DOWN, CAUSE_REFUSED);
 
     (void)state;
-    assert_int_equal(quick_probe_symptom(once), SYMPTOM_NONE);
-    assert_int_equal(quick_probe_symptom(twice), SYMPTOM_SILENT);
-    assert_int_equal(quick_probe_symptom(refusing), SYMPTOM_REFUSING);
+    assert_int_equal(quick_probe_condition(once), CONDITION_UNKNOWN);
+    assert_int_equal(quick_probe_condition(twice), CONDITION_SILENT);
+    assert_int_equal(quick_probe_condition(refusing), CONDITION_REFUSING);
     assert_int_equal(quick_probe_next_state(twice, PROBE_DOWN, CAUSE_UNREACHABLE), refusing);
     assert_int_equal(quick_probe_next_state(refusing, PROBE_DOWN, CAUSE_TIMEOUT), refusing);
     assert_int_equal(quick_probe_next_state(twice, PROBE_DOWN, CAUSE_TIMEOUT),

@@ -1,0 +1,213 @@
+#include "traffic/balance/least_connections.h"
+
+#include <math.h>
+
+/* Each target keeps this part of the share that its weight asks for, so that its recovery shows. */
+#define LEAST_PART 0.02
+
+/* The horizon has the arrivals of so many periods, within these multiples of the open connections. */
+#define HORIZON_PERIODS  1.5
+#define HORIZON_OPEN_MIN 0.1
+#define HORIZON_OPEN_MAX 4.0
+
+/* Added to the upper bound for each target. A rare reading of a few short connections is mostly chance. */
+#define HORIZON_MAX_PER_TARGET 250.0
+
+/* So many connections of a target come and go by chance. */
+#define NOISE 2.0
+
+/* The base shares follow while the open connections are replaced so many times. One reading moves them
+ * by at most LEARNING_MAX of the way. */
+#define LEARNING_TURNOVERS 12.0
+#define LEARNING_MAX       0.5
+
+/* A target is empty if it has at most this part of the open connections that its weight asks for. It may be
+ * failing its clients if it stays so during this many new ones. */
+#define EMPTY_PART     0.01
+#define EMPTY_ARRIVALS 10
+
+/* A port with so many open connections is long-lived until it gets so many new ones between two readings. */
+#define LONG_LIVED_MIN 20
+#define BURST_ARRIVALS 3
+
+/* A long-lived port needs a reading when this part of it has opened or closed. Less would hardly change its shares. */
+#define BURST_PART 0.05
+
+/* The time constants with which arrivals are forgotten. */
+#define RATE_MEMORY_MS  1000.0
+#define BURST_MEMORY_MS 120000.0
+
+/* What has happened at the targets of a port between two readings. */
+struct turnover {
+    double n_targets;
+    double n_open_before;
+    double n_open;
+    double n_opened;
+};
+
+/* Only connections that are replaced tell how fast a target is. While a connection pool fills, the base shares stay. */
+static void learn_speeds(struct port_shares *state, const struct turnover *seen)
+{
+    const double n_replaced = seen->n_opened - fmax(seen->n_open - seen->n_open_before, 0);
+    const double turnovers = fmax(n_replaced, 0) / (seen->n_open + NOISE * seen->n_targets);
+    const double step = fmin(turnovers / LEARNING_TURNOVERS, LEARNING_MAX);
+
+    for (size_t i = 0; i < state->n_targets; i++) {
+        struct target_share *target = &state->targets[i];
+
+        if (target->fair > 0) {
+            target->speed += step * (target->share / target->fair - target->speed);
+        }
+    }
+}
+
+/* A burst counts only up to the connections that it has met, whose differences it could magnify. */
+static void learn_arrivals(struct port_load *load, const struct turnover *seen, double elapsed_ms)
+{
+    const double rate = seen->n_opened / elapsed_ms;
+    const double kept = exp(-elapsed_ms / RATE_MEMORY_MS);
+
+    load->arrivals_per_ms = fmax(rate, kept * load->arrivals_per_ms + (1 - kept) * rate);
+    load->burst = fmax(fmin(seen->n_opened, seen->n_open_before),
+                       load->burst * exp(-elapsed_ms / BURST_MEMORY_MS));
+}
+
+static void follow_long_lived(struct port_load *load, const struct turnover *seen)
+{
+    const double n_gained =
+        load->is_long_lived ? seen->n_open - seen->n_open_before : seen->n_opened;
+
+    load->n_missing = fmax(load->n_missing - n_gained, 0);
+    load->is_long_lived = seen->n_open >= LONG_LIVED_MIN && seen->n_opened < BURST_ARRIVALS;
+    /* A short connection causes two events. */
+    load->n_events_left = fmax(BURST_PART * seen->n_open, 2 * BURST_ARRIVALS);
+}
+
+static double count_opened(struct target_count before, struct target_count after)
+{
+    return fmax((double)after.n_total - (double)before.n_total, 0);
+}
+
+void least_connections_observe(struct port_shares *state, uint64_t time_ms, uint64_t period_ms)
+{
+    struct port_load *load = &state->load;
+    struct turnover seen = {0};
+
+    for (size_t i = 0; i < state->n_targets; i++) {
+        struct target_share *target = &state->targets[i];
+        const struct target_count before = target->previous;
+
+        if (target->fair > 0) {
+            const double n_opened = count_opened(before, target->count);
+
+            target->n_while_empty += load->has_reading ? n_opened : 0;
+            seen.n_targets++;
+            seen.n_open_before += (double)before.n_open;
+            seen.n_open += (double)target->count.n_open;
+            seen.n_opened += n_opened;
+        }
+    }
+    for (size_t i = 0; i < state->n_targets; i++) {
+        struct target_share *target = &state->targets[i];
+
+        if ((double)target->count.n_open > EMPTY_PART * target->fair * seen.n_open) {
+            target->n_while_empty = 0;
+        }
+    }
+    /* One reading doesn't tell the arrivals, without which a correction could be far too large. */
+    if (load->has_reading && time_ms > load->read_ms && seen.n_targets > 0) {
+        learn_speeds(state, &seen);
+        learn_arrivals(load, &seen, (double)(time_ms - load->read_ms));
+        load->is_corrected |= seen.n_open > 0;
+        follow_long_lived(load, &seen);
+    }
+    load->is_long_lived &= seen.n_targets > 0;
+    load->has_reading = true;
+    load->read_ms = time_ms;
+    load->period_ms = period_ms;
+}
+
+/* Connections that are much shorter than the period don't add up, so the horizon has an upper bound. The
+ * lower one keeps a small difference from sending a whole burst to one target. A connection pool that
+ * replaces its connections stops when it is full, whatever its rate. */
+static double get_horizon(const struct port_load *load, double n_open, double n_targets)
+{
+    const double n_by_rate =
+        fmax(HORIZON_PERIODS * load->arrivals_per_ms * (double)load->period_ms, load->burst);
+    const double n_expected = load->n_missing > 0 ? fmin(n_by_rate, load->n_missing) : n_by_rate;
+    const double noise = NOISE * n_targets;
+
+    return noise + fmin(fmax(n_expected, HORIZON_OPEN_MIN * n_open),
+                        HORIZON_OPEN_MAX * n_open + HORIZON_MAX_PER_TARGET * n_targets);
+}
+
+/* A server that refuses its clients, or closes at once, never catches up. Returns the only such target among
+ * three or more, or NULL. Of two, the other one may as well be hanging. */
+static struct target_share *find_outlier(const struct port_shares *state)
+{
+    struct target_share *outlier = NULL;
+    size_t n_others = 0;
+
+    for (size_t i = 0; i < state->n_targets; i++) {
+        struct target_share *target = &state->targets[i];
+
+        if (target->fair > 0 && target->n_while_empty < EMPTY_ARRIVALS) {
+            n_others++;
+        } else if (target->fair > 0 && outlier == NULL) {
+            outlier = target;
+        } else if (target->fair > 0) {
+            return NULL;
+        }
+    }
+    return n_others >= 2 ? outlier : NULL;
+}
+
+/* An outlier is left out of the comparison. For its weight, it gets as much as the best other target. */
+static void correct_shares(struct port_shares *state)
+{
+    struct target_share *const end = state->targets + state->n_targets;
+    struct target_share *const outlier = find_outlier(state);
+    double n_targets = 0;
+    double n_open = 0;
+    double fair = 0;
+    double base = 0;
+    double best = 0;
+    double sum = 0;
+    double horizon;
+
+    for (const struct target_share *target = state->targets; target < end; target++) {
+        if (target->fair > 0 && target != outlier) {
+            n_targets++;
+            n_open += (double)target->count.n_open;
+            fair += target->fair;
+            base += target->fair * target->speed;
+        }
+    }
+    horizon = get_horizon(&state->load, n_open, n_targets);
+    for (struct target_share *target = state->targets; target < end; target++) {
+        if (target->fair > 0 && target != outlier) {
+            const double n_lacking = target->fair / fair * n_open - (double)target->count.n_open;
+
+            target->speed *= fair / base;
+            target->share =
+                fmax(target->fair * target->speed + n_lacking / horizon, LEAST_PART * target->fair);
+            best = fmax(best, target->share / target->fair);
+            sum += target->share;
+        }
+    }
+    if (outlier != NULL) {
+        outlier->share = best * outlier->fair;
+        sum += outlier->share;
+    }
+    for (struct target_share *target = state->targets; target < end && sum > 0; target++) {
+        target->share /= sum;
+    }
+}
+
+bool least_connections_correct(struct port_shares *state)
+{
+    if (state->load.is_corrected) {
+        correct_shares(state);
+    }
+    return state->load.is_corrected;
+}

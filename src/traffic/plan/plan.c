@@ -1,0 +1,150 @@
+#include "traffic/plan/plan.h"
+
+#include "base/xalloc.h"
+#include "traffic/balance/methods.h"
+#include "traffic/plan/diversion.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A plan is one allocation. The arrays follow in the order of their alignment. */
+struct block {
+    unsigned n_references;
+    struct plan plan;
+};
+
+/* The size of the arrays, from PORTS on. */
+static size_t get_arrays_size(const struct service *service)
+{
+    return service->n_ports * (sizeof(struct plan_port) + sizeof(bool)) +
+           service->n_targets * (sizeof(struct plan_target) + sizeof(uint16_t)) +
+           service->n_checks * (sizeof(uint8_t) + sizeof(struct plan_check));
+}
+
+/* The arrays are zeroed, with their padding. */
+static struct plan *new_plan(const struct service *service, int64_t version, struct node_facts node)
+{
+    struct block *block = xcalloc(1, sizeof *block + get_arrays_size(service));
+    struct plan *plan = &block->plan;
+
+    block->n_references = 1;
+    plan->n_references = &block->n_references;
+    plan->service = service_ref(service);
+    plan->version = version;
+    plan->node = node;
+    plan->ports = (void *)(block + 1);
+    plan->targets = (void *)(plan->ports + service->n_ports);
+    plan->adapted_weights = (void *)(plan->targets + service->n_targets);
+    plan->is_long_lived = (void *)(plan->adapted_weights + service->n_targets);
+    plan->conditions = (void *)(plan->is_long_lived + service->n_ports);
+    plan->checks = (void *)(plan->conditions + service->n_checks);
+    return plan;
+}
+
+static void set_parent(struct plan *plan, const char *parent)
+{
+    static const char safe[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-+@";
+    const size_t size = strlen(parent);
+
+    if (size < sizeof plan->parent && strspn(parent, safe) == size) {
+        memcpy(plan->parent, parent, size);
+    }
+}
+
+static void plan_port(struct plan *plan, const struct service_port *port,
+                      const struct port_choice *choice)
+{
+    struct plan_port *planned = &plan->ports[port->index];
+
+    if (choice != NULL) {
+        planned->choice.target = choice->target;
+        planned->choice.generation = choice->generation;
+        planned->choice.is_switching = choice->is_switching;
+    }
+    if (planned->choice.target != NULL) {
+        plan->checks[planned->choice.target->check].is_chosen = true;
+    }
+    method_of(port)->choose_targets(port, plan->conditions, planned);
+    assert(planned->first_in_use + planned->n_in_use <= port->n_targets);
+    diversion_apply(plan, port);
+}
+
+struct plan *plan_make(const struct plan_inputs *inputs)
+{
+    const struct service *service = inputs->service;
+    struct plan *plan = new_plan(service, inputs->version, inputs->node);
+
+    set_parent(plan, inputs->parent != NULL ? inputs->parent : "");
+    for (size_t i = 0; i < service->n_checks; i++) {
+        plan->conditions[i] = inputs->conditions != NULL          ? inputs->conditions[i]
+                              : service->checks[i].starts_offline ? CONDITION_AWAITED
+                                                                  : CONDITION_UNKNOWN;
+    }
+    for (size_t i = 0; inputs->places != NULL && i < service->n_targets; i++) {
+        plan->targets[i].place.interface = inputs->places[i].interface;
+        plan->targets[i].place.is_own = inputs->places[i].is_own;
+    }
+    for (size_t i = 0; i < service->n_ports; i++) {
+        plan_port(plan, &service->ports[i], inputs->choices != NULL ? &inputs->choices[i] : NULL);
+    }
+    return plan;
+}
+
+struct plan *plan_copy(const struct plan *plan)
+{
+    struct plan *copy = new_plan(plan->service, plan->version, plan->node);
+
+    memcpy(copy->parent, plan->parent, sizeof copy->parent);
+    memcpy(copy->ports, plan->ports, get_arrays_size(plan->service));
+    return copy;
+}
+
+const struct plan *plan_ref(const struct plan *plan)
+{
+    if (plan != NULL) {
+        ++*plan->n_references;
+    }
+    return plan;
+}
+
+void plan_unref(const struct plan *plan)
+{
+    if (plan != NULL && --*plan->n_references == 0) {
+        service_unref(plan->service);
+        free(plan->n_references);
+    }
+}
+
+/* True: the bytes from A up to A_END differ from those at B. */
+static bool differ(const void *a, const void *a_end, const void *b)
+{
+    return memcmp(a, b, (size_t)((const char *)a_end - (const char *)a)) != 0;
+}
+
+/* The arrays are filled member by member, so their padding is still zero. */
+enum plan_difference plan_compare(const struct plan *before, const struct plan *after)
+{
+    if (before == NULL || before->service != after->service || before->version != after->version ||
+        differ(&before->node, &before->node + 1, &after->node) ||
+        strcmp(before->parent, after->parent) != 0 ||
+        differ(before->ports, before->adapted_weights, after->ports) ||
+        differ(before->conditions, before->checks, after->conditions)) {
+        return PLAN_OTHER;
+    }
+    return differ(before->adapted_weights, before->conditions, after->adapted_weights)
+               ? PLAN_OTHER_WEIGHTS
+               : PLAN_SAME;
+}
+
+size_t plan_count_usable(const struct plan *plan, const struct service_port *port)
+{
+    const struct service_port in_use = plan_port_in_use(plan, port);
+    size_t n = 0;
+
+    for (size_t i = 0; i < in_use.n_targets; i++) {
+        n += target_is_usable(plan->conditions, &in_use.targets[i]);
+    }
+    return n;
+}
