@@ -110,6 +110,7 @@ def normalize_block(block):
         return "" if is_changing else "\t\telements = {\n%s\t\t}\n" % "".join(
             f"\t\t\t{element},\n" for element in elements)
     block = re.sub(r"counter packets \d+ bytes \d+", "counter", block)
+    block = re.sub(r"\t# count \d+", "", block)  # Later releases of nft count the elements.
     return re.sub(r"(?s)\t\telements = \{(.*?)\}\n", list_elements, block)
 
 
