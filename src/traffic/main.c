@@ -1,4 +1,4 @@
-/* main.c - lbtrafficd. The exit codes are those of enum end. */
+/* main.c - the entry point of lbtrafficd. The exit codes are those of enum end. */
 #include "base/log_queue.h"
 #include "base/stop_limit.h"
 #include "lbstate/lbstate.h"

@@ -31,7 +31,6 @@ struct traffic_options {
 MUST_CHECK int traffic_options_read(int argc, char **argv, struct traffic_options *ret_options,
                                     struct error *error);
 
-/* The text that --help prints. */
 extern const char traffic_help[];
 
 #endif

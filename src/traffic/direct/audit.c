@@ -11,18 +11,19 @@
 
 #define REPEAT_S 10
 
-/* That is enough for a full sync table in AUDIT_CHECK_S. */
+/* The lookups of one audit; enough to cover a full sync table within AUDIT_CHECK_S. */
 #define CHECKS_MAX 16384
 
-/* A connection that this node has ended stays known, so that no other node brings it back. */
+/* How long a connection that this node has ended is remembered, so that no peer revives it. */
 #define CUT_S 60
 
-/* The other nodes have made the same change by then, and a client's limit of answers has passed. */
+/* The delay of provoke(). By then the other nodes have the change, and the client's ACK rate limit
+ * is over. */
 #define PROVOKE_DELAY_S 3
 
 #define DRAIN_PROVOKE_S 60
 
-/* The connections to one port of one target. */
+/* The connections from one listen address and port to one target, which are judged together. */
 struct group {
     struct {
         uint8_t address[4];
@@ -31,7 +32,7 @@ struct group {
         uint16_t family;
     } name;
     struct hash_entry entry;
-    size_t first; /* The services with its address. */
+    size_t first; /* FIRST up to END: the indexes of the services with the group's address. */
     size_t end;
     bool is_ended;
     bool is_draining;
@@ -47,7 +48,7 @@ struct pass {
     int64_t now_s;
     struct audit *audit;
     struct hash_table groups;
-    bool has_excess; /* A service exceeds its quota. */
+    bool has_excess; /* Some service has more than AUDIT_QUOTA entries. */
     bool lacks_memory;
 };
 
@@ -137,7 +138,7 @@ static void find_services(const struct pass *pass, struct group *group)
     }
 }
 
-/* NULL: SERVICE doesn't have the group's target any more. Its connections go on. */
+/* NULL: SERVICE no longer has the group's target. The connections to that target go on. */
 static const struct target *find_target(const struct service *service, const struct group *group,
                                         const struct service_port **ret_port)
 {
@@ -157,7 +158,7 @@ static const struct target *find_target(const struct service *service, const str
     return NULL;
 }
 
-/* Judges as with NAT. IS_BUSY is NULL, unless the group has open connections. */
+/* True: GROUP may go on, by nat_keeps_flow(). IS_BUSY is NULL unless GROUP has open connections. */
 static bool keeps(const struct plan *plan, const struct group *group, const struct target *target,
                   bool *is_busy)
 {
@@ -174,7 +175,7 @@ static bool keeps(const struct plan *plan, const struct group *group, const stru
     return nat_keeps_flow(plan, &flow, is_busy);
 }
 
-/* The maps were read before, so a connection that newer rules have made finds its service outdated. */
+/* Spares an outdated service: newer rules may have made the connections that the round has read. */
 static void judge_group(const struct pass *pass, struct group *group)
 {
     bool is_kept = false;
@@ -195,7 +196,7 @@ static void judge_group(const struct pass *pass, struct group *group)
     }
 }
 
-/* NULL: out of memory. */
+/* Finds the group of NOTE, or adds and judges it. NULL: out of memory. */
 static struct group *get_group(struct pass *pass, const struct note *note)
 {
     struct group wanted = {
@@ -236,8 +237,8 @@ static void forget(const struct pass *pass, struct sync_table_entry *entry)
     sync_table_remove(pass->sync_table, entry);
 }
 
-/* The client answers with a reset if it has no such connection, and else with an acknowledgement. The
- * key of an IPv6 connection doesn't say where to ask. */
+/* Queues a stray SYN-ACK (flows/resets.h). The client answers with an ACK, or with a reset if it
+ * has no such connection. IPv6 is skipped, because its keys have only hashes of the addresses. */
 static void provoke(const struct pass *pass, const struct note *note)
 {
     struct flow flow = {.client.family = 4,
@@ -264,8 +265,8 @@ static void plan_provocation(const struct pass *pass, struct sync_table_entry *e
     }
 }
 
-/* Each node does this by its own rules, so one with old rules ends nothing elsewhere. The client's next
- * packet goes to another backend, which resets it. */
+/* Ends the connection on this node only, so that a node with old rules ends nothing elsewhere. The
+ * client's next packet goes to another backend, which resets the connection. */
 static void cut(const struct pass *pass, struct sync_table_entry *entry, bool tells_client)
 {
     drop(pass, entry);
@@ -289,7 +290,7 @@ static void keep(const struct pass *pass, struct sync_table_entry *entry, struct
         entry->check_s = pass->now_s + AUDIT_CHECK_S;
         notes_add(&pass->audit->checked, &entry->note);
     }
-    /* A drain must not wait for a connection that its backend has reset, and must wait for a silent one. */
+    /* Probe a draining backend's clients, to tell silent connections from reset ones. */
     if (!is_open || !group->is_draining || !group->is_held) {
         entry->provoke_s = 0;
     } else if (entry->provoke_s == 0) {
@@ -298,7 +299,7 @@ static void keep(const struct pass *pass, struct sync_table_entry *entry, struct
     plan_provocation(pass, entry, DRAIN_PROVOKE_S);
 }
 
-/* This node has no rules for the address of ENTRY. The record is deleted, or is still on its way. */
+/* Handles an ENTRY whose address has no rules here: the record is deleted, or not here yet. */
 static void await_record(const struct pass *pass, struct sync_table_entry *entry, bool is_recent)
 {
     if (entry->check_s == 0) {
@@ -334,7 +335,7 @@ static void visit(void *data, struct sync_table_entry *entry)
         return;
     }
     if (group->first == group->end) {
-        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the table has the group. */
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the hash table owns GROUP. */
         await_record(pass, entry, is_recent);
         return;
     }
@@ -371,7 +372,7 @@ static void count_group(const struct pass *pass, const struct group *group)
     }
 }
 
-/* The sync table may lack connections of a service whose limit it has reached. */
+/* Keeps a service's drains going if the sync table, at its PEAK, may have refused connections. */
 static void hold_drains(struct audited *const *services, size_t n_services, size_t peak)
 {
     for (size_t i = 0; i < n_services; i++) {
@@ -390,7 +391,7 @@ int audit_run(struct sync_table *sync_table, struct audited *const *services, si
                         .is_complete = is_complete,
                         .now_s = now_s,
                         .audit = ret_audit};
-    /* Connections were refused at the peak, even if some have ended since. */
+    /* Use the peak: connections may have been refused then, even if there is room now. */
     size_t peak = sync_table->n_open_peak;
     struct hash_entry *next;
 
@@ -401,7 +402,7 @@ int audit_run(struct sync_table *sync_table, struct audited *const *services, si
         memset(services[i]->is_busy, false, services[i]->n_backends);
         services[i]->n_open = 0;
     }
-    /* Refusals were judged by the count before this audit. A new service has no such count. */
+    /* Twice: refusals went by the old N_ENTRIES, but a new service has only the new count. */
     hold_drains(services, n_services, peak);
     pass.has_excess = peak > AUDIT_TIGHT && audit_count(sync_table, services, n_services);
     hold_drains(services, n_services, peak);

@@ -1,5 +1,5 @@
-/* audit.h - one pass over the sync table, which judges each connection by the rules of its address.
- * It does no I/O. */
+/* audit.h - an *audit* is one pass over the sync table. It judges each connection by the plan of
+ * its listen address, counts the open ones, and finds the backends that are drained. No I/O. */
 #ifndef LBSTATE_TRAFFIC_AUDIT_H
 #define LBSTATE_TRAFFIC_AUDIT_H
 
@@ -8,73 +8,72 @@
 
 #include <stdatomic.h>
 
-/* Only the client's packets pass a node, so a connection may end unseen. After this silence it no
- * longer counts as open. */
+/* A node sees only the client's packets, so a connection may end unnoticed. After this much
+ * silence, a connection no longer counts as open. */
 #define AUDIT_OPEN_S (15 * 60)
 
-/* The kernel is asked so often for the last packet of a connection. */
+/* How often the time of a connection's last packet is looked up in the kernel. */
 #define AUDIT_CHECK_S (5 * 60)
 
-/* Another node may get a record first. The revision in its answers shows that within this time. */
+/* How long to keep connections of an unknown address, until peers reveal any newer revision. */
 #define AUDIT_RECORD_WAIT_S 10
 
-/* Anybody can forge connections. So an address that has over AUDIT_QUOTA of them gets no more once the
- * sync table has AUDIT_OVER_LIMIT. The rest of its room is for the other addresses. */
+/* Anybody can forge connections. So once the sync table has AUDIT_OVER_LIMIT, it takes no more
+ * connections for an address that has over AUDIT_QUOTA. The remaining room is for the others. */
 #define AUDIT_OVER_LIMIT 262144
 #define AUDIT_QUOTA      16384
 
-/* Beyond this, connections that don't count as open make room, the oldest first. Those of an
- * address within its quota stay while another one exceeds it. */
+/* Above this size, the sync table drops connections silent for AUDIT_OPEN_S, oldest first. While
+ * some address exceeds AUDIT_QUOTA, the addresses within the quota lose none. */
 #define AUDIT_TIGHT (AUDIT_OVER_LIMIT / 8 * 7)
 
-/* One version of a direct service that the kernel has. */
+/* A service with direct return as loaded into the kernel, and the audit's results for it. */
 struct audited {
     const struct plan *plan;
     uint8_t family;
-    uint8_t address[4]; /* As in a struct map_key. IPv6 addresses may share it. */
+    uint8_t address[4]; /* As in struct map_key, so IPv6 addresses may collide. */
     bool is_held;
-    atomic_bool is_outdated; /* The kernel may have newer rules. */
-    size_t n_backends;       /* Of nat_count_backends(). */
-    bool *is_busy;           /* For each of those: it drains, and may have a connection. */
-    size_t n_entries;        /* Its open ones, at the last audit_count(). */
-    size_t n_open;           /* Those that counted as open in the last audit_run(). */
+    atomic_bool is_outdated; /* The kernel may have a newer plan than PLAN. */
+    size_t n_backends;       /* The result of nat_count_backends(). */
+    bool *is_busy;           /* For each backend: it drains, and may have a connection. */
+    size_t n_entries;        /* Its unclosed entries in the sync table, by audit_count(). */
+    size_t n_open;           /* Its connections that the last audit_run() counted as open. */
 };
 
-/* For qsort() of pointers to struct audited. */
 int audited_compare(const void *a, const void *b);
 
-/* Below, SERVICES are sorted. */
+/* In the functions below, SERVICES must be sorted by audited_compare(). */
 
 /* Returns the first service with the address of NOTE, or NULL. */
 struct audited *audit_find(struct audited *const *services, size_t n_services,
                            const struct note *note);
 
-/* Sets N_ENTRIES of SERVICES. True: one exceeds its quota. */
+/* Sets N_ENTRIES of each service. True: some service has more than AUDIT_QUOTA. */
 bool audit_count(const struct sync_table *sync_table, struct audited *const *services,
                  size_t n_services);
 
 /* True: SYNC_TABLE takes no further connection of SERVICE, which may be NULL. */
 bool audit_refuses(const struct sync_table *sync_table, const struct audited *service);
 
-/* A target that has connections, and that the service of ADDRESS lacks. */
+/* A target that still has connections, but was removed from the service of the listen ADDRESS. */
 struct orphan {
     struct ip address;
     uint32_t target;
 };
 
 struct audit {
-    struct buffer orphans;  /* One may come twice. */
-    struct buffer counts;   /* Of struct count, with N_OPEN. A key may come twice. */
-    struct buffer dropped;  /* Of notes that the kernel must lose. Their entries say it has. */
-    struct buffer checked;  /* Of notes whose last packet is to be looked up. */
+    struct buffer orphans;  /* Of struct orphan; may have duplicates. */
+    struct buffer counts;   /* Of struct count, with N_OPEN set. A key may occur twice. */
+    struct buffer dropped;  /* Notes to delete from MAP_KEPT; their IS_KEPT is false already. */
+    struct buffer checked;  /* Notes whose last packet the caller must look up in MAP_KEPT. */
     struct buffer provoked; /* Of struct flow, for resets_provoke(). */
-    int64_t next_s;         /* The next pass is due then, even if nothing changes. */
-    bool was_over_limit;    /* The sync table has had AUDIT_OVER_LIMIT since the pass before. */
+    int64_t next_s;         /* When the next audit is due, even if nothing changes. */
+    bool was_over_limit;    /* The sync table has reached AUDIT_OVER_LIMIT since the last audit. */
 };
 
-/* Sets IS_BUSY of SERVICES, and removes the entries that have expired. IS_COMPLETE: no other node is
- * known to have a record that SERVICES lack, so any other address is deleted. RET_AUDIT must be closed
- * after an error, too. ERROR_NO_MEMORY. */
+/* Runs an audit: sets IS_BUSY and N_OPEN of SERVICES, and removes expired entries. IS_COMPLETE: no
+ * other node is known to have a record that SERVICES lack, so connections of unknown addresses can
+ * be dropped. Close RET_AUDIT after an error, too. ERROR_NO_MEMORY. */
 MUST_CHECK int audit_run(struct sync_table *sync_table, struct audited *const *services,
                          size_t n_services, bool is_complete, int64_t now_s,
                          struct audit *ret_audit, struct error *error);

@@ -13,10 +13,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* It tells a barrier from the policies of other programs. */
-#define PRIORITY 27746 /* "lb" */
+/* This policy priority distinguishes a barrier from the policies of other programs. */
+#define PRIORITY 27746 /* "lb" in ASCII. */
 
-/* The errno of a kernel without XFRM. Each further attempt would run modprobe. */
+/* The errno of a kernel without XFRM. It is final, because each retry would run modprobe. */
 #define UNSUPPORTED EPROTONOSUPPORT
 
 struct barrier {
@@ -25,13 +25,13 @@ struct barrier {
     bool is_chosen;
 };
 
-/* The kernel's inbound policies. */
+/* What a dump of the kernel's inbound XFRM policies has found. */
 struct policies {
-    struct buffer barriers; /* Of struct ip. */
-    bool read_mark;         /* That of another program depends on the bit. */
+    struct buffer barriers; /* Of struct ip: the addresses that have a barrier. */
+    bool read_mark;         /* A policy of another program tests BARRIERS_MARK. */
 };
 
-/* Returns 0, or an errno, as do the next functions. *SOCKET is as for rtnetlink_ask(). */
+/* Sends an XFRM request; opens *SOCKET if NULL. Returns 0 or an errno, as do put() and lift(). */
 static int ask(struct mnl_socket **socket, union rtnetlink_buffer *buffer, mnl_cb_t take,
                void *data)
 {
@@ -48,7 +48,7 @@ static void close_socket(struct mnl_socket *socket)
     }
 }
 
-/* Completes a request about the barrier of ADDRESS. SELECTOR is in BUFFER. */
+/* Completes and sends the request in BUFFER for ADDRESS' barrier. SELECTOR points into BUFFER. */
 static int ask_about(struct mnl_socket **socket, union rtnetlink_buffer *buffer,
                      struct xfrm_selector *selector, const struct ip *address)
 {
@@ -126,7 +126,7 @@ static bool reads_mark(const struct nlmsghdr *message)
 
 static int collect(const struct nlmsghdr *message, void *data)
 {
-    struct xfrm_userpolicy_info policy; /* The messages of a dump aren't aligned for it. */
+    struct xfrm_userpolicy_info policy; /* A copy, because a dump's payload isn't aligned. */
     struct policies *policies = data;
 
     if (mnl_nlmsg_get_payload_len(message) < sizeof policy) {
@@ -147,14 +147,14 @@ static int collect(const struct nlmsghdr *message, void *data)
     return MNL_CB_OK;
 }
 
-/* The answers would get the bit, and miss a rule such as `fwmark 1 lookup 100`. */
+/* True: replies would inherit BARRIERS_MARK, and miss a rule such as `fwmark 1 lookup 100`. */
 static bool answers_inherit_marks(void)
 {
     return sysctl_read("ipv4/tcp_fwmark_accept") > 0 || sysctl_read("ipv4/fwmark_reflect") > 0 ||
            sysctl_read("ipv6/fwmark_reflect") > 0;
 }
 
-/* For IPv6 the kernel asks the interface that has the address. */
+/* True: disable_policy=1 bypasses barriers. For IPv6, the interface with the address counts. */
 static bool skips_policies(int family, const struct entrances *entrances)
 {
     bool skips = sysctl_read("ipv%d/conf/all/disable_policy", family) > 0;
@@ -165,7 +165,7 @@ static bool skips_policies(int family, const struct entrances *entrances)
     return skips || (family == 6 && sysctl_read("ipv6/conf/lo/disable_policy") > 0);
 }
 
-/* Reads the kernel's policies, and removes the barriers that it must not have. */
+/* Dumps the kernel's policies, and removes the unwanted barriers. Returns 0 or an errno. */
 static int review(struct mnl_socket **socket, struct barriers *barriers)
 {
     union rtnetlink_buffer buffer;
@@ -220,20 +220,20 @@ static void update_kernel(struct barriers *barriers, bool has_rules, bool renews
     barriers->failure = errno_value;
 }
 
-/* Behind BGP a backend has the address as a route, which IS_LOCAL doesn't show. */
+/* Behind BGP a backend has the address as a route, which IS_LOCAL misses; hence HAS_OWN_TARGET. */
 bool barriers_are_needed(const struct service *service, const struct node_facts *node)
 {
     return service->is_direct && (node->has_own_target || node->is_local);
 }
 
-/* A node that is no target any more keeps the barrier, because it may still have the address. */
+/* A node that stops being a target keeps the barrier, because it may still have the address. */
 static void take_change(struct barriers *barriers, const struct load_change *change)
 {
     const struct plan *plan = change->refusal == NULL ? change->new_plan : NULL;
     bool is_direct = plan != NULL && plan->service->is_direct;
     struct barrier *barrier = find(barriers, &change->address);
 
-    /* An earlier run may have left some. Other nodes needn't load the kernel's module. */
+    /* Look for a previous run's barriers only now, so that nodes without DSR never load XFRM. */
     if (is_direct && !barriers->has_seen_direct) {
         barriers->has_seen_direct = barriers->has_strays = true;
     }
@@ -249,7 +249,7 @@ static void take_change(struct barriers *barriers, const struct load_change *cha
     }
 }
 
-/* True: a further address gets a barrier. */
+/* Chooses up to BARRIERS_MAX of the wanted addresses. True: a new one was chosen. */
 static bool choose(struct barriers *barriers)
 {
     size_t n_before = barriers->n_chosen;
@@ -288,7 +288,7 @@ void barriers_follow(struct barriers *barriers, const struct load_change *change
 
 void barriers_prepare(struct barriers *barriers)
 {
-    /* Once there are barriers, they must be lifted before their rules go. */
+    /* If barriers exist, review() decides: they must go before the rules that set the bit. */
     if (barriers->n_chosen == 0 && answers_inherit_marks()) {
         barriers->needs_plain_marks = true;
     }

@@ -1,63 +1,63 @@
-/* barriers.h - keeps a node that is a backend of direct return silent while its rules are gone.
+/* barriers.h - keeps a node that is a backend of direct return silent while its rules are missing.
  *
- * Such a node has the listen address. Without the rules it would reset the connections of the other
- * backends, and its own ports would answer there. A *barrier* is an inbound policy of the kernel's IPsec
- * framework (XFRM), which `flush ruleset` leaves alone. It drops the packets for one address whose mark
- * lacks a bit, and the rules set that bit in those that they have let in.
+ * Such a node has the listen address configured. Without the rules it would reset the connections
+ * of the other backends, and its own ports would answer at that address. A *barrier* is an inbound
+ * IPsec (XFRM) policy, which survives `nft flush ruleset`. It drops the packets for one address
+ * whose mark lacks BARRIERS_MARK. The rules set that bit in the packets that they accept.
  *
- * A barrier expires after RULESET_ALIVE_S, because only a living daemon brings the rules back. The
- * functions block. One thread at a time may use a struct. */
+ * A barrier expires after RULESET_ALIVE_S, because only a running daemon restores the rules. The
+ * functions block. One thread at a time may use a struct barriers. */
 #ifndef LBSTATE_TRAFFIC_BARRIERS_H
 #define LBSTATE_TRAFFIC_BARRIERS_H
 
 #include "base/error.h"
 #include "base/hash_table.h"
 
-/* Each renewal of an IPv6 barrier makes the kernel visit all IPv6 routes. */
+/* The limit exists because each renewal of an IPv6 barrier makes the kernel scan its routes. */
 #define BARRIERS_MAX 256
 
-#define BARRIERS_MARK 0x08000000U /* The bit. */
+#define BARRIERS_MARK 0x08000000U /* The bit in the packet mark that passes a barrier. */
 
 struct entrances;
 struct load_change;
 struct node_facts;
 struct service;
 
-/* Zeroed at first; all members are private. */
+/* A zeroed struct is empty. All members are private. */
 struct barriers {
     struct hash_table wanted; /* The addresses that need a barrier. */
-    size_t n_chosen;          /* Those that get one. */
+    size_t n_chosen;          /* How many of WANTED get a barrier; at most BARRIERS_MAX. */
     bool has_seen_direct;
-    bool has_strays; /* The kernel may have barriers for other addresses. */
+    bool has_strays; /* The kernel may have barriers that aren't wanted. */
     bool needs_plain_marks;
     bool are_bypassed;
-    int failure; /* The errno of the last attempt. */
+    int failure; /* The errno of the last update of the kernel; 0: success. */
 };
 
-/* Why some address lacks a barrier that works. */
+/* Why some address lacks a working barrier. */
 enum barriers_gap {
     BARRIERS_COMPLETE,
-    BARRIERS_REFUSED,  /* By the kernel. */
-    BARRIERS_UNMARKED, /* The host needs plain marks. */
+    BARRIERS_REFUSED,  /* The kernel has refused an XFRM request. */
+    BARRIERS_UNMARKED, /* See barriers_need_plain_marks(). */
     BARRIERS_BYPASSED, /* An interface has disable_policy=1. */
     BARRIERS_TOO_MANY,
 };
 
-/* True: this node may have the address of SERVICE, which needs a barrier while it is held. */
+/* True: this node may have SERVICE's address configured, and needs a barrier while holding it. */
 bool barriers_are_needed(const struct service *service, const struct node_facts *node);
 
-/* Call it after the kernel has taken CHANGES. RENEWS restarts the lifetimes, and reads the host's
- * settings again. HAS_RULES: the kernel has the chain barriers_input. Clients are served without barriers, so a
- * failure is only a gap. */
+/* Updates the barriers after the kernel has accepted CHANGES. RENEWS: also restart their lifetimes,
+ * and reread the host's settings. HAS_RULES: the kernel has the chain barriers_input. Clients are
+ * served without barriers, so a failure is only logged, and shown by barriers_get_gap(). */
 void barriers_follow(struct barriers *barriers, const struct load_change *changes, size_t n_changes,
                      const struct entrances *entrances, bool has_rules, bool renews);
 
-/* Call it before the rules are loaded, because a socket may keep the bit for its life. It only reads
- * the host's settings, for the next function, so it may run on the loop. */
+/* Reads the sysctls for barriers_need_plain_marks(); fast enough for the loop. Call it before the
+ * rules are loaded, because a socket that inherits BARRIERS_MARK keeps it for life. */
 void barriers_prepare(struct barriers *barriers);
 
-/* True: the bit would disturb this host's routing or IPsec. There are no barriers then, and the caller
- * must take their rules away. */
+/* True: BARRIERS_MARK would disturb this host's routing or IPsec. No barriers are installed then,
+ * and the caller must remove the rules that set the bit. */
 bool barriers_need_plain_marks(const struct barriers *barriers);
 
 enum barriers_gap barriers_get_gap(const struct barriers *barriers);
@@ -65,7 +65,7 @@ enum barriers_gap barriers_get_gap(const struct barriers *barriers);
 /* Removes the barriers. A failure is logged. */
 void barriers_close(struct barriers *barriers);
 
-/* Removes those of any run. It succeeds on a kernel without XFRM. ERROR_IO. */
+/* Removes the barriers of any run of lbtrafficd. Succeeds on a kernel without XFRM. ERROR_IO. */
 MUST_CHECK int barriers_clean_up(struct error *error);
 
 #endif

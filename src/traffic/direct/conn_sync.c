@@ -13,13 +13,13 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The pause between two readings. Searches take at most a tenth of a CPU, unless they take seconds. */
+/* The pause between two readings of the maps: PAUSE_FACTOR times search_us, within these limits. */
 #define PAUSE_MS     400
 #define PAUSE_FACTOR 9
 #define PAUSE_MAX_MS 10000
-#define HURRY_FACTOR 10 /* While the kernel has more news than one reading takes. */
+#define HURRY_FACTOR 10 /* Divides the pause while the last reading has left elements unread. */
 
-/* A table that another program has removed is back sooner. */
+/* Failures in a row before a warning. A table that another program deleted is restored sooner. */
 #define QUIET_FAILURES 8
 
 struct version {
@@ -31,35 +31,35 @@ struct version {
 };
 
 struct conn_sync {
-    struct vips *vips; /* NULL: it closes. */
+    struct vips *vips; /* NULL after conn_sync_close(). */
     struct forwarding *forwarding;
     uv_timer_t timer;
     struct hash_table versions;
-    struct queue retired; /* Versions that the round may still have. */
+    struct queue retired; /* Replaced versions that the round may still point to. */
     bool has_new_services;
     bool must_read;
-    bool is_restoring; /* The rules wait for a round that lacks no connection. */
-    bool must_restore; /* No round has begun since they were loaded. */
+    bool is_restoring; /* The rules drop unknown segments until the maps are complete again. */
+    bool must_restore; /* No round has started since the rules were loaded. */
     struct buffer received;
     struct removed_targets removed_targets;
     struct queue questions;
     struct buffer counts; /* Of struct count. */
     int64_t horizon;
     int64_t newest_revision;
-    int64_t last_revision; /* Of the records when the last reading began. */
-    unsigned n_failures;   /* In a row. */
+    int64_t last_revision; /* The catalog's revision when the last reading began. */
+    unsigned n_failures;   /* Failed rounds in a row. */
     struct mnl_socket *relay_socket;
     bool has_relay_failed;
 
-    /* While a round runs, its thread owns these. */
+    /* While a round runs, the worker thread owns the members below. */
     bool is_running;
     uv_work_t work;
     struct round round;
     struct queue answered;
-    size_t n_taken; /* Of the received notes. */
+    size_t n_taken; /* The received notes and targets that the running round has taken. */
     int64_t round_horizon;
     int64_t round_revision;
-    int64_t read_revision; /* The sync table has this node's connections of older rules. */
+    int64_t read_revision; /* All local connections made by older rules are in the sync table. */
     bool is_current;
     struct error error;
 };
@@ -174,7 +174,7 @@ static void on_direct_rules(void *data)
     }
 }
 
-/* -- In the thread --------------------------------------------------------- */
+/* -- In the worker thread -------------------------------------------------- */
 
 static void write_answer(const struct conn_sync *conn_sync, struct conn_sync_question *question)
 {
@@ -301,7 +301,7 @@ static void report_room(const struct conn_sync *conn_sync)
     }
 }
 
-/* The sync table drops silent connections from AUDIT_TIGHT on. */
+/* The quotas divide AUDIT_TIGHT, since above that size the sync table drops silent connections. */
 static void judge_tenants(const struct conn_sync *conn_sync)
 {
     const struct round *round = &conn_sync->round;
@@ -397,7 +397,7 @@ static void finish(uv_work_t *work, int status)
     }
 }
 
-/* False: out of memory. */
+/* Gives the round the current services, sorted. False: out of memory. */
 static bool list_services(struct conn_sync *conn_sync)
 {
     struct round *round = &conn_sync->round;
@@ -420,7 +420,7 @@ static bool list_services(struct conn_sync *conn_sync)
     return true;
 }
 
-/* A node without direct services has no connections, whatever its records say. */
+/* A node without a loaded DSR service has no connections, so questions get empty answers. */
 static void rest(struct conn_sync *conn_sync)
 {
     uv_timer_stop(&conn_sync->timer);
@@ -456,7 +456,7 @@ static void advance(struct conn_sync *conn_sync)
         conn_sync->must_read && (!conn_sync->has_new_services || list_services(conn_sync));
     conn_sync->must_read = false;
     if (round->reads && !round->has_more) {
-        /* One pause lets the rules reach the kernel, and the handshakes of the old ones end. */
+        /* Lag by one reading, so that new rules are loaded and old handshakes are over. */
         conn_sync->round_revision = conn_sync->last_revision;
         conn_sync->last_revision = conn_sync->vips->catalog.revision;
     }

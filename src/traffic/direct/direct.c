@@ -16,7 +16,7 @@ struct host {
     const struct target *target;
 };
 
-/* The id stays in the priority of a forwarded packet, whose low four bits choose a queue. */
+/* The id stays in a forwarded packet's priority, whose low 4 bits choose a queue and stay 0. */
 uint32_t direct_target_id(const struct ip *address)
 {
     size_t n_high = address->family == 4 ? 1 : 13;
@@ -31,7 +31,7 @@ static uint32_t rotate(uint32_t x, unsigned n)
     return x << n | x >> (32 - n);
 }
 
-/* Bob Jenkins's lookup3 of 16 bytes with the seed 1, scaled to the modulus as the rules do. */
+/* Computes what nft's `jhash` does for an IPv6 address: Bob Jenkins's lookup3, with the seed 1. */
 static uint32_t hash_address(const uint8_t bytes[16])
 {
     static const unsigned mixing[] = {4, 6, 8, 16, 19, 4};
@@ -89,8 +89,8 @@ static uint32_t make_slot_table(unsigned picker, const struct service_port *port
     return picker << NAT_PICKER_SHIFT | (uint32_t)port->first << 8 | level;
 }
 
-/* Fills the slots as for PORT, and returns the slot table. TARGETS are those of PORT with their true states:
- * the slots of those that aren't usable stay empty. */
+/* Adds a slot table for SPREAD, and returns its number. The slots of targets that get no new
+ * connections stay empty. */
 static uint32_t add_slot_table(const struct spread *spread, enum level level, struct elements *out)
 {
     unsigned number = slots_choose_picker(spread);
@@ -118,8 +118,8 @@ static uint32_t add_slot_table(const struct spread *spread, enum level level, st
     return slot_table;
 }
 
-/* Returns the first slot table of PORT. The slots by client need no spare table, because affinity.h
- * keeps them stable. */
+/* Returns the number of PORT's first slot table. A port with affinity needs no spare table, because
+ * balance/affinity.h keeps its slots stable. */
 static uint32_t add_slot_tables(const struct plan *plan, const struct service_port *port,
                                 struct elements *out)
 {
@@ -173,7 +173,7 @@ static void add_host(const struct plan *plan, const struct host *host, struct el
         out);
 }
 
-/* HOSTS has room for all targets. Those that get no new connections may have old ones. */
+/* Adds all targets, since unusable ones may have old connections. HOSTS has room for all. */
 static void add_hosts(const struct plan *plan, struct host *hosts, struct elements *out)
 {
     const struct service *service = plan->service;
@@ -267,7 +267,7 @@ struct element direct_counter(const struct element *counter)
     return element;
 }
 
-/* True: ELEMENTS have the target with ID, wherever it is. */
+/* True: ELEMENTS have the target with ID, whether it is local, on a link or unreachable. */
 static bool has_target(const struct elements *elements, uint32_t id)
 {
     for (size_t i = 0; i < elements_count(elements); i++) {

@@ -1,9 +1,9 @@
 #include "traffic/direct/dsr_backends.h"
 
-/* Only so many targets of a record are looked at. Ranges of ports repeat the targets. */
+/* Limits the search in one record, because port ranges repeat the targets. */
 #define TARGETS_MAX 1024
 
-/* Returns the address of a target that has one of the N MACS. The family 0: no target has. */
+/* Returns the address of a target that has one of the N MACS, or an address of family 0 if none. */
 static struct ip find_target(const struct vip *vip, const struct service *service,
                              const struct mac *macs, size_t n)
 {
@@ -27,7 +27,7 @@ bool dsr_backends_have_mac(const struct vip *vip, const struct mac *mac)
            find_target(vip, vip->health->service, mac, 1).family != 0;
 }
 
-/* MACS are those of N ARP backends. */
+/* MACS has the N backends that answer ARP or neighbour discovery for the listen address. */
 static void bar_targets(const struct vip *vip, const struct target_place *places,
                         const struct mac *macs, size_t n)
 {
@@ -56,12 +56,12 @@ void dsr_backends_update(struct vip *vip, const struct target_place *places)
 {
     struct health *health = vip->health;
     const struct service *service = health->service;
-    /* Behind BGP no client asks for the address on the link. */
+    /* Behind BGP nobody resolves the listen address on the link, so such answers do no harm. */
     bool has_acd = service->is_direct && !service->is_bgp && vip->conflict_check.has_acd;
     struct mac macs[ARP_BACKENDS_MAX];
     size_t n = has_acd ? link_get_arp_backends(vip->vips->link, &vip->address, macs) : 0;
 
-    /* The record may have a new backend, and a new holder knows of no ARP backend. */
+    /* Probe now: a new version may add a backend, and a new holder doesn't know the offenders. */
     if (has_acd && vip->probed_version != health->version) {
         link_probe_soon(vip->vips->link, &vip->address);
     }

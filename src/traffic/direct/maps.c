@@ -12,7 +12,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* A transaction holds up changes of the rules, and must fit the send buffer of a user namespace. */
+/* A transaction delays changes of the rules, and must fit the send buffer in a user namespace. */
 #define PART_NOTES 1024
 
 /* An element of MAP_FLOWS with at most this much time left counts as made by one stray packet. */
@@ -76,7 +76,7 @@ static void read_element(void *data, const struct raw_element *element)
     reader->is_enough = reader->map != MAP_KEPT && reader->n_taken >= READING_MAX;
 }
 
-/* A dump repeats elements while its map changes. */
+/* Removes duplicates, because a dump repeats elements while its map changes. */
 static void drop_repeated(struct buffer *notes)
 {
     size_t n = 0;
@@ -138,7 +138,7 @@ int maps_look_up(const struct maps *maps, enum map map, const struct buffer *wan
                    error);
 }
 
-/* Also frees BATCH. */
+/* Sends BATCH as one transaction, and frees it. */
 static int send_batch(const struct maps *maps, struct buffer batch, struct error *error)
 {
     int rv = loader_send(maps->loader, maps->socket, &batch, error);

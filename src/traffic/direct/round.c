@@ -11,7 +11,6 @@
 /* This many strays, half the size of MAP_FLOWS, may fill it: expired elements take room unseen. */
 #define FLOODED 131072
 
-/* The temporary lists of notes in one round. */
 struct lists {
     struct buffer fresh;
     struct buffer ended;

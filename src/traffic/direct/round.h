@@ -15,10 +15,10 @@ struct round {
     bool ends_restoring; /* The sync table is complete: call maps_end_restoring() afterwards. */
     struct audited **services;
     size_t n_services;
-    bool is_complete;      /* For audit_run(). */
+    bool is_complete;      /* As IS_COMPLETE of audit_run(). */
     bool has_new_services; /* Forces an audit, which clears the flag. */
 
-    /* Results. */
+    /* The results of round_run(). */
     struct sync_table sync_table;
     bool has_more; /* The last reading has left elements of the maps unread. */
     bool has_audited;

@@ -31,7 +31,7 @@
 /* After a member has failed for this long, drains no longer wait for its connections. */
 #define SILENT_US (5 * 1000 * 1000)
 
-/* The MSS is clamped after this long without a member's MTU errors. Above a polling interval. */
+/* The MSS is clamped after this long without a member's MTU errors. Must exceed ASK_SILENT_US. */
 #define UNRELAYED_US (3 * 1000 * 1000)
 
 /* A resync gives up on a member when a request fails that was sent this long after the resync

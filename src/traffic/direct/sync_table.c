@@ -173,7 +173,6 @@ int sync_table_record(struct sync_table *sync_table, struct note note, int64_t w
     return sync_table_merge(sync_table, &note, error);
 }
 
-/* Returns the index of the first slot after CURSOR. */
 static size_t find_slot(const struct sync_table *sync_table, int64_t cursor)
 {
     size_t low = 0;

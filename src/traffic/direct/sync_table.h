@@ -37,7 +37,7 @@ struct sync_table_entry {
 };
 
 struct sync_table {
-    /* Read-only. */
+    /* Other modules may read these members; only an audit writes N_OPEN_PEAK. */
     size_t n_open;
     int64_t last; /* The cursor after the latest change. */
 

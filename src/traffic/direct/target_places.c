@@ -9,8 +9,8 @@ static const struct interface *locate(const struct link *link, const struct targ
     return link_locate(link, &host, "");
 }
 
-/* The rules know the other nodes by their answers to this node's hellos. So the link of a target on
- * this node needs hellos. */
+/* For a target on this node, starts hellos on its link. The rules recognise the other nodes by
+ * their answers to the hellos. */
 static struct target_place place(const struct target *target, bool is_own, struct link *link,
                                  struct target_routes *target_routes, bool has_odd_links)
 {
@@ -53,7 +53,8 @@ struct target_place *target_places_find(const struct service *service, struct li
     return places;
 }
 
-/* Returns the bridge of a target of direct return AT a place, if other nodes send it packets there. */
+/* Returns the bridge at the place AT, if other nodes' packets for the target can cross it, or
+ * NULL. */
 static const struct interface *find_bridge(const struct plan *plan, struct target_place at,
                                            const struct link *link)
 {

@@ -10,8 +10,8 @@
 
 #define PAUSE_MS 1000
 
-/* A cause explains only the answers that were lost after it was seen. A backend repeats its SYN-ACK, so
- * a fault that lasts has such ones. One that was just on its way, or whose cause is mended, has none. */
+/* A listen address with lost replies. CAUSE is reported only if a reply is lost after SINCE_US.
+ * Backends repeat SYN-ACKs, so this holds for a lasting fault, but not for a repaired one. */
 struct dropped {
     struct ip address;
     enum finding_code cause;
@@ -20,7 +20,7 @@ struct dropped {
 
 struct reading {
     const struct transit_check *check;
-    struct route_lookup *routes; /* NULL: no answer has needed it yet. */
+    struct route_lookup *routes; /* Opened when the first lost reply needs it. */
     uint64_t now_us;
     struct buffer losses;
     struct error error;
@@ -38,7 +38,7 @@ static const struct dropped *find_loss(const struct buffer *losses, const struct
     return NULL;
 }
 
-/* Anybody can send a SYN-ACK from the listen address to another interface. */
+/* True: interface INDEX leads to a target. On any other interface, the SYN-ACK may be forged. */
 static bool leads_to_targets(const struct plan *plan, uint32_t index)
 {
     for (size_t i = 0; i < plan->service->n_targets; i++) {
@@ -94,7 +94,7 @@ static void take_answer(void *data, const struct lost_answer *lost)
         loss.since_us = before->since_us;
     }
     buffer_append(&reading->losses, &loss, sizeof loss);
-    /* The margin is for the kernel's coarse clock. */
+    /* Report only a loss after the cause was first seen. 50 ms cover the kernel's coarse clock. */
     if (reading->now_us - loss.since_us > (lost->age_ms + UINT64_C(50)) * 1000) {
         findings_set(
             vip->findings, OWNER_TRANSIT_CHECK, loss.cause,
@@ -126,7 +126,7 @@ static int read_losses(struct transit_check *check, struct reading *reading)
 
     rv = rv != ERROR_NONE ? rv : transit_read(check->socket, take_answer, reading, &reading->error);
     if (rv != ERROR_NONE) {
-        nfnetlink_close(check->socket); /* It may have the rest of a dump. */
+        nfnetlink_close(check->socket); /* The socket may hold the unread rest of a dump. */
         check->socket = NULL;
     }
     route_lookup_close(reading->routes);

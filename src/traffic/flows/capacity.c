@@ -2,7 +2,7 @@
 
 #include <sys/param.h>
 
-/* The kernel tries only some hundred ports for a flow, so clients fail before all are taken. */
+/* Warn early: the kernel tries only a few hundred ports, so clients fail before all are taken. */
 #define WARNING_PERCENT 80
 #define LASTING_PERCENT 70 /* An existing warning stays while the use is at least this high. */
 

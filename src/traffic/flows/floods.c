@@ -48,7 +48,6 @@ struct floods {
     struct pass pass;
 };
 
-/* Returns the conntrack timeout of a TCP STATE, or FALLBACK_S if the sysctl can't be read. */
 static uint32_t read_timeout(const char *state, uint32_t fallback_s)
 {
     long timeout_s = sysctl_read("netfilter/nf_conntrack_tcp_timeout_%s", state);

@@ -49,7 +49,6 @@ static void collect(void *data, const struct raw_element *element)
     buffer_append(data, &tuple, sizeof tuple);
 }
 
-/* A flow that is gone already is no error. */
 static int delete_flow(struct mnl_socket *socket, const struct tuple *tuple, struct error *error)
 {
     alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];

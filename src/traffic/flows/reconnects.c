@@ -22,7 +22,7 @@ static void add_target(const struct service *service, uint16_t listen_port,
     elements_add(out, &element);
 }
 
-/* The element of a host stands for all its ports. So a host gets none while one of them is unusable. */
+/* An element of SET_USABLE_HOSTS covers all ports, so a host with an unusable target gets none. */
 void reconnects_add_elements(const struct plan *plan, struct elements *out)
 {
     const struct service *service = plan->service;

@@ -5,10 +5,10 @@
 #include "traffic/kernel/nat.h"
 #include "traffic/sources/source_slots.h"
 
-/* A sweep may read all flows of the node. It is skipped where only targets have changed. If one
- * of them is lost or diverted, the sweep can wait: the other sweepers close its connections and free the
- * waiting clients, except those that came while the target was still proven. The sweeper itself knows
- * about backends that aren't active. */
+/* A sweep may dump all flows of the node, so a change of only the targets usually gets none. If a
+ * target is lost or diverted, the general sweep can wait: the other sweepers close its connections,
+ * and free its waiting clients, except those that came while the target was still in the set
+ * `proven`. sweeper_resume() schedules the sweeps for inactive backends by itself. */
 static enum sweep_need get_general(const struct address_state *loaded,
                                    const struct address_state *loading, bool is_rebuilt)
 {
@@ -22,7 +22,7 @@ static enum sweep_need get_general(const struct address_state *loaded,
     if (!is_held && new != NULL) {
         return SWEEP_NONE;
     }
-    /* The translated flows of a floating address are those of other programs. */
+    /* Any NAT flows of a floating address belong to other programs. */
     if (old == NULL && (address_state_is_floating(loaded) || address_state_is_floating(loading))) {
         return SWEEP_NONE;
     }
@@ -41,7 +41,7 @@ static enum sweep_need get_general(const struct address_state *loaded,
     return diversion_is_active(new) || nat_loses_target(old, new) ? SWEEP_LATER : SWEEP_NONE;
 }
 
-/* A client takes a second to repeat its SYN. For a diverted target, most of that second has passed. */
+/* A client repeats its SYN after a second. When a target is diverted, most of that has passed. */
 static enum sweep_need get_unanswered(const struct address_state *loaded,
                                       const struct address_state *loading)
 {
@@ -69,7 +69,8 @@ static size_t count_disabled(const struct service *service)
     return n;
 }
 
-/* True: all ports have an exclusive method, and none is beyond its first choice. IS_CLOSED: nor has it opened. */
+/* True: every port is exclusive, and has had at most one chosen target. IS_CLOSED also demands that
+ * no port accepts clients yet. */
 static bool is_at_first_choice(const struct plan *plan, bool is_closed)
 {
     for (size_t i = 0; i < plan->service->n_ports; i++) {
@@ -83,14 +84,14 @@ static bool is_at_first_choice(const struct plan *plan, bool is_closed)
     return plan->service->n_ports > 0;
 }
 
-/* If one change disables a backend and enables another, the general sweeper closes the connections. */
+/* If a change disables one backend and enables another, only the general sweeper notices. */
 static enum sweep_need get_closing(const struct address_state *loaded,
                                    const struct address_state *loading)
 {
     const struct plan *old = address_state_get_translated(loaded);
     const struct plan *new = address_state_get_translated(loading);
 
-    /* Many new records share one sweep. They can't skip it, because flows outlive a deleted record. */
+    /* New records can wait, and share a sweep. They need one: flows outlive a deleted record. */
     if (old != NULL && new != NULL && is_at_first_choice(old, true) &&
         is_at_first_choice(new, false)) {
         return SWEEP_LATER;

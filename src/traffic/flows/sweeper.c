@@ -21,19 +21,19 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* Sweeps that only wait for connections to end take at most a tenth of a CPU. */
+/* The pause before a repeated sweep, as in a drain. Such sweeps take at most a tenth of a core. */
 #define REPEAT_MS           250
 #define REPEAT_PAUSE_FACTOR 9
 
-/* A sweep of the unanswered flows must fall between two SYNs of a client. */
+/* The longest pause of SWEEPER_UNANSWERED, whose sweep must fall between two SYNs of a client. */
 #define UNANSWERED_PAUSE_MAX_MS 500
 
-/* Targets often fail one after the other. So the sweeps that close their connections may follow each
- * other for this long without a rest. */
+/* Targets often fail in quick succession. So the sweeps of SWEEPER_CLOSING may follow each other
+ * for this long without a pause. */
 #define CLOSING_BURST_MS 3000
 
-/* A sweep takes milliseconds of CPU time. The announcement of a new address and its first
- * connections come first. */
+/* The delay of an urgent sweep. A sweep takes milliseconds of CPU time, and must not hold up the
+ * announcement of a new address or its first connections. */
 #define START_DELAY_MS 8
 
 /* For SWEEP_LATER. Clients repeat a SYN at most once a second, so more sweeps would help few. */
@@ -42,35 +42,35 @@
 
 #define NEVER_MS UINT64_MAX
 
-/* What is to be done for an address. It stays while its service has backends that aren't active, to
- * remember which of them were reported, and while the address has affinity entries. */
+/* The pending work for one address. The task stays while the service has inactive backends, to
+ * remember which were reported as drained, and while the address has affinity entries. */
 struct task {
     struct hash_entry entry;
     struct ip address;
     const struct plan *plan;
     bool is_held;
     bool is_due;
-    bool repeats;   /* A silent target goes on getting clients. */
-    bool is_urgent; /* Until its next sweep has ended. */
+    bool repeats;   /* Sweeps repeat, because a silent target still gets clients. */
+    bool is_urgent; /* Set until the next sweep of the address has ended. */
     bool is_taken_over;
     bool is_lost;
     bool is_paused;
-    bool has_entries;           /* In the affinity table, maybe. */
-    struct drain_probes probes; /* While the task is in a sweep, the thread owns them. */
+    bool has_entries;           /* The affinity table may have entries of the address. */
+    struct drain_probes probes; /* The worker thread owns PROBES while it sweeps the address. */
     size_t n_backends;
-    bool *is_awaited;  /* For each backend: it isn't active, and hasn't been reported. */
-    struct item *item; /* In the running sweep. NULL: none, or it is outdated. */
+    bool *is_awaited;  /* For each backend: inactive, and not yet reported as drained. */
+    struct item *item; /* The task's copy in the running sweep. NULL: none, or an outdated one. */
 };
 
-/* The thread's copy of a task. */
+/* The worker thread's copy of a task, for one sweep. */
 struct item {
-    struct ip address; /* First, for bsearch(). */
+    struct ip address; /* Must be first: bsearch() takes the struct for an address. */
     const struct plan *plan;
     bool is_held;
     bool is_taken_over;
     bool is_lost;
-    struct drain_probes *probes; /* The task's. NULL: this sweeper leaves the drains alone. */
-    bool *is_busy;               /* For each backend. */
+    struct drain_probes *probes; /* Borrowed from the task. NULL: this sweeper follows no drains. */
+    bool *is_busy;               /* For each backend: the sweep has found it still in use. */
     atomic_bool is_outdated;
 };
 
@@ -78,28 +78,28 @@ struct sweeper {
     struct sweeper_options options;
     struct hash_table tasks;
     uv_timer_t timer;
-    uint64_t rested_ms; /* The loop's time before which no sweep starts. */
-    uint64_t news_ms;  /* The latest start for the tasks that have become due since the last one. */
-    uint64_t later_ms; /* The time of the next sweep for SWEEP_LATER, or of the last one. */
+    uint64_t rested_ms;   /* The loop's time before which no sweep starts. */
+    uint64_t news_ms;     /* The deadline for sweeping the tasks that have newly become due. */
+    uint64_t later_ms;    /* The time of the next sweep for SWEEP_LATER, or of the last one. */
     uint64_t affinity_ms; /* The time of the next sweep of the affinity table. */
     bool has_failed;
 
-    /* The running sweep. The thread owns these, except for the flags in the items. */
+    /* The running sweep. The worker thread owns the members up to ERROR, but for is_outdated. */
     bool is_running;
     uv_work_t work;
     uint64_t start_ms;
     struct item *items; /* Ordered by address. */
     size_t n_items;
     struct ifaddrs *own_addresses;
-    bool has_affinity; /* The items include all addresses with entries. */
+    bool has_affinity; /* This sweep maintains the affinity table; ITEMS has all its addresses. */
     struct affinity_sweep affinity;
     uint32_t probe_period_s;
-    uint64_t cost_ms;       /* Its CPU time. */
-    struct buffer ended;    /* Of struct flow: connections that were deleted, or are probed. */
-    struct buffer diverted; /* The same for nat_diverts_flow(). They are only counted. */
+    uint64_t cost_ms;       /* The CPU time of the sweep. */
+    struct buffer ended;    /* Of struct flow: the connections to reset or to probe. */
+    struct buffer diverted; /* Of struct flow: those deleted by nat_diverts_flow(), for counting. */
     struct error error;
 
-    void (*closed)(void *data); /* Not NULL while it closes. */
+    void (*closed)(void *data); /* Not NULL after sweeper_close(). */
     void *closed_data;
 };
 
@@ -189,7 +189,7 @@ void sweeper_pause(struct sweeper *sweeper, const struct ip *address)
     }
 }
 
-/* Starts a sweep after DELAY_MS, or sooner for tasks that have become due. */
+/* Starts a sweep after DELAY_MS, or by NEWS_MS if that is sooner, but not before RESTED_MS. */
 static void schedule(struct sweeper *sweeper, uint64_t delay_ms)
 {
     uint64_t now_ms = uv_now(sweeper->options.loop);
@@ -210,7 +210,7 @@ static void note_news(struct sweeper *sweeper, uint64_t delay_ms)
     }
 }
 
-/* Returns the delay in ms. */
+/* Returns the milliseconds until the next sweep for SWEEP_LATER. */
 static uint64_t plan_later_sweep(struct sweeper *sweeper)
 {
     uint64_t now_ms = uv_now(sweeper->options.loop);
@@ -221,7 +221,7 @@ static uint64_t plan_later_sweep(struct sweeper *sweeper)
     return sweeper->later_ms - now_ms;
 }
 
-/* Returns the awaited backends of SHARED, without those that TASK has reported for its tag. */
+/* Returns a new is_awaited array for PLAN, without drains that TASK reported for this version. */
 static bool *new_awaited(const struct task *task, const struct plan *plan, size_t n_backends)
 {
     bool *is_awaited = calloc(n_backends + 1, sizeof(*is_awaited));
@@ -288,7 +288,7 @@ int sweeper_resume(struct sweeper *sweeper, const struct ip *address, const stru
     task->has_entries |= has_entries;
     task->n_backends = n_backends;
     task->is_awaited = is_awaited;
-    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the table has the task. */
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the hash table owns TASK. */
     note_news(sweeper, task->is_urgent ? START_DELAY_MS : plan_later_sweep(sweeper));
     return ERROR_NONE;
 }
@@ -327,7 +327,7 @@ static bool is_own_address(const struct sweeper *sweeper, const struct ip *ip)
             return true;
         }
     }
-    return ip_compare(ip, &export_routes_source) == 0; /* With whole routes no interface has it. */
+    return ip_compare(ip, &export_routes_source) == 0; /* Ours, though maybe on no interface. */
 }
 
 static bool service_keeps_flow(struct sweeper *sweeper, const struct item *item, struct flow flow)
@@ -337,7 +337,7 @@ static bool service_keeps_flow(struct sweeper *sweeper, const struct item *item,
     if (item->probes != NULL &&
         drain_probes_visit(item->probes, plan == NULL ? NULL : plan->service, &flow,
                            clock_monotonic_us() / 1000, sweeper->probe_period_s, &sweeper->ended)) {
-        flow.is_open = false; /* The flow stays, but its backend doesn't wait for it. */
+        flow.is_open = false; /* The client has vanished: keep the flow, but let the drain end. */
     }
     flow.is_admitted =
         plan != NULL && nat_admits_own_clients(plan) && is_own_address(sweeper, &flow.client);
@@ -350,14 +350,14 @@ static bool service_keeps_flow(struct sweeper *sweeper, const struct item *item,
     return true;
 }
 
-/* True: the answers to the source of FLOW don't come here, so the client would hang. That address has
- * left the source pool or this node. Or conntrackd has copied FLOW from a holder that gave it its own. */
+/* True: replies to FLOW's SNAT address miss this node, so the client would hang. The address has
+ * left the source pool or this node, or is that of the node from which conntrackd copied FLOW. */
 static bool is_from_other_node(const struct sweeper *sweeper, const struct item *item,
                                const struct flow *flow)
 {
     const struct plan *plan = item->plan;
 
-    /* With the source client, another program may give a flow any source. */
+    /* With traffic.source=client, another program may have given the flow any source. */
     if (plan == NULL || !flow->is_translated ||
         (plan->service->source == SOURCE_CLIENT && !plan->node.source_pool.was_unset)) {
         return false;
@@ -377,13 +377,13 @@ static bool is_taken_over(const struct sweeper *sweeper, const struct ip *addres
     return item != NULL && item->is_taken_over && !atomic_load(&item->is_outdated);
 }
 
-/* A flow from an earlier time as the holder has missed the packets that other holders have passed. */
+/* After a takeover, old flows have stale sequence numbers: other holders carried their packets. */
 static bool loosens_flow(void *data, const struct flow *flow)
 {
     return flow->is_translated && flow->is_open && is_taken_over(data, &flow->address);
 }
 
-/* Runs in the thread. A flow that newer rules have made is read after its item became outdated. */
+/* In the worker thread. Never judges a flow of newer rules: their load first outdates the item. */
 static bool keeps_flow(void *data, const struct flow *flow)
 {
     struct sweeper *sweeper = data;
@@ -391,7 +391,7 @@ static bool keeps_flow(void *data, const struct flow *flow)
                                 sizeof(*sweeper->items), compare_addresses);
 
     if (item == NULL && !flow->is_translated && is_taken_over(sweeper, &flow->client)) {
-        /* It is that of a backend on this node, and would be outdated at the next move. */
+        /* The flow holds replies of a backend on this node, and would be stale at the next move. */
         return false;
     }
     if (item == NULL || atomic_load(&item->is_outdated)) {
@@ -399,7 +399,7 @@ static bool keeps_flow(void *data, const struct flow *flow)
     }
     if (sweeper->options.job == SWEEPER_CLOSING && flow->protocol == IPPROTO_TCP &&
         !flow->is_open) {
-        /* Most flows of a busy node are such ones. The general sweeper deletes them. */
+        /* Most flows of a busy node are closed. Leave them to the general sweeper. */
         return true;
     }
     if (item->plan != NULL && !item->is_held) {
@@ -433,7 +433,7 @@ static void report_diverted(struct sweeper *sweeper)
     buffer_close(&sweeper->diverted);
 }
 
-/* Runs in the thread. Another sweep wouldn't find these flows, so a failure is only logged. */
+/* In the worker thread. A retry wouldn't find the deleted flows, so a failure is only logged. */
 static void reset_ended(struct buffer *ended)
 {
     struct error error;
@@ -448,7 +448,7 @@ static void reset_ended(struct buffer *ended)
     buffer_close(ended);
 }
 
-/* Runs in the thread. */
+/* Runs in the worker thread. Judges only the flows that the rules have listed as unanswered. */
 static int sweep_unanswered(struct sweeper *sweeper)
 {
     struct buffer listed = {0};
@@ -469,7 +469,7 @@ static int sweep_unanswered(struct sweeper *sweeper)
     return code;
 }
 
-/* A shorter time that the operator has set for TCP keepalive counts. */
+/* Returns the seconds between drain probes. A lower tcp_keepalive_intvl shortens the period. */
 static uint32_t read_probe_period(void)
 {
     const long period_s = sysctl_read("ipv4/tcp_keepalive_intvl");
@@ -477,7 +477,7 @@ static uint32_t read_probe_period(void)
     return period_s > 0 ? (uint32_t)MIN(period_s, DRAIN_PROBES_PERIOD_S) : DRAIN_PROBES_PERIOD_S;
 }
 
-/* Runs in the thread. After a takeover, flows from the address are judged, too. */
+/* Runs in the worker thread. A takeover dumps all flows, to find those *from* the address, too. */
 static int sweep_addresses(struct sweeper *sweeper)
 {
     struct flows_scope scope = {0};
@@ -500,7 +500,7 @@ static int sweep_addresses(struct sweeper *sweeper)
     return code;
 }
 
-/* Runs in the thread. The entries are read first, so that the flow which has made one is seen, too. */
+/* In the worker thread. Reads affinity entries before flows, so that each entry's flow is seen. */
 static int sweep_with_affinity(struct sweeper *sweeper)
 {
     struct affinity_sweep *sweep = &sweeper->affinity;
@@ -580,7 +580,7 @@ static void finish_task(struct sweeper *sweeper, struct task *task, const struct
     }
 }
 
-/* Even a stream of changes leaves half of the time free. */
+/* Sets the pause after a sweep, so that constant changes leave the sweeper idle half the time. */
 static void plan_rest(struct sweeper *sweeper, uint64_t duration_ms)
 {
     const uint64_t burst_ms = sweeper->options.job == SWEEPER_CLOSING ? CLOSING_BURST_MS : 0;
@@ -630,7 +630,7 @@ static void finish_sweep(uv_work_t *work, int status)
                           : pause_ms);
 }
 
-/* False: memory was short, and some due tasks have no item. */
+/* Copies the due tasks to ITEMS. False: out of memory, and some due tasks have no item. */
 static bool make_items(struct sweeper *sweeper)
 {
     struct task *task = NULL;
@@ -659,7 +659,7 @@ static bool make_items(struct sweeper *sweeper)
     return sweeper->items != NULL;
 }
 
-/* The addresses share the affinity table, so all are due if one is. */
+/* All addresses share the affinity table, so if one with entries is due, all with entries are. */
 static void plan_affinity(struct sweeper *sweeper)
 {
     struct task *task = NULL;

@@ -1,16 +1,15 @@
-/* sweeper.h - deletes the flows that must not go on after a change, and finds the backends that are
- * drained. It reads the flows of the node in libuv's thread pool, so no change waits for it. All
- * functions and callbacks run on the loop.
+/* sweeper.h - deletes the flows that must end after a change, and finds the backends that are
+ * drained. A *sweep* is one pass over the flows. It runs in libuv's thread pool, so no change waits
+ * for it. All functions and callbacks run on the loop.
  *
- * A sweep of a busy node can take a second, and a pause follows it. So the two jobs that can't wait for
- * that have sweepers of their own. They leave the drains to the first.
+ * A sweep of a busy node can take a second, and a pause follows. So the two urgent jobs of enum
+ * sweeper_job have their own sweepers. Only the general sweeper follows drains, and regularly
+ * maintains the affinity table (balance/affinity_sweep.h).
  *
- * nat_keeps_flow() decides for held and removed services. Of a released one, only the flows of the
- * node's own clients are deleted, whose answers go to another node now, and those of
- * nat_supersedes_flow(). The others may be conntrackd's copies. Both ends of a connection that the
- * holder deletes are reset.
- *
- * The general sweeper also maintains the affinity table (affinity_sweep.h), regularly. */
+ * nat_keeps_flow() judges the flows of held addresses and of removed services. The flows of an
+ * address that the node has released may be conntrackd's copies, so most stay. Deleted are only
+ * those of nat_supersedes_flow(), and those of clients on this node, whose answers now go to
+ * another node. When the holder deletes a connection, it resets both sides (resets.h). */
 #ifndef LBSTATE_TRAFFIC_SWEEPER_H
 #define LBSTATE_TRAFFIC_SWEEPER_H
 
@@ -23,16 +22,16 @@ struct sweeper;
 
 enum sweep_need {
     SWEEP_NONE,
-    SWEEP_LATER, /* After a quarter of a second, and at most once a second: changes share it. */
+    SWEEP_LATER, /* After 250 ms, and at most once a second, so that changes share a sweep. */
     SWEEP_URGENT,
 };
 
 enum sweeper_job {
     SWEEPER_GENERAL,
-    /* Only looks up the flows of the unanswered SYNs that the rules have noted (waiting_targets.h). A
-     * client repeats its SYN after a second. */
+    /* Looks up only the flows of the unanswered SYNs that the rules have listed
+     * (health/waiting_targets.h). Urgent, because a client repeats its SYN after a second. */
     SWEEPER_UNANSWERED,
-    /* Sweeps an address once, when the open connections or the datagrams' flows of a target must end. */
+    /* Sweeps an address once, when the open TCP connections or UDP flows of a target must end. */
     SWEEPER_CLOSING,
     N_SWEEPER_JOBS,
 };
@@ -49,28 +48,29 @@ struct sweeper_options {
     struct loader *loader; /* Borrowed until the sweeper has closed. */
 };
 
-/* ERROR_NO_MEMORY. */
+/* Copies OPTIONS. ERROR_NO_MEMORY is the only error. */
 MUST_CHECK int sweeper_open(const struct sweeper_options *options, struct sweeper **ret_sweeper,
                             struct error *error);
 
-/* No callback follows, except CLOSED. */
+/* Frees SWEEPER after any running sweep, and then calls CLOSED. No other callback follows. */
 void sweeper_close(struct sweeper *sweeper, void (*closed)(void *data), void *data);
 
-/* To be called before the rules of ADDRESS change, so that no flow is judged by older ones. Its
- * sweep goes on after sweeper_resume(). */
+/* Suspends the sweeps of ADDRESS until sweeper_resume(). Call it before the rules of ADDRESS
+ * change, so that no new flow is judged by the old plan. */
 void sweeper_pause(struct sweeper *sweeper, const struct ip *address);
 
-/* Tells what the kernel has for ADDRESS now; SHARED may be NULL. The flows are swept as NEED says,
- * and again while backends aren't drained; the unanswered ones while diversion_leaves_any(). A sweep
- * that was paused stays due. ERROR_NO_MEMORY. */
+/* Takes a reference to PLAN, which the kernel now has for ADDRESS; NULL: none. Sweeps as NEED says,
+ * and again until the inactive backends are drained. SWEEPER_UNANSWERED repeats while
+ * diversion_leaves_any(). A paused sweep stays due. ERROR_NO_MEMORY. */
 MUST_CHECK int sweeper_resume(struct sweeper *sweeper, const struct ip *address,
                               const struct plan *plan, bool is_held, enum sweep_need need,
                               struct error *error);
 
-/* After a sweeper_resume() that was needed: another node may have held ADDRESS until now. */
+/* Reports that another node may have held ADDRESS until now. This function and the next must follow
+ * a sweeper_resume() whose NEED wasn't SWEEP_NONE. */
 void sweeper_note_takeover(struct sweeper *sweeper, const struct ip *address);
 
-/* The same: the clients of ADDRESS, but for the node's own, go to another node now. */
+/* Reports that the clients of ADDRESS, except those on this node, now go to another node. */
 void sweeper_note_loss(struct sweeper *sweeper, const struct ip *address);
 
 #endif

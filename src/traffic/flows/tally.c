@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A backend, and the index of one of its counts. */
+/* The index of a backend, and the index of one of its counts in struct counts. */
 struct backend_count {
     size_t backend;
     size_t count;

@@ -1,4 +1,5 @@
-/* tally.h - the health and the connections of each backend, from those of its targets. On the loop. */
+/* tally.h - sums up the health and the connections of each backend from its targets. On the
+ * loop. */
 #ifndef LBSTATE_TRAFFIC_TALLY_H
 #define LBSTATE_TRAFFIC_TALLY_H
 
@@ -7,19 +8,20 @@
 
 struct tally {
     bool is_checked;
-    bool has_status[CHECK_OFFLINE + 1]; /* One of its targets has this enum check_status. */
-    bool is_diverted;                   /* One of its targets is. */
+    bool has_status[CHECK_OFFLINE + 1]; /* By enum check_status: some target has that status. */
+    bool is_diverted;                   /* Some target of the backend is diverted. */
     uint64_t n_open;
     uint64_t n_total;
 };
 
-/* Returns a tally for each backend of RECORD, for free(). RECORD is that of VIP, and has a
- * service. Backends with the same target each get all its connections. NULL: out of memory. */
+/* Returns an array with a tally for each backend of RECORD; the caller frees it. NULL: no memory.
+ * RECORD must be VIP's, and have a service. Backends that share a target each get its full
+ * count. */
 struct tally *tally_backends(const struct vip *vip, const struct catalog_record *record,
                              const struct counts *counts);
 
-/* Returns "unchecked", "unknown", "online", "offline", or "degraded" if only some of its targets are
- * offline. A target with another role counts as online. */
+/* Returns "unchecked", "unknown", "online", "offline", or "degraded" if only some targets of the
+ * backend are offline. A target in CONDITION_OTHER_ROLE counts as online. */
 const char *tally_health(const struct tally *tally);
 
 #endif

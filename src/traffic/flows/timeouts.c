@@ -54,7 +54,6 @@ static const struct {
     [STATE_REPLIED] = {"replied", "udp_timeout_stream", 120},
 };
 
-/* The kinds of flows that have their own `ct timeout` objects. */
 enum kind { KIND_TCP, KIND_DNS, KIND_UDP };
 
 static const char *const kind_names[] = {"tcp", "dns", "udp"};

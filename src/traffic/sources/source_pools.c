@@ -10,27 +10,27 @@
 
 enum source_state {
     SOURCE_IDLE,
-    SOURCE_YIELDED,  /* To another daemon. The node tries again when it announces the VIP. */
-    SOURCE_CHECKING, /* Address conflict detection runs, and hasn't found the address free. */
-    SOURCE_CLAIMED,  /* On the link. Address conflict detection goes on. */
-    SOURCE_OFFERED,  /* Behind BGP. */
+    SOURCE_YIELDED,  /* Another daemon has won the address. The VIP's next announcement retries. */
+    SOURCE_CHECKING, /* Address conflict detection hasn't found the address free yet. */
+    SOURCE_CLAIMED,  /* The node answers for the address on the link, and watches for conflicts. */
+    SOURCE_OFFERED,  /* The node offers the address to its BGP daemon. */
 };
 
 struct pool_address {
-    struct hash_entry entry; /* In the source addresses of struct vips. */
+    struct hash_entry entry; /* In the table source_addresses of struct vips. */
     struct queue link;
     struct vip *vip;
     struct ip address;
     enum source_state state;
-    bool is_used; /* New connections get it. */
+    bool is_used; /* New connections get the address as their source. */
 };
 
 struct vip_source_pool {
     struct queue addresses;
-    struct source_probes *probes; /* NULL: no address has been held with this VERSION. */
+    struct source_probes *probes; /* NULL: no address has been held since VERSION began. */
     int64_t version;
-    struct source_pool_use use; /* With VERSION. */
-    bool was_announced;         /* The VIP, since the last update. */
+    struct source_pool_use use; /* Valid for this VERSION of the record. */
+    bool was_announced;         /* The VIP has been announced since the last update. */
 };
 
 static struct pool_address *find(const struct vips *vips, const struct ip *address)
@@ -39,7 +39,6 @@ static struct pool_address *find(const struct vips *vips, const struct ip *addre
                              struct pool_address, entry);
 }
 
-/* Returns the address of VIP after PREVIOUS, or the first one for NULL. NULL: there is none. */
 static struct pool_address *next(const struct vip *vip, const struct pool_address *previous)
 {
     const struct queue *all = vip->source_pool == NULL ? NULL : &vip->source_pool->addresses;
@@ -122,8 +121,8 @@ static void drop_former(struct vip *vip, const struct service *service)
     }
 }
 
-/* NULL: another record has ADDRESS, which only an administrator's SQL can cause. A former owner may not
- * have been updated yet. */
+/* Finds or adds ADDRESS in VIP's pool, or takes it from a former owner that isn't updated yet.
+ * NULL: another record has ADDRESS, too, which only an administrator's SQL can cause. */
 static struct pool_address *take(struct vip *vip, const struct ip *address)
 {
     struct pool_address *source = find(vip->vips, address);
@@ -144,7 +143,7 @@ static struct pool_address *take(struct vip *vip, const struct ip *address)
     return vips_find(vip->vips, address) == NULL ? source : NULL;
 }
 
-/* Keeps the first finding of an update. */
+/* Fills FINDING unless it is set already: an update reports only its first fault. */
 static void note(struct finding_text *finding, enum finding_code code, const struct ip *address,
                  struct finding_fields fields)
 {
@@ -159,7 +158,7 @@ static void note_ban(struct finding_text *finding, const struct ip *address, con
     note(finding, CODE_SOURCE_ADDRESS_UNUSABLE, address, (struct finding_fields){.reason = reason});
 }
 
-/* Unlike a VIP, an address is probed at each move. No new client waits for that. */
+/* Unlike a VIP, a pool address gets conflict detection at each move; no client waits for it. */
 static void claim(struct pool_address *source, const struct route *route,
                   struct finding_text *finding)
 {
@@ -188,7 +187,7 @@ static void claim(struct pool_address *source, const struct route *route,
     }
 }
 
-/* Whatever makes neighbours learn the VIP anew may have misled them about the pool, too. */
+/* Announces SOURCE whenever its VIP is announced: the neighbours' caches may be wrong for both. */
 static void update_on_link(struct pool_address *source, const struct route *route,
                            struct finding_text *finding)
 {
@@ -207,8 +206,8 @@ static void update_on_link(struct pool_address *source, const struct route *rout
     }
 }
 
-/* The rank is that of the VIP, so a holder without the store gives way to its successor. Until the node
- * knows its member, it keeps what it has adopted. */
+/* Offers SOURCE with the rank of its VIP, so that a holder without the store yields to its
+ * successor. Until the node knows its member id, the previous run's offers stay. */
 static void update_bgp(struct pool_address *source, struct finding_text *finding)
 {
     const struct vip *vip = source->vip;
@@ -285,7 +284,7 @@ static void update_probes(struct vip *vip)
     if (own->probes != NULL) {
         source_probes_update(own->probes, health, own->use.held);
     }
-    /* Last, so that the prober keeps the results that both versions need. */
+    /* Free the old probes last, so that the prober keeps the results that the new probes share. */
     if (own->probes != before) {
         source_probes_free(before);
     }
@@ -300,7 +299,7 @@ static struct finding_fields name_target(const struct source_judgement *judgemen
                                    .reason = judgement->gap};
 }
 
-/* Returns a bit for each address that new connections get. Without a verdict, an address stays as it is. */
+/* Returns a bit for each address that new connections get. An undecided address keeps its bit. */
 static uint16_t choose_used(struct vip *vip, struct finding_text *finding)
 {
     const struct service_source_pool *pool = &vip->health->service->source_pool;

@@ -1,10 +1,11 @@
-/* source_pools.h - which addresses of a traffic.source_pool this node holds, and which of them new
- * connections get. A part of vips.h.
+/* source_pools.h - which addresses of a traffic.source_pool this node holds, and which of them it
+ * uses as the source of new connections. A part of core/vips.h; runs on the loop.
  *
- * The addresses follow their VIP, and never move it. On a link, the node that answers for the VIP claims
- * each one that no other machine has. Behind BGP only the holder offers and uses them, each as a host
- * route, so that the replies come to the node that has translated. An address gets connections after the
- * backends have answered it (source_probes.h). Until then its share has the record's usual source. */
+ * A pool's addresses move with their VIP, but never cause a move. On a link, the node that answers
+ * for the VIP claims each pool address that no other machine has. Behind BGP only the holder offers
+ * and uses them, as host routes, so that replies return to the node that did the SNAT. An address
+ * is used once the backends have answered probes from it (source_probes.h). Until then, its share
+ * of the connections gets the usual source, which traffic.source sets. */
 #ifndef LBSTATE_TRAFFIC_SOURCE_POOLS_H
 #define LBSTATE_TRAFFIC_SOURCE_POOLS_H
 
@@ -15,40 +16,40 @@ struct vip;
 struct vips;
 
 struct source_pool_facts {
-    const struct route *route; /* Of the VIP. NULL: it has none. */
-    /* For each address of the pool, why this node must not take it. NULL: it may. */
+    const struct route *route; /* The route that contains the VIP. NULL: there is none. */
+    /* For each address of the pool, the reason why this node must not claim it. NULL: it may. */
     const char *bans[SOURCE_POOL_MAX];
 };
 
-/* Follows the state, the rank and the health of VIP, which must be up to date. If the rules must change,
- * it marks VIP. It sets the findings of the topic `source_pool`. */
+/* Claims or releases pool addresses to match the state, BGP rank and health of VIP, which must be
+ * up to date. Sets the findings `source_pool`. Calls vips_mark() if the plan must change. */
 void source_pools_update(struct vip *vip, const struct source_pool_facts *facts);
 
-/* VIP has a health. Returns the result of the last update, if that had the same version of the record. */
+/* Returns the last update's result; empty if the record has changed since. Needs VIP->health. */
 struct source_pool_use source_pools_get_use(const struct vip *vip);
 
-/* This node no longer answers for VIP. */
+/* Releases all addresses of VIP's pool. Call it when this node stops answering for VIP. */
 void source_pools_release(struct vip *vip);
 
-/* For a VIP that is about to be freed. It tells neither the link nor the offers. */
+/* Frees the pool's state before VIP is freed. Withdraws no claim on the link, and no BGP offer. */
 void source_pools_forget(struct vip *vip);
 
-/* ADDRESS is about to get or lose a VIP of its own, which comes before a pool's right to it. */
+/* Makes any pool release ADDRESS, which is about to get or lose a VIP. A VIP has precedence. */
 void source_pools_give_up(struct vips *vips, const struct ip *address);
 
 /* Returns the VIP whose pool has ADDRESS, or NULL. */
 struct vip *source_pools_find_owner(const struct vips *vips, const struct ip *address);
 
-/* The rules of an earlier run give connections of VIP the source ADDRESS. */
+/* Notes at startup that the previous run's rules use ADDRESS as a source for VIP's connections. */
 void source_pools_adopt(struct vip *vip, const struct ip *address);
 
-/* True: ADDRESS is such an address, and its offer of the earlier run stays. */
+/* Keeps the previous run's BGP offer of ADDRESS. False: ADDRESS is in no pool of a BGP VIP. */
 bool source_pools_adopt_offer(struct vips *vips, const struct ip *address);
 
-/* Answers for the adopted addresses of VIP, on the link of ROUTE. */
+/* Claims the addresses from source_pools_adopt() again, on the link of ROUTE. */
 void source_pools_resume(struct vip *vip, const struct route *route);
 
-/* These two are for the link's callbacks. ADDRESS is that of a pool. */
+/* Callbacks for link/: another daemon has won the pool's ADDRESS; this node announces VIP. */
 void source_pools_on_yielded(struct vips *vips, const struct ip *address);
 void source_pools_on_announcing(struct vip *vip);
 

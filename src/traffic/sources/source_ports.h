@@ -9,7 +9,7 @@
 #include "base/hash_table.h"
 #include "traffic/kernel/nat.h"
 
-#define SOURCE_PORTS 64512 /* From 1024 to 65535. */
+#define SOURCE_PORTS 64512 /* The ports from 1024 to 65535. */
 
 #define SOURCE_PORTS_LISTED_MAX 1000
 

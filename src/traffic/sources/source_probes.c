@@ -5,7 +5,7 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 
-/* A target that dies has failed from the usual source before an address has so many failures. */
+/* Two failures, so that the check from the usual source notices a dead target first. */
 #define N_FAILURES 2
 
 static const struct check_settings only_connects = {.type = CHECK_TCP,
@@ -16,16 +16,16 @@ static const struct check_settings only_connects = {.type = CHECK_TCP,
 
 /* The probes of one target from one source. */
 struct source_probe {
-    struct probe_subscriber subscriber; /* First, for on_probes_change(). */
+    struct probe_subscriber subscriber; /* Must be first: on_probes_change() casts the pointer. */
     enum check_status status;
     bool is_running;
-    bool lacks_source; /* The prober takes no more sources. */
+    bool lacks_source; /* Not started: the prober has reached its limit of source addresses. */
 };
 
 struct probed_target {
     struct service_check check;
-    uint32_t health_check; /* Its index in the service's checks, or SERVICE_NO_CHECK. */
-    /* One for each address of the pool. Then that from the usual source, if the target is unchecked. */
+    uint32_t health_check; /* An index into the service's checks, or SERVICE_NO_CHECK. */
+    /* One for each pool address. One more, from the usual source, for a target without a check. */
     struct source_probe *probes;
 };
 
@@ -121,7 +121,7 @@ struct source_probes *source_probes_new(const struct service *service, struct pr
     return probes;
 }
 
-/* The results stay. */
+/* Stops PROBE, but keeps its results. */
 static void stop(struct source_probes *probes, struct source_probe *probe)
 {
     if (probe->is_running) {
@@ -162,7 +162,7 @@ static void on_probes_change(struct probe_subscriber *subscriber, const char *re
     probes->on_changed(probes->data);
 }
 
-/* SOURCE is NULL for the node's own address. The first result decides. */
+/* Starts PROBE from SOURCE (NULL: the node's address). The first result sets its status. */
 static void start(struct source_probes *probes, const struct service *service,
                   const struct probed_target *target, struct source_probe *probe,
                   const struct ip *source)
@@ -191,7 +191,7 @@ static bool is_failure(enum probe_outcome outcome)
     return outcome == PROBE_DOWN || outcome == PROBE_NO_WAY_BACK;
 }
 
-/* Returns the last outcome from the record's usual source. */
+/* Returns the last outcome of probing TARGET from the source that traffic.source sets. */
 static enum probe_outcome get_usual_outcome(const struct source_probes *probes,
                                             const struct health *health,
                                             const struct probed_target *target)
@@ -208,7 +208,7 @@ static enum probe_outcome get_usual_outcome(const struct source_probes *probes,
                : outcome;
 }
 
-/* Results from while a target was down say nothing about an address, so its probes then begin anew. */
+/* Results from a time when TARGET was down say nothing about a pool address, and are discarded. */
 static void update_target(struct source_probes *probes, const struct health *health, uint16_t held,
                           const struct probed_target *target)
 {
@@ -249,7 +249,7 @@ void source_probes_update(struct source_probes *probes, const struct health *hea
     }
 }
 
-/* The probe's whole timeout is meant for a slow target. This one answers the usual source in time. */
+/* True: TARGET answers the usual source promptly, but not PROBE. PROBE's timeout isn't awaited. */
 static bool ignores_source(const struct health *health, const struct probed_target *target,
                            const struct source_probe *probe)
 {

@@ -1,25 +1,25 @@
-/* source_slots.h - the elements with which sources.nft spreads new connections over the addresses of a source
- * pool. Pure functions.
+/* source_slots.h - the set elements with which sources.nft spreads new connections over the
+ * addresses of a source pool. Pure functions.
  *
- * A service has SOURCE_SLOTS slots, which its usual source and the pool's addresses take in turn. A
- * connection draws one. With affinity its client's address chooses it, because an FTP server expects the
- * data connection from the address of the control connection. The slots of an address that isn't in use
- * have the usual source, so the other clients keep theirs.
+ * A service has SOURCE_SLOTS slots, dealt in turn to the pool's addresses and the usual source
+ * (traffic.source). A connection takes a random slot. With affinity the client's address picks the
+ * slot, because an FTP server expects data and control connections from one address. The slots of
+ * an unused address fall back to the usual source, so the other clients keep their source.
  *
- * Such a service is in SET_NODE_SOURCE, and its rules follow the test of that set. So the services with
- * the sources listen and client never reach them. */
+ * A service that uses its pool is in SET_NODE_SOURCE. The rules for pools come after the test of
+ * that set, so other services with the source `listen` or `client` never reach those rules. */
 #ifndef LBSTATE_TRAFFIC_SOURCE_SLOTS_H
 #define LBSTATE_TRAFFIC_SOURCE_SLOTS_H
 
 #include "traffic/kernel/element.h"
 #include "traffic/plan/plan.h"
 
-#define SOURCE_SLOTS 240 /* Most numbers of sources divide it. */
+#define SOURCE_SLOTS 240 /* Divisible by most of the possible numbers of sources. */
 
-/* Appends the elements of the service's pool, if it has one, to OUT. */
+/* Appends the elements for the source pool of PLAN, if there is a pool, to OUT. */
 void source_slots_add_elements(const struct plan *plan, struct elements *out);
 
-/* True: flows may have a source of the pool of BEFORE that AFTER no longer has here, or no longer uses. */
+/* True: AFTER drops a pool address of BEFORE, stops using one, or leaves them to another node. */
 bool source_slots_lose_address(const struct plan *before, const struct plan *after);
 
 #endif

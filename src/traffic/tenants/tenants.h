@@ -1,9 +1,10 @@
-/* tenants.h - which tenants (tenants/usage_counts.h) are at a bound, and what that means for their addresses. No I/O
- * but the log; on the loop.
+/* tenants.h - which tenants (usage_counts.h) have used up a quota, and the effect on their
+ * addresses. Runs on the loop, with no I/O but the log.
  *
- * A tenant with more flows than usage_counts_bound() is *over its flow limit*. That ends an eighth below the bound, so that
- * the rules don't change at each count. Its open connections go on. With NAT the rules refuse its new clients.
- * Anybody can forge connections of direct return, so there new clients follow the hash, and get no entry. */
+ * A tenant with more flows than usage_counts_bound() is *over its flow limit*, until it is an
+ * eighth below that bound. The margin keeps the rules from changing at each count. Open connections
+ * go on. With NAT the rules refuse new clients. With direct return anybody can forge connections,
+ * so new clients are still balanced by hash, but aren't tracked. */
 #ifndef LBSTATE_TRAFFIC_TENANTS_H
 #define LBSTATE_TRAFFIC_TENANTS_H
 
@@ -12,27 +13,27 @@
 struct vip;
 
 enum tenant_bound {
-    BOUND_FLOWS,  /* The kernel's connection tracking. */
-    BOUND_DIRECT, /* The sync table of direct return. */
+    BOUND_FLOWS,  /* Entries in the conntrack table. */
+    BOUND_DIRECT, /* Entries in the sync table (direct/sync_table.h). */
     BOUND_PROBES,
     TENANT_BOUNDS
 };
 
-/* Embedded in struct vips. A zeroed one has no tenant. */
+/* Must be embedded in struct vips. A zeroed struct is empty. */
 struct tenants {
-    struct usage_counts at[TENANT_BOUNDS]; /* Read-only: the tenants that are at each bound. */
+    struct usage_counts at[TENANT_BOUNDS]; /* Read-only: the tenants at each bound. */
 };
 
 void tenants_close(struct tenants *tenants);
 
-/* Takes over AT, the tenants that are at BOUND now, and marks the VIPs that this concerns. */
+/* Moves AT, the tenants that have now reached BOUND, into TENANTS. Marks their VIPs for update. */
 void tenants_set(struct tenants *tenants, enum tenant_bound bound, struct usage_counts *at);
 
-/* The same for a table with SIZE places, of which N_USED are taken. COUNTS has the flows of each tenant. */
+/* Calls tenants_set() for a table with N_USED of SIZE entries. COUNTS has each tenant's entries. */
 void tenants_judge(struct tenants *tenants, enum tenant_bound bound,
                    const struct usage_counts *counts, size_t size, size_t n_used);
 
-/* Sets the finding of VIP, which has rules. IS_HELD: by this node. True: its tenant has too many flows. */
+/* Sets VIP's quota finding if IS_HELD. Needs VIP->health. True: the tenant has too many flows. */
 bool tenants_follow(struct vip *vip, bool is_held);
 
 #endif
