@@ -11,7 +11,7 @@
 
 #define TIMEOUT_MS 1000
 
-/* The members of an answer. */
+/* The JSON keys of an answer. */
 static const char *const keys[] = {[CLIENTS_SERVED] = "served", [CLIENTS_FAILING] = "failing"};
 #define GUARDED_KEY "guarded"
 #define UNUSED_KEY  "unused"
@@ -52,7 +52,7 @@ static bool matches(const struct client_evidence_question *question, const char 
     return port != NULL && (question->port == NULL || strcmp(question->port, port) == 0);
 }
 
-/* The other questions would wait as long in vain. */
+/* Ends all waiting questions after one has failed, since they would probably time out, too. */
 static void give_up(struct client_evidence *client_evidence)
 {
     struct queue *link;
@@ -129,7 +129,7 @@ static void on_answer(void *data, const json_t *metadata)
 int client_evidence_open(struct client_evidence *client_evidence, uv_loop_t *loop,
                          const char *socket, const struct vips *vips, struct error *error)
 {
-    /* The lease already logs that lbstated is away. */
+    /* Failures aren't logged, because the lease already logs that lbstated is unreachable. */
     const struct caller_options options = {.loop = loop,
                                            .socket = socket,
                                            .method = "GET",
@@ -161,7 +161,7 @@ uint64_t client_evidence_choose_member(const struct vip *vip, const struct catal
                                                                      : record->holder;
 }
 
-/* Behind BGP this node may serve clients, too. */
+/* Looks at this node's kernel first, because behind BGP this node may serve clients, too. */
 void client_evidence_ask(struct client_evidence *client_evidence,
                          struct client_evidence_question *question)
 {

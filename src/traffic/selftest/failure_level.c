@@ -18,7 +18,7 @@ enum failure_level failure_level_advance(enum failure_level failure_level,
                    ? FAILURE_LEVEL_FADING
                    : FAILURE_LEVEL_NONE;
     }
-    /* A link that loses a tenth of its packets fails one trial in 150. */
+    /* One failure is no fault: a link that loses a tenth of its packets fails one trial in 150. */
     if (!failure_level_is_fault(failure_level) && tally->n_failed == 1) {
         return FAILURE_LEVEL_RAISED;
     }

@@ -1,19 +1,19 @@
-/* failure_level.h - when failed trials of a port are a fault, when that has ended, and how it is worded.
- * Pure functions. */
+/* failure_level.h - decides when a port's failed trials are a fault and when that fault has ended,
+ * and words the fault. Pure functions. */
 #ifndef LBSTATE_TRAFFIC_FAILURE_LEVEL_H
 #define LBSTATE_TRAFFIC_FAILURE_LEVEL_H
 
 #include "traffic/selftest/trial_series.h"
 
-/* A series is so large that it meets one bad backend or path of three in 96 of 100 cases. */
+/* With this many trials, a series hits one bad backend or path of three in 96 of 100 cases. */
 #define TRIALS_PER_SERIES 8
 
 enum failure_level {
-    FAILURE_LEVEL_NONE,   /* The port gets one trial a round. */
-    FAILURE_LEVEL_RAISED, /* A trial has failed. It may have met lost packets, a move or an edit. */
-    FAILURE_LEVEL_TOTAL,  /* From here on it is a fault. All trials fail, */
-    FAILURE_LEVEL_PARTIAL, /* or some, */
-    FAILURE_LEVEL_FADING,  /* or none of the last series, which may be luck. */
+    FAILURE_LEVEL_NONE,    /* The port works, and gets one trial a round. */
+    FAILURE_LEVEL_RAISED,  /* One trial has failed, maybe by packet loss, a move or an edit. */
+    FAILURE_LEVEL_TOTAL,   /* All trials fail. This and the later levels are faults. */
+    FAILURE_LEVEL_PARTIAL, /* Some trials fail. */
+    FAILURE_LEVEL_FADING,  /* Some trials failed, but none in the last series, maybe by luck. */
 };
 
 static inline bool failure_level_is_fault(enum failure_level failure_level)
@@ -21,22 +21,22 @@ static inline bool failure_level_is_fault(enum failure_level failure_level)
     return failure_level >= FAILURE_LEVEL_TOTAL;
 }
 
-/* Beyond so many failing ports of a node, series are half as large, and no fault fades. Otherwise the last
- * fault would outlast its repair by most of a minute. */
+/* With more failing ports than this on a node, series are halved and FAILURE_LEVEL_FADING is
+ * skipped. Otherwise the last fault would outlast its repair by most of a minute. */
 #define MANY_FAILING_PORTS 50
 
 /* Returns how many trials the next series needs. */
 unsigned failure_level_count_trials(enum failure_level failure_level, size_t n_failing_ports);
 
-/* Returns what follows from a series. */
+/* Returns the level after a series with the results in TALLY. */
 enum failure_level failure_level_advance(enum failure_level failure_level,
                                          const struct trial_tally *tally);
 
-/* Writes what a client meets, such as "they are refused". TALLY has a failed trial. */
+/* Writes what clients experience, such as "they are refused". TALLY must have a failed trial. */
 void failure_level_describe(const struct trial_tally *tally, char *out, size_t size);
 
-/* Returns the next step after TALLY, for a record without a known cause. SERVICE is NULL for a floating
- * address. */
+/* Returns the operator's next step for failures without a known cause. SERVICE is NULL for a
+ * floating address. */
 const char *failure_level_advise(const struct trial_tally *tally, const struct service *service);
 
 #endif

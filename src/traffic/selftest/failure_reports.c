@@ -2,10 +2,10 @@
 
 #include "base/clock.h"
 
-/* A tester reports after each series. One of silent trials takes 5 s with its pause and its question. */
+/* Longer than the gap between two reports: a silent series takes 5 s with its pause and RPC. */
 #define MEMORY_US UINT64_C(7000000)
 
-/* A tester without the store goes on with its last records, and may try what is closed to it by now. */
+/* True if TESTER has the current record. With an old one it may try a port that is now closed. */
 static bool is_current(const struct vip *vip, const struct speaker *tester)
 {
     const struct catalog *catalog = &vip->vips->catalog;
@@ -15,7 +15,7 @@ static bool is_current(const struct vip *vip, const struct speaker *tester)
            tester->revision >= (uint64_t)record->revision;
 }
 
-/* True: this node is the one that testers ask about the real clients. */
+/* True if testers would ask this node about the real clients of VIP. */
 static bool is_active(const struct vip *vip)
 {
     return vip->advertisement.is_bgp ? vip->is_assigned : vip->state >= VIP_HOLDER;

@@ -14,37 +14,36 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* One trial follows the other after this pause. Each makes the router and a backend ask by ARP. */
+/* The pause between trials. Each trial makes the router and a backend send an ARP request. */
 #define PAUSE_MS 1000
 
-#define REPORT_MS 1000 /* For one address after the other. */
+#define REPORT_MS 1000 /* The pause between reports; the addresses take turns. */
 
-#define ADDRESSES_PER_TICK 256 /* That are looked at for one which is due. */
+#define ADDRESSES_PER_TICK 256 /* The most addresses searched for one that is due. */
 
 struct tried_address {
     struct hash_entry entry;
     struct ip address;
-    uint8_t protocol; /* The rest is about this port. */
+    uint8_t protocol; /* The members below concern this protocol and PORT. */
     uint16_t port;
     struct router_way way;
-    bool has_passed;           /* For this node. */
-    bool has_passed_as_holder; /* Since this node last got the address. */
-    uint64_t suspected_ms;     /* When the way last became ROUTER_SUSPECT. */
+    bool has_passed;           /* A trial of this node has passed the router. */
+    bool has_passed_as_holder; /* A trial has passed since this node last got the address. */
+    uint64_t suspected_ms;     /* When WAY last became ROUTER_SUSPECT. */
 };
 
-/* An address that this node can trial through its gateway. */
+/* An address to which this node can send trials through its gateway. */
 struct subject {
     const struct vip *vip;
     struct trial_port port;
     struct trial_way way;
-    uint16_t tcp_ports
-        [TRIAL_PLAN_PORTS_MAX]; /* The first ones, at which routed clients are looked for. */
+    uint16_t tcp_ports[TRIAL_PLAN_PORTS_MAX]; /* Searched for routed clients. */
     size_t n_tcp_ports;
 };
 
 static void on_tick(uv_timer_t *timer);
 
-/* The holder's trial needs no answer, so traffic.allow doesn't concern it. */
+/* Finds the way through the gateway. The holder needs no answer, so it ignores traffic.allow. */
 static bool find_way(const struct vip *vip, struct trial_way *ret_way)
 {
     const struct interface *front = host_path_get_front(vip);
@@ -61,7 +60,7 @@ static bool find_way(const struct vip *vip, struct trial_way *ret_way)
            trial_ways_find_other_way(vip, &way, ret_way);
 }
 
-/* The holder's trial needs no backend, and so no health check. */
+/* Finds a TCP port without a health check. The holder can try it: its trial needs no backend. */
 static bool find_unchecked_port(const struct vip *vip, const struct catalog_record *record,
                                 struct trial_port *ret_port)
 {
@@ -99,7 +98,7 @@ static void list_tcp_ports(struct subject *subject, const struct catalog_record 
     }
 }
 
-/* Sets all of the subject but its way, which needs the kernel. */
+/* Sets all of RET_SUBJECT but WAY, which costs requests to the kernel. */
 static bool find_ports(const struct router_test *test, const struct ip *address,
                        struct subject *ret_subject)
 {
@@ -132,8 +131,6 @@ static bool is_about(const struct tried_address *tried, const struct subject *su
     return tried->protocol == subject->port.protocol && tried->port == subject->port.number;
 }
 
-/* -- Real clients ---------------------------------------------------------- */
-
 static int open_socket(struct router_test *test, struct error *error)
 {
     return test->socket != NULL ? ERROR_NONE : nfnetlink_open(&test->socket, error);
@@ -154,7 +151,7 @@ static bool is_served(struct router_test *test, const struct vip *vip, uint8_t p
     return is_found;
 }
 
-/* Those of the last hour. */
+/* Counts the clients that PORT has served in the last hour. */
 static struct served_groups count_clients(struct router_test *test, const struct vip *vip,
                                           uint8_t protocol, uint16_t port)
 {
@@ -170,7 +167,7 @@ static struct served_groups count_clients(struct router_test *test, const struct
     return groups;
 }
 
-/* The rules can't tell where a client of UDP is. */
+/* Only for TCP: the rules can't tell whether a UDP client is routed. */
 static bool has_routed_client(struct router_test *test, const struct subject *subject)
 {
     return subject->port.protocol == IPPROTO_TCP &&
@@ -197,10 +194,8 @@ static bool had_routed_clients_at_any_port(struct router_test *test, const struc
     return false;
 }
 
-/* -- The finding ----------------------------------------------------------- */
-
-/* Only a node to which the router has brought the address knows whether routed clients come. A new holder
- * doesn't know whom the former one has served. */
+/* True if all recent clients were on the link. That is known only after a trial has passed the
+ * router, because a new holder doesn't know whom the former holder has served. */
 static bool has_only_link_clients(struct router_test *test, const struct tried_address *tried,
                                   const struct subject *subject)
 {
@@ -213,7 +208,7 @@ static bool has_only_link_clients(struct router_test *test, const struct tried_a
             !had_routed_clients_at_any_port(test, subject));
 }
 
-/* True: the finding is an error. */
+/* Sets the finding. Returns true if it is an error, and false for a warning. */
 static bool report(struct router_test *test, const struct tried_address *tried,
                    const struct subject *subject)
 {
@@ -232,7 +227,7 @@ static bool report(struct router_test *test, const struct tried_address *tried,
     return !is_harmless;
 }
 
-/* An address stays the current one while its way is in doubt. */
+/* Applies EVENT to the current address, which stays current while it is suspect or failing. */
 static void note(struct router_test *test, enum router_event event)
 {
     struct tried_address *tried = test->current;
@@ -253,9 +248,7 @@ static void note(struct router_test *test, enum router_event event)
     }
 }
 
-/* -- Trials ----------------------------------------------------------------- */
-
-/* The first failure has the kernel ask for the router, so that the next one knows whether it is there. */
+/* The first failure makes the kernel probe the router, so the next shows if the router is dead. */
 static enum router_event judge_failure(const struct router_test *test,
                                        const struct subject *subject)
 {
@@ -275,7 +268,8 @@ static enum router_event judge_failure(const struct router_test *test,
     return ROUTER_TRIAL_FAILED;
 }
 
-/* A filter may stop one port. But trials that have never passed may mean nothing, so less contradicts those. */
+/* True if real clients show that the router works. A filter may stop a single port, so only the
+ * tried port counts. But if no trial has ever passed, trials prove little, and any port counts. */
 static bool contradicts_trials(struct router_test *test, const struct subject *subject)
 {
     if (test->current->has_passed) {
@@ -291,7 +285,7 @@ static void take_failure(struct router_test *test, const struct subject *subject
     const struct tried_address *tried = test->current;
 
     if (tried->way.state >= ROUTER_SUSPECT && contradicts_trials(test, subject)) {
-        /* Until then the client may have come before the fault. */
+        /* Within SERVED_MEMORY_MS of the first failure, the client may predate the fault. */
         if (tried->way.state == ROUTER_FAILS ||
             uv_now(test->timer.loop) - tried->suspected_ms >= SERVED_MEMORY_MS) {
             note(test, ROUTER_CLIENT_SERVED);
@@ -299,7 +293,7 @@ static void take_failure(struct router_test *test, const struct subject *subject
         return;
     }
     note(test, judge_failure(test, subject));
-    /* A warning must not hide the error of another address. */
+    /* After a mere warning, go on to the other addresses, which may have errors. */
     if (tried->way.state == ROUTER_FAILS && !report(test, tried, subject)) {
         test->current = NULL;
     }
@@ -322,7 +316,7 @@ static void on_result(void *data, const struct trial_result *result)
     uv_timer_start(&test->timer, on_tick, PAUSE_MS, 0);
 }
 
-/* False: the trial couldn't begin. */
+/* Returns false if the trial couldn't start. */
 static bool start_trial(struct router_test *test, const struct subject *subject)
 {
     const struct trial_options options = {
@@ -342,8 +336,6 @@ static bool start_trial(struct router_test *test, const struct subject *subject)
     }
     return true;
 }
-
-/* -- Rounds ---------------------------------------------------------------- */
 
 static struct tried_address *find_tried(const struct router_test *test, const struct ip *address)
 {
@@ -368,7 +360,7 @@ static const struct ip *get_address(const struct router_test *test, size_t i)
     return (const struct ip *)(const void *)test->addresses.data + i;
 }
 
-/* An address with a finding stays until note() has cleared that. */
+/* Unless FORGETS_ALL, an address with a finding is kept until note() has cleared the finding. */
 static void forget_addresses(struct router_test *test, bool forgets_all)
 {
     for (struct hash_entry *i = hash_table_next(&test->ways, NULL), *next; i != NULL; i = next) {
@@ -398,7 +390,7 @@ static void begin_round(struct router_test *test)
     test->round++;
 }
 
-/* Returns what is known of the way to SUBJECT. What has worked for another port says nothing. */
+/* Finds or adds the state of SUBJECT's address, and resets it if the tried port has changed. */
 static struct tried_address *get_tried(struct router_test *test, const struct subject *subject)
 {
     struct tried_address *tried = find_tried(test, &subject->vip->address);
@@ -422,8 +414,9 @@ static struct tried_address *get_tried(struct router_test *test, const struct su
     return tried;
 }
 
-/* NULL: ADDRESS isn't due. Routed clients prove more than a trial. Without trials, their packets needn't pass the
- * socket for those. But only a holder whose trial has passed can report the way. */
+/* Returns NULL unless ADDRESS is due for a trial. Routed clients prove more than a trial, and an
+ * open trial socket slows their packets. So they replace the trials, but only after one has passed:
+ * a holder needs that for its report. */
 static struct tried_address *find_due(struct router_test *test, const struct ip *address)
 {
     struct tried_address *tried = find_tried(test, address);
@@ -445,7 +438,7 @@ static struct tried_address *find_due(struct router_test *test, const struct ip 
     return find_way(subject.vip, &subject.way) ? tried : NULL;
 }
 
-/* Sets the current address, if one is due now. */
+/* Sets CURRENT to the next address that is due, if there is one. */
 static void choose(struct router_test *test)
 {
     if (test->next == count_addresses(test)) {
@@ -476,9 +469,8 @@ static void on_tick(uv_timer_t *timer)
     uv_timer_start(timer, on_tick, PAUSE_MS, 0);
 }
 
-/* -- Reports --------------------------------------------------------------- */
-
-/* Any client of UDP may be routed. False: this node can't judge the address, so the kernel wasn't asked. */
+/* Renews VIP's router report if VIP has routed clients; any UDP client may be routed. Returns
+ * false, without a request to the kernel, if this node can't judge the address. */
 static bool renew_report(struct router_test *test, const struct vip *vip)
 {
     const struct tried_address *tried = find_tried(test, &vip->address);
@@ -497,7 +489,7 @@ static bool renew_report(struct router_test *test, const struct vip *vip)
     return true;
 }
 
-/* False: there is nothing to send. */
+/* Returns false if there is nothing to send. */
 static bool send_report(const struct vip *vip)
 {
     const struct frame frame = router_reports_make(vip, clock_monotonic_us());
@@ -510,7 +502,7 @@ static bool send_report(const struct vip *vip)
     return true;
 }
 
-/* Reports have a timer of their own, because the trials stay with an address that fails. */
+/* Reports have their own timer, because the trials' timer stays with an address that fails. */
 static void on_report_tick(uv_timer_t *timer)
 {
     struct router_test *test = timer->data;
@@ -528,8 +520,6 @@ static void on_report_tick(uv_timer_t *timer)
         }
     }
 }
-
-/* -- Interface ------------------------------------------------------------- */
 
 void router_test_start(struct router_test *test, uv_loop_t *loop, const struct vips *vips,
                        struct trials *trials)

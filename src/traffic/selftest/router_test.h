@@ -1,28 +1,29 @@
-/* router_test.h - trials the addresses through the default gateway, if that is on their link. The
- * holder's trial comes back to it, unless the router has a wrong ARP entry or a filter. Any other node tries only
- * until it has passed once, so that it knows the way when it takes over. That needs a health check.
- * A new holder also expects the way if it has a report of it (router_reports.h).
+/* router_test.h - sends trials to listen addresses through the default gateway, if the gateway is
+ * on their link. Runs on the loop.
  *
- * The holder's finding has the topic `self_test`, and moves no address. On the loop. */
+ * The holder's trial comes back to the holder, unless the router has a wrong ARP entry or a filter.
+ * Any other node tries only until one trial has passed, so that it knows the path works when it
+ * takes over; that needs a health check. A report (router_reports.h) tells a new holder the same.
+ * The holder's finding has the topic `self_test`, and moves no address. */
 #ifndef LBSTATE_TRAFFIC_ROUTER_TEST_H
 #define LBSTATE_TRAFFIC_ROUTER_TEST_H
 
 #include "traffic/core/vips.h"
 #include "traffic/selftest/trials.h"
 
-/* Private. */
+/* All members are private. */
 struct router_test {
-    const struct vips *vips; /* NULL: it doesn't run. */
+    const struct vips *vips; /* NULL unless started. */
     struct trials *trials;
-    struct mnl_socket *socket; /* NULL: it isn't open. */
+    struct mnl_socket *socket; /* NULL until first needed. */
     uv_timer_t timer;
     uv_timer_t report_timer;
     unsigned round;
-    struct hash_table ways;  /* What is known of each address that has had a trial. */
-    struct buffer addresses; /* Of the round. */
+    struct hash_table ways;  /* A struct tried_address for each address with a trial. */
+    struct buffer addresses; /* The struct ip values of the present round. */
     size_t next;
     size_t next_report;
-    struct tried_address *current; /* NULL: none has a trial or an error. */
+    struct tried_address *current; /* The address with an open trial or a fault, or NULL. */
     struct trial *trial;
 };
 
@@ -30,7 +31,7 @@ struct router_test {
 void router_test_start(struct router_test *test, uv_loop_t *loop, const struct vips *vips,
                        struct trials *trials);
 
-/* TEST may be zeroed. It must live until the loop has ended. */
+/* TEST may be zeroed, and must live until the loop has ended. */
 void router_test_stop(struct router_test *test);
 
 #endif

@@ -16,70 +16,72 @@
 
 #define TICK_MS 200
 
-#define ROUND_US (2 * 1000 * 1000) /* At least. */
+#define ROUND_US (2 * 1000 * 1000) /* The shortest time for one round. */
 
-/* In each tick: 25 addresses and 100 trials a second for the rounds, and as many trials for series. */
+/* These allow rounds 25 addresses and 100 trials a second, and series another 100 trials. */
 #define ADDRESSES_PER_TICK 5
 #define TRIALS_PER_TICK    20
 
-/* A backend has no entry for a listen address from which no health check comes. So it asks by ARP,
- * and the holder answers. Such an address takes the place of so many others: one comes in a second. */
+/* A backend has no neighbour entry for a listen address that sends no health checks, so a trial
+ * causes ARP traffic. Such an address costs this much credit, which allows one a second. */
 #define NEIGHBOUR_COST 25
 
 #define SERIES_PAUSE_US   (1000 * 1000)
 #define FAILING_PORTS_MAX FINDINGS_SENT_MAX
 
-/* One address after the other is looked up, and one without an answer again and again. */
+/* ARP or ND lookups go to the addresses in turn. An unanswered lookup is repeated sooner. */
 #define LOOKUP_PAUSE_US    (2 * 1000 * 1000)
 #define LOOKUP_REPEAT_US   (800 * 1000)
 #define LOOKUPS_MISSED_MAX 6
 
-/* A client counts for less time than a lost session goes unreported, so it has come without that. */
+/* A lost BGP session is reported later than CLIENT_AGE_MS, so a client that still counts then has
+ * arrived without that session. */
 #define CLIENTS_PAUSE_US (2 * 1000 * 1000)
 #define CLIENT_AGE_MS    3000
 
-/* A node that has never got through, while real clients were served so often, is no ordinary client. Its
- * excuse outlasts those clients. */
+/* If a node has never got through, while real clients were served this many times, it is treated
+ * unlike other clients. Its failures then stay excused even without clients. */
 #define LASTING_EXCUSES 16
 
-/* A router that spreads the trials over good and bad ways does so with real clients, too. That rules out an excuse
- * for so many failed series, because the next ones may miss the good ways by chance. A route that changes
- * during a series looks the same, but only once. */
+/* A router that spreads trials over good and bad paths does so with real clients, too. Such a split
+ * rules out an excuse for this many failed series, since the next ones may miss the good paths by
+ * chance. A route that changes during a series looks like a split, but only once. */
 #define SPLIT_SERIES 3
 
-/* A member's last answer outlasts a restart of a daemon, but doesn't excuse a later outage. */
+/* A member's last answer counts this long: over a daemon's restart, but not in a later outage. */
 #define LAST_ANSWER_US (30 * 1000 * 1000)
 
-/* The holder counts as silent after so long. The status then has another problem for it. */
+/* Tests stop once the holder's daemon is silent for this long. The status reports that anyway. */
 #define HEARD_MS 1000
 
-/* What a member has said of the real clients. */
+/* What a member has answered about its real clients (client_evidence.h). */
 struct answer {
-    uint64_t member_id; /* 0: none has answered. */
+    uint64_t member_id; /* 0 if no member has answered. */
     enum clients clients;
     bool is_guarded;
     bool is_unused;
     uint64_t time_us;
 };
 
-/* The fault of a port, or of the answers on the link. */
+/* The fault of a port, or of the ARP or ND lookups on the link. */
 struct fault {
     bool is_set;
-    enum trial_excuse excuse; /* Makes it a warning. */
-    unsigned n_inexcusable;   /* What is left of SPLIT_SERIES. */
+    enum trial_excuse excuse; /* An excuse turns the finding into a warning. */
+    unsigned n_inexcusable;   /* The remaining series without an excuse; see SPLIT_SERIES. */
     bool has_other_way;       /* See trial_tally_has_other_way(). */
     bool has_wrong_source;
-    struct trial_way lost_way; /* Whose source gets no answers. The interface 0: there is none. */
+    /* The way whose source gets no answers, unless its interface is 0. */
+    struct trial_way lost_way;
     unsigned n_excuses;
     bool is_asking;
     struct client_evidence_question question;
     struct answer last_answer;
     enum finding_code code;
     struct finding_fields fields;
-    char text[160]; /* That of one field. */
+    char text[160]; /* Storage for one text in FIELDS. */
 };
 
-/* It exists while the port has a trial, or a failure level. */
+/* Exists while the port has an open trial, or a level above FAILURE_LEVEL_NONE. */
 struct port_test {
     struct queue link;
     struct self_test *test;
@@ -89,14 +91,14 @@ struct port_test {
     char text[TRIAL_PORT_TEXT_SIZE];
     enum failure_level failure_level;
     unsigned turn;
-    uint64_t due_us; /* Of the next series. */
+    uint64_t due_us; /* When the next series may start. */
     struct trial_series series;
     struct fault fault;
 };
 
 struct link_test {
     struct ip address;
-    size_t next; /* In the addresses of the round. */
+    size_t next; /* An index into the addresses of the round. */
     unsigned n_missed;
     uint64_t due_us;
     bool is_looking;
@@ -110,18 +112,19 @@ struct self_test {
     struct trials *trials;
     struct client_evidence *client_evidence;
 
-    struct buffer addresses; /* Of the round. */
+    struct buffer addresses; /* The struct ip values of the present round. */
     size_t next;
     unsigned n_rounds;
     uint64_t next_round_us;
-    bool lacks_neighbours; /* See NEIGHBOUR_COST. */
+    bool lacks_neighbours; /* Some listen addresses send no health checks; see NEIGHBOUR_COST. */
 
-    /* What is left of this tick's share. The next tick pays a debt. */
+    /* The remaining budgets of this tick. A negative rest is deducted from the next tick. */
     int address_credit;
     int round_credit;
     int series_credit;
 
-    struct queue ports; /* Those that have waited longest for a series come first. */
+    /* The ports under test, those that have waited longest for a series first. */
+    struct queue ports;
     size_t n_failing_ports;
     struct link_test link;
     struct failure_reports failure_reports;
@@ -136,8 +139,8 @@ struct subject {
     struct trial_plan plan;
 };
 
-/* Such a holder or stand-in checks no backend, so it can't report a port that has none. It may not
- * know its member's id either. */
+/* True if VIP's holder or stand-in runs without records. It checks no backend, so it can't report a
+ * port without a usable one. It may not know its member id either. */
 static bool is_served_without_records(const struct vip *vip)
 {
     struct silence silence;
@@ -147,8 +150,8 @@ static bool is_served_without_records(const struct vip *vip)
            silence.is_private && silence.speaker.revision == 0;
 }
 
-/* On a link, the first two in the line of stand-ins test, because one may be unable to. Behind BGP there
- * is no line, and all do. */
+/* True if this node tests VIP. On a link, the first two candidates for standing in do, because one
+ * may be unable to. Behind BGP there is no such order, and all other nodes test. */
 static bool is_tester(const struct vip *vip)
 {
     const struct liveness_group *group = vip->monitored.group;
@@ -157,7 +160,7 @@ static bool is_tester(const struct vip *vip)
     if (vip->advertisement.is_bgp) {
         return !vip->is_assigned;
     }
-    /* In a pair, only the holder that has yielded can test its stand-in. */
+    /* With two nodes, only the former holder can test the stand-in to which it has yielded. */
     return (vip->state == VIP_BACKUP ||
             (vip->state == VIP_YIELDED &&
              (liveness_is_member(vip->failover.successor) || is_served_without_records(vip)))) &&
@@ -165,7 +168,7 @@ static bool is_tester(const struct vip *vip)
            silence.daemon_ms < HEARD_MS && silence.line.n_before < 2;
 }
 
-/* False: this node doesn't test ADDRESS. */
+/* Returns false if this node doesn't test ADDRESS. */
 static bool find_subject(const struct self_test *test, const struct ip *address,
                          struct subject *ret_subject)
 {
@@ -201,8 +204,6 @@ static struct port_test *next_port(const struct self_test *test, const struct po
     return link == &test->ports ? NULL : queue_object(link, struct port_test, link);
 }
 
-/* -- Findings -------------------------------------------------------------- */
-
 static bool is_excused(const struct fault *fault)
 {
     return fault->excuse != EXCUSE_NONE;
@@ -215,7 +216,7 @@ static const struct fault *find_worst(const struct self_test *test, const struct
                                                                                  : NULL;
     const char *worst_port = "";
 
-    /* The order of the ports changes, and must not change the finding. */
+    /* Ties go by the port's name, so that reordering the list can't change the finding. */
     for (struct port_test *port = next_port(test, NULL); port != NULL;
          port = next_port(test, port)) {
         if (port->fault.is_set && ip_compare(&port->address, address) == 0 &&
@@ -265,7 +266,8 @@ static void end_fault(struct self_test *test, struct fault *fault, const struct 
     }
 }
 
-/* Routed clients get no answers either if the holder sends those over the link that it has lost. */
+/* True if the other way shows that routed clients are served. It doesn't if the holder's gateway is
+ * on the link that the holder has lost. */
 static bool passes_routed_clients(const struct fault *fault, const struct vip *vip)
 {
     const struct ip *gateway = &fault->question.gateway;
@@ -289,10 +291,9 @@ static enum trial_excuse find_excuse(const struct fault *fault, const struct vip
                                  .hits_clients = fault->n_inexcusable > 0});
 }
 
-/* The PORT 0: the fault is that of the link.
- *
- * A question gets no answer while a daemon of either member restarts. That says nothing new of the clients, so
- * the member's last answer still counts. The member gets a report on the link meanwhile, and judges by itself. */
+/* Sets FAULT's finding once the question about real clients has ended. PORT is 0 for the link's
+ * fault. No answer comes while a daemon of either member restarts, so the member's last answer
+ * still counts. The member then gets a failure report on the link, and judges for itself. */
 static void take_testimony(struct self_test *test, struct fault *fault, enum clients clients,
                            uint8_t protocol, uint16_t port)
 {
@@ -320,7 +321,7 @@ static void take_testimony(struct self_test *test, struct fault *fault, enum cli
     }
 }
 
-/* The finding follows the answer. The caller has set the DATA, DONE and PORT of the question. */
+/* The answer will set the finding. The caller has set the question's DATA, DONE and PORT. */
 static void ask_for_client_evidence(struct self_test *test, struct fault *fault,
                                     const struct subject *subject)
 {
@@ -331,8 +332,6 @@ static void ask_for_client_evidence(struct self_test *test, struct fault *fault,
         client_evidence_ask(test->client_evidence, &fault->question);
     }
 }
-
-/* -- Ports ----------------------------------------------------------------- */
 
 static void set_failure_level(struct port_test *port, enum failure_level failure_level)
 {
@@ -350,7 +349,7 @@ static void end_port(struct port_test *port)
     free(port);
 }
 
-/* NULL: this node no longer tests PORT. */
+/* Returns the plan's entry for PORT, or NULL if this node no longer tests PORT. */
 static const struct trial_port *find_planned(const struct port_test *port,
                                              struct subject *ret_subject)
 {
@@ -366,7 +365,7 @@ static void on_port_testimony(void *data, enum clients clients)
     take_testimony(port->test, &port->fault, clients, port->protocol, port->number);
 }
 
-/* True: no backend fails this node's own probes, so none is known to single it out. */
+/* False if a backend may ban this node: it sees the clients' sources, and fails our probes. */
 static bool admits_this_node(const struct health *health)
 {
     const struct service *service = health->service;
@@ -403,8 +402,7 @@ static void blame_port(struct port_test *port, const struct subject *subject)
     ask_for_client_evidence(port->test, &port->fault, subject);
 }
 
-/* A port whose clients are served gives way to one that may fail them. False: there is no room for a
- * further failing port. */
+/* Drops an excused port if needed. Returns false if there is no room for another failing port. */
 static bool make_room(struct self_test *test)
 {
     if (test->n_failing_ports < FAILING_PORTS_MAX) {
@@ -420,7 +418,7 @@ static bool make_room(struct self_test *test)
     return false;
 }
 
-/* This shows that a session over the other family carries that of the address, too. */
+/* An answered trial proves that BGP carries its family, even over a session of the other family. */
 static void note_delivery(const struct self_test *test, const struct trial_series *series)
 {
     struct uplinks *uplinks = test->vips->advertisements.uplinks;
@@ -460,7 +458,7 @@ static void on_series_done(void *data)
     }
 }
 
-/* Ends PORT if it can't be tried. Returns the number of trials. */
+/* Returns the number of trials started. Frees PORT if it can't be tried. */
 static int begin_series(struct port_test *port, const struct subject *subject,
                         const struct trial_port *planned)
 {
@@ -518,7 +516,7 @@ static bool is_under_test(const struct self_test *test, const struct ip *address
     return false;
 }
 
-/* A series follows no sooner than a trial can end, so that a short refusal is no fault. */
+/* Starts one trial for each port. A series waits TRIAL_LIMIT_MS, so a brief refusal is no fault. */
 static void trial_address(struct self_test *test, const struct subject *subject, uint64_t now_us)
 {
     for (size_t i = 0; i < subject->plan.n_ports; i++) {
@@ -543,8 +541,6 @@ static void trial_address(struct self_test *test, const struct subject *subject,
         test->round_credit -= begin_series(port, subject, planned);
     }
 }
-
-/* -- Rounds ---------------------------------------------------------------- */
 
 static size_t count_addresses(const struct self_test *test)
 {
@@ -594,8 +590,6 @@ static void continue_round(struct self_test *test, uint64_t now_us)
     }
 }
 
-/* -- The link -------------------------------------------------------------- */
-
 static void on_link_testimony(void *data, enum clients clients)
 {
     struct self_test *test = data;
@@ -633,7 +627,7 @@ static void on_looked_up(struct lookup *lookup)
     }
 }
 
-/* Trials go to the MAC address that answers pings, so they don't show whether a client learns it. */
+/* Tests ARP and ND, which trials don't need: they go to the MAC address that answers pings. */
 static void test_link(struct self_test *test, uint64_t now_us)
 {
     struct link_test *link = &test->link;
@@ -663,9 +657,7 @@ static void test_link(struct self_test *test, uint64_t now_us)
     }
 }
 
-/* -- Real clients ---------------------------------------------------------- */
-
-/* They prove the same as note_delivery(), also where no address has a self-test. */
+/* Like trials, served clients prove that BGP carries their family, even without a self-test. */
 static void look_for_clients(struct self_test *test, uint64_t now_us)
 {
     struct uplinks *uplinks = test->vips->advertisements.uplinks;
@@ -681,8 +673,6 @@ static void look_for_clients(struct self_test *test, uint64_t now_us)
         }
     }
 }
-
-/* -- Interface ------------------------------------------------------------- */
 
 static void on_tick(uv_timer_t *timer)
 {

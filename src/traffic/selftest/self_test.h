@@ -1,8 +1,8 @@
-/* self_test.h - regularly trials the checked addresses of other holders as a client would, and sets the
- * findings of the topic `self_test` (doc/reference/self-test.md). They move no address. On the
- * loop.
+/* self_test.h - regularly sends trials to the checked addresses of other holders, as a client
+ * would, and sets the findings of the topic `self_test` (doc/reference/self-test.md). These
+ * findings move no address. Runs on the loop.
  *
- * A *round* gives each port one trial. A port whose trial fails gets series of trials until one passes. */
+ * A *round* gives each port one trial. After a failure, a port gets series until one passes. */
 #ifndef LBSTATE_TRAFFIC_SELF_TEST_H
 #define LBSTATE_TRAFFIC_SELF_TEST_H
 
@@ -15,10 +15,10 @@ struct self_test;
 struct self_test *self_test_open(uv_loop_t *loop, const struct vips *vips, struct trials *trials,
                                  struct client_evidence *client_evidence);
 
-/* For on_report() of struct vips. DATA is the self-test. */
+/* The on_report() callback of struct vips. DATA is the self-test. */
 void self_test_hear(void *data, const struct vip *vip, const struct frame *frame);
 
-/* TEST may be NULL. The loop must run afterwards. */
+/* TEST may be NULL. The loop must run afterwards, to free the memory. */
 void self_test_close(struct self_test *test);
 
 #endif

@@ -1,35 +1,35 @@
-/* trial_excuse.h - whether failed trials mean that real clients fail, too. The self-test and `lbctl lb
- * check` judge alike. Pure functions. */
+/* trial_excuse.h - finds an *excuse*: a reason why real clients may work although trials fail. The
+ * self-test and `lbctl lb check` both use it. Pure functions. */
 #ifndef LBSTATE_TRAFFIC_TRIAL_EXCUSE_H
 #define LBSTATE_TRAFFIC_TRIAL_EXCUSE_H
 
 #include "traffic/clients/served.h"
 
 enum trial_excuse {
-    EXCUSE_NONE,      /* Clients fail. */
+    EXCUSE_NONE,      /* Real clients probably fail, too. */
     EXCUSE_SERVED,    /* Real clients are served. */
     EXCUSE_GUARDED,   /* The holder's firewall admits only other clients. */
     EXCUSE_UNUSED,    /* No client is known to use the port. */
-    EXCUSE_OTHER_WAY, /* A trial on the way of routed clients was answered. */
+    EXCUSE_OTHER_WAY, /* A trial along the path of routed clients was answered. */
 };
 
-/* What is known beside the failed trials of one port, or the unanswered requests of ARP. */
+/* What else is known about a port with failed trials, or an address that doesn't answer ARP. */
 struct trial_evidence {
     enum clients clients;
-    bool is_guarded;       /* See host_path_shuts_members_out(). */
-    bool is_unused;        /* See host_path_is_port_unused(). */
-    bool has_wrong_source; /* Of the answers. Nobody closes a port in that way. */
+    bool is_guarded;       /* The holder's result of host_path_shuts_members_out(). */
+    bool is_unused;        /* The holder's result of host_path_is_port_unused(). */
+    bool has_wrong_source; /* Answers come from another address, which is never on purpose. */
     bool has_other_way;
-    bool was_singled_out; /* Earlier clients have shown that this node is no ordinary one. */
-    bool hits_clients;    /* Some real clients must be failing, also if others are served. */
+    bool was_singled_out; /* Earlier clients were served while this node never got through. */
+    bool hits_clients;    /* Some real clients must be failing, even if others are served. */
 };
 
 enum trial_excuse trial_excuse_find(const struct trial_evidence *evidence);
 
-/* Returns the words that follow the cause of a finding; "" for EXCUSE_NONE. */
+/* Returns the text to append to a finding's cause; "" for EXCUSE_NONE. */
 const char *trial_excuse_describe(enum trial_excuse excuse);
 
-/* Returns the operator's next step. NULL: it is the same as without an excuse. */
+/* Returns the operator's next step, or NULL if EXCUSE doesn't change the usual advice. */
 const char *trial_excuse_advise(enum trial_excuse excuse);
 
 #endif

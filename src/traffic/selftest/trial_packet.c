@@ -7,10 +7,10 @@
 #include <netinet/icmp6.h>
 #include <netinet/tcp.h>
 
-#define UDP_SIZE        8 /* An ICMP error quotes at least so much, and has a header of that size. */
+#define UDP_SIZE        8 /* Also the size of an ICMP header, and the least that ICMP quotes. */
 #define UDP_CHECKSUM_AT 6
 #define TCP_FLAGS_AT    13
-#define FRAGMENT_SIZE   8 /* IPv6's extension header. */
+#define FRAGMENT_SIZE   8 /* The size of IPv6's fragment header. */
 
 static_assert(TRIAL_PACKET_SIZE_MAX >= TCP_SEGMENT_SIZE_MAX, "a segment is written in place");
 
@@ -63,7 +63,7 @@ static bool is_end(const struct probe_target *end, const struct ip *address, con
     return ip_packet_get_16(port) == end->port && ip_compare(address, &end->address) == 0;
 }
 
-/* NAT may have changed the destination of a SYN, which its sequence number identifies anyway. */
+/* A SYN is recognized by its sequence number, because NAT may have changed its destination. */
 static bool is_request(const struct trial_ends *ends, const struct ip_packet *packet)
 {
     if (packet->protocol != ends->protocol || packet->size < UDP_SIZE ||

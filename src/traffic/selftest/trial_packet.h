@@ -1,4 +1,4 @@
-/* trial_packet.h - the packets of one trial, and what each received packet means for it. Pure functions. */
+/* trial_packet.h - builds the packets of one trial, and interprets received packets. Pure. */
 #ifndef LBSTATE_TRAFFIC_TRIAL_PACKET_H
 #define LBSTATE_TRAFFIC_TRIAL_PACKET_H
 
@@ -9,27 +9,27 @@
 #define TRIAL_PAYLOAD_MAX     CHECK_BYTES_MAX
 #define TRIAL_PACKET_SIZE_MAX (IP_PACKET_HEADER_MAX + 8 + TRIAL_PAYLOAD_MAX + 1)
 
-/* So many bytes of a received packet are enough. */
+/* This many bytes of a received packet are enough to interpret it. */
 #define TRIAL_PACKET_READ_SIZE 160
 
-/* Of ICMP for IPv4. The system's header has a struct ip of its own. */
+/* ICMPv4 constants. The system's header can't be included, because it defines its own struct ip. */
 enum { ICMP_DEST_UNREACH = 3, ICMP_PORT_UNREACH = 3, ICMP_TIME_EXCEEDED = 11 };
 
 struct trial_ends {
-    struct probe_target from; /* This node, with a port of trial_mark.h. */
+    struct probe_target from; /* This node, with a source port from trial_mark.h. */
     struct probe_target to;
     uint8_t protocol;  /* IPPROTO_TCP or IPPROTO_UDP. */
-    uint32_t sequence; /* Of the SYN. */
+    uint32_t sequence; /* The sequence number of the SYN. */
 };
 
 enum trial_outcome {
-    TRIAL_SILENT, /* Nothing has come that concerns the trial. */
+    TRIAL_SILENT, /* No packet for the trial has arrived. */
     TRIAL_ANSWERED,
-    /* The request has come back to this node, as a router's choice or for a backend here. The kernel
-     * drops a packet that has its own address as the source, so the rest of the way is unknown. */
+    /* The request has come back to this node, by a router's choice or for a local backend. The
+     * kernel drops a packet with its own source address, so the rest of the path is untested. */
     TRIAL_RETURNED,
-    TRIAL_REFUSED,      /* By a reset, or by "port unreachable". */
-    TRIAL_UNREACHABLE,  /* By another ICMP error. */
+    TRIAL_REFUSED,      /* A reset or an ICMP "port unreachable" has arrived. */
+    TRIAL_UNREACHABLE,  /* Another ICMP error has arrived. */
     TRIAL_WRONG_SOURCE, /* The answer comes from another address, so a client would drop it. */
 };
 
@@ -37,16 +37,16 @@ enum trial_outcome {
 
 struct trial_result {
     enum trial_outcome outcome;
-    struct ip sender; /* Of the packet that has decided. The family 0: there was none. */
+    struct ip sender; /* The source of the deciding packet. Its family is 0 if none has come. */
 };
 
-/* These return the size of the packet. A request of TCP is a SYN, and ignores PAYLOAD, which has at
- * most TRIAL_PAYLOAD_MAX bytes. Only TCP has a reset. */
+/* Both return the packet's size. A TCP request is a SYN, and ignores PAYLOAD. SIZE is at most
+ * TRIAL_PAYLOAD_MAX. The reset is for TCP only. */
 size_t trial_packet_write_request(const struct trial_ends *ends, const char *payload, size_t size,
                                   uint8_t out[TRIAL_PACKET_SIZE_MAX]);
 size_t trial_packet_write_reset(const struct trial_ends *ends, uint8_t out[TRIAL_PACKET_SIZE_MAX]);
 
-/* PACKET may be cut. */
+/* Returns what the received PACKET, which may be truncated, means for the trial with ENDS. */
 struct trial_result trial_packet_judge(const struct trial_ends *ends,
                                        const struct ip_packet *packet);
 

@@ -18,7 +18,7 @@ static void add(struct trial_plan *plan, struct trial_port port)
     }
 }
 
-/* NULL: PORT isn't tried. */
+/* Returns a target of PORT, or NULL if PORT isn't to be tried. */
 static const struct target *find_target(const struct plan *plan, const struct service_port *port,
                                         bool with_closed)
 {

@@ -1,5 +1,5 @@
-/* trial_plan.h - which ports of a record the self-test trials, and what each outcome means there. Pure
- * functions. */
+/* trial_plan.h - chooses the ports of a record that the self-test tries, and says which outcomes
+ * are failures there. Pure functions. */
 #ifndef LBSTATE_TRAFFIC_TRIAL_PLAN_H
 #define LBSTATE_TRAFFIC_TRIAL_PLAN_H
 
@@ -16,11 +16,11 @@ struct vip;
 struct trial_port {
     uint8_t protocol;
     uint16_t number;
-    /* It may rightly be closed: no check looks at this first port of a range, or it is the checked port
-     * of a floating address that doesn't name its clients' ports. */
+    /* The port may be closed on purpose: it is the unchecked first port of a range, or the checked
+     * port of a floating address that doesn't name its clients' ports. */
     bool may_refuse;
-    struct check_settings
-        check; /* For UDP; borrows the record's texts. Zeroed: an empty datagram. */
+    /* Gives the UDP request, which is empty if this is zeroed. Borrows the record's texts. */
+    struct check_settings check;
 };
 
 struct trial_plan {
@@ -28,9 +28,10 @@ struct trial_plan {
     size_t n_ports;
 };
 
-/* Lists the first checked ports of RECORD that have a usable target; of a range, its first port. A
- * floating address has those of own_service_list_ports(). UDP needs a check of that very port which expects an answer. PLAN is that of RECORD with the statuses
- * of its checks, and NULL if it has none. WITH_CLOSED: ports without a usable target count, too. */
+/* Lists the first checked ports of RECORD that have a usable target, or any target if WITH_CLOSED.
+ * A range gives its first port, and a floating address those of own_service_list_ports(). A UDP
+ * port needs a check of that very port which expects an answer. PLAN is RECORD's plan with the
+ * conditions of its targets, or NULL if RECORD has none. */
 void trial_plan_make(const struct catalog_record *record, const struct plan *plan, bool with_closed,
                      struct trial_plan *ret_plan);
 
@@ -38,11 +39,11 @@ void trial_plan_make(const struct catalog_record *record, const struct plan *pla
 void trial_plan_of_vip(const struct vip *vip, const struct catalog_record *record, bool with_closed,
                        struct trial_plan *ret_plan);
 
-/* NULL: PLAN lacks that port. */
+/* Returns NULL if PLAN lacks the port. */
 const struct trial_port *trial_plan_find(const struct trial_plan *plan, uint8_t protocol,
                                          uint16_t number);
 
-/* True: clients that meet OUTCOME at a port fail. */
+/* True if OUTCOME means that the port's clients fail. MAY_REFUSE is from struct trial_port. */
 static inline bool trial_outcome_fails(enum trial_outcome outcome, bool may_refuse)
 {
     return outcome != TRIAL_ANSWERED && outcome != TRIAL_RETURNED &&

@@ -24,7 +24,7 @@ static bool loses_only_source(const struct trial_series *series)
     return true;
 }
 
-/* Silent trials take the longest time, so the other way has had its chance where it counts. */
+/* The extra trial isn't awaited: it matters only beside silent trials, which take longest. */
 static void finish(struct trial_series *series)
 {
     struct trial_tally *tally = &series->tally;
@@ -48,7 +48,7 @@ static void on_result(void *data, const struct trial_result *result)
     struct trial_slot *slot = data;
     struct trial_series *series = slot->series;
     struct trial_tally *tally = &series->tally;
-    /* The holder may have changed the port, and then a direct answer isn't even seen. */
+    /* A backend's direct answer may even go unseen, if the holder has changed the port. */
     bool is_bypassed = series->has_shortcut &&
                        (result->outcome == TRIAL_WRONG_SOURCE || result->outcome == TRIAL_SILENT);
     bool fails = !is_bypassed && trial_outcome_fails(result->outcome, series->may_refuse);
@@ -69,7 +69,7 @@ static void on_result(void *data, const struct trial_result *result)
     }
 }
 
-/* SLOT has its way. */
+/* The caller has set the way of SLOT. */
 static int start_one(struct trial_slot *slot, struct trials *trials, const struct trial_port *port,
                      unsigned turn, struct error *error)
 {
@@ -87,13 +87,14 @@ static int start_one(struct trial_slot *slot, struct trials *trials, const struc
     return trials_start(trials, &options, &slot->trial, error);
 }
 
-/* NAT, and a backend on this node, would answer where no packet socket sees it. */
+/* True if a trial that returns to this node is forwarded to a backend, and its answer can be seen.
+ * With NAT or a local backend, the answer would bypass the packet socket. */
 static bool passes_on(const struct vip *vip)
 {
     return vip->is_direct && vip->health != NULL && !vip->plan->node.has_own_target;
 }
 
-/* Returns a way of SERIES through ROUTER, or else its first one. */
+/* Returns a way of SERIES through ROUTER, or else the first way. */
 static const struct trial_way *find_way(const struct trial_series *series, const struct ip *router)
 {
     for (size_t i = 0; i < series->tally.n_trials; i++) {
@@ -108,7 +109,7 @@ int trial_series_start(struct trial_series *series, struct trials *trials, const
                        const struct trial_port *port, unsigned n, unsigned turn,
                        struct error *error)
 {
-    const struct ip suspected_router = series->tally.router; /* Of the series before. */
+    const struct ip suspected_router = series->tally.router; /* From the previous series. */
     int rv = ERROR_NONE;
 
     assert(series->n_open == 0 && n > 0 && n <= TRIAL_SERIES_MAX);
@@ -122,7 +123,7 @@ int trial_series_start(struct trial_series *series, struct trials *trials, const
         .n_open = n,
         .may_refuse = port->may_refuse,
         .is_passed_on = passes_on(vip),
-        /* Flows of UDP outlast their trials, so the holder may change the port of each. */
+        /* UDP flows outlast their trials, so the holder may change the port of every trial. */
         .expects_answer = port->protocol == IPPROTO_TCP && vip->notes->was_heard,
         .other_way.series = series};
     for (unsigned i = 0; i < n && rv == ERROR_NONE; i++) {
@@ -134,7 +135,7 @@ int trial_series_start(struct trial_series *series, struct trials *trials, const
                  : error_set(error, ERROR_UNAVAILABLE, "The node can't be a client");
     }
     series->suspected_way = *find_way(series, &suspected_router);
-    /* Each search has the kernel ask for the gateway, so its MAC address is known before it is needed. */
+    /* Search even if not wanted: the kernel then resolves the gateway before it is needed. */
     series->has_other_way =
         rv == ERROR_NONE &&
         trial_ways_find_other_way(vip, &series->suspected_way, &series->other_way.way) &&

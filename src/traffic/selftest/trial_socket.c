@@ -10,17 +10,17 @@
 #include <netinet/tcp.h>
 #include <unistd.h>
 
-/* The numbers of the instructions to which others jump, within the part of one family. */
+/* The jump targets within the BPF code for one family. */
 enum { ERROR = 12, SEGMENT = 15, PORT = 17, MARK = 20, PASS = 22, DROP = 23, NEXT_PART = 24 };
 
-/* The instruction with the number AT compares with VALUE, and goes to YES or NO. */
+/* The instruction at index AT: compares with VALUE, and jumps to the index YES or NO. */
 #define JUMP(AT, TEST, VALUE, YES, NO)                                                             \
     [AT] = BPF_JUMP(BPF_JMP | (TEST) | BPF_K, VALUE, (YES) - (AT)-1, (NO) - (AT)-1)
 
 #define LOAD_FACT(FACT) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + (FACT)))
 
-/* Of TCP only SYNs and resets pass, so that a client with such a port costs nothing. The register X
- * has the size of the headers before the ports. */
+/* Writes the BPF code for one family. Of TCP only SYNs and resets pass, so that a real client on a
+ * trial's port costs nothing. The register X has the offset of the transport header. */
 static void write_part(struct sock_filter out[NEXT_PART], bool is_ipv4)
 {
     const struct sock_filter code[NEXT_PART] = {
@@ -34,7 +34,7 @@ static void write_part(struct sock_filter out[NEXT_PART], bool is_ipv4)
         JUMP(7, BPF_JEQ, IPPROTO_FRAGMENT, 8, DROP),
         BPF_STMT(BPF_LDX | BPF_IMM, 48),
         BPF_STMT(BPF_LD | BPF_H | BPF_ABS, 42),
-        JUMP(10, BPF_JSET, 0xfff8, DROP, 11), /* A later fragment. */
+        JUMP(10, BPF_JSET, 0xfff8, DROP, 11), /* Drops later fragments. */
         BPF_STMT(BPF_JMP | BPF_JA, PORT - 12),
         [ERROR] = BPF_STMT(BPF_LD | BPF_B | BPF_IND, 0),
         JUMP(13, BPF_JEQ, is_ipv4 ? ICMP_DEST_UNREACH : ICMP6_DST_UNREACH, PASS, 14),
@@ -53,7 +53,7 @@ static void write_part(struct sock_filter out[NEXT_PART], bool is_ipv4)
     memcpy(out, code, sizeof code);
 }
 
-/* False: see errno. */
+/* Returns false and sets errno after an error. */
 static bool attach_filter(int fd)
 {
     struct sock_filter code[2 + 2 * NEXT_PART] = {LOAD_FACT(SKF_AD_PKTTYPE),
@@ -65,13 +65,13 @@ static bool attach_filter(int fd)
     return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0;
 }
 
-/* A socket for all protocols gets a packet before IP does. One for IP alone gets it afterwards on newer
- * kernels, which must then copy each packet that they forward. */
+/* Binds to ETH_P_ALL, which gets a packet before the IP stack does. On newer kernels a socket for
+ * IP alone gets it afterwards, so the kernel must copy each packet that it forwards. */
 int trial_socket_open(int *ret_fd, struct error *error)
 {
     const struct sockaddr_ll address = {.sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL)};
     const int on = 1;
-    /* Without a protocol it receives nothing, until it has its filter and is bound. */
+    /* With protocol 0 the socket receives nothing until it has its filter and is bound. */
     int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
     if (fd < 0 || !attach_filter(fd) || !probe_socket_enlarge(fd) ||

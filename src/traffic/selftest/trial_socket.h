@@ -1,5 +1,5 @@
-/* trial_socket.h - the packet socket of the trials. Its packets pass neither the node's
- * routes nor its firewall, which real clients don't meet either. It doesn't block. */
+/* trial_socket.h - the non-blocking packet socket for trials. Its packets bypass this node's routes
+ * and firewall, which real clients don't meet either. */
 #ifndef LBSTATE_TRAFFIC_TRIAL_SOCKET_H
 #define LBSTATE_TRAFFIC_TRIAL_SOCKET_H
 
@@ -8,11 +8,12 @@
 
 #include <stddef.h>
 
-/* The socket receives the first TRIAL_PACKET_READ_SIZE bytes of the packets that may concern a trial. It gets them
- * before the rules of direct return, and once more for each bond, VLAN and bridge that they pass. ERROR_IO. */
+/* The socket receives the first TRIAL_PACKET_READ_SIZE bytes of each packet that may concern a
+ * trial. A packet arrives before the rules of direct return see it, and once more for each bond,
+ * VLAN and bridge that it passes. Fails with ERROR_IO. */
 MUST_CHECK int trial_socket_open(int *ret_fd, struct error *error);
 
-/* A packet that can't be sent is lost, as it may be on the link. */
+/* Ignores errors: a packet that can't be sent counts as lost on the link. */
 void trial_socket_send(int fd, uint32_t interface, const struct mac *receiver,
                        const uint8_t *packet, size_t size);
 

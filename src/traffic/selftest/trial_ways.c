@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#define TARGETS_MAX 32 /* Whose routes are looked up. */
+#define TARGETS_MAX 32 /* The most targets whose routes are looked up. */
 
 static const struct service *get_service(const struct vip *vip)
 {

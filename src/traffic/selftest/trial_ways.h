@@ -1,4 +1,4 @@
-/* trial_ways.h - whether and how this node can be a client of a listen address. On the loop. */
+/* trial_ways.h - whether and how this node can act as a listen address's client. On the loop. */
 #ifndef LBSTATE_TRAFFIC_TRIAL_WAYS_H
 #define LBSTATE_TRAFFIC_TRIAL_WAYS_H
 
@@ -8,31 +8,31 @@
 enum trial_obstacle {
     TRIAL_POSSIBLE,
     TRIAL_NO_LINK,   /* The node has no working interface, or knows no machine with the address. */
-    TRIAL_NO_ROUTER, /* Behind BGP: it has no session, or the router's MAC address is unknown. */
-    TRIAL_NO_SOURCE, /* It has no address of the family there. */
-    TRIAL_DENIED,    /* traffic.allow lacks its address, which is the SOURCE of the way. */
+    TRIAL_NO_ROUTER, /* Behind BGP: the node has no session, or lacks the router's MAC address. */
+    TRIAL_NO_SOURCE, /* The node has no address of the family on that interface. */
+    TRIAL_DENIED,    /* traffic.allow excludes the node's address, which is the way's SOURCE. */
 };
 
-/* Finds the way to the address of VIP. On a link it leads to the machine that answers this node's pings.
- * Behind BGP, TURN chooses among the routers. */
+/* Finds the way for trials to VIP. On a link it leads to the machine that answers this node's
+ * pings. Behind BGP, TURN chooses among the routers. */
 enum trial_obstacle trial_ways_find(const struct vip *vip, unsigned turn,
                                     struct trial_way *ret_way);
 
 /* Sends a failure report (failure_reports.h) on the link of VIP, or behind BGP on each uplink. */
 void trial_ways_report_failure(const struct vip *vip, uint8_t protocol, uint16_t port);
 
-/* Finds a second way, whose answers return differently from those of WAY. On the link it leads through the
- * default gateway, if the MAC address of that is known yet. Behind BGP it leads through the same router,
- * from the node's address on another uplink. False: there is none. */
+/* Finds a second way, whose answers take another return path than WAY's. On a link it leads through
+ * the default gateway, once its MAC address is known. Behind BGP it leads through the same router,
+ * from the node's address on another uplink. Returns false if there is none. */
 bool trial_ways_find_other_way(const struct vip *vip, const struct trial_way *way,
                                struct trial_way *ret_other_way);
 
-/* True: ADDRESS is the router of WAY, or another machine on its link. */
+/* True if ADDRESS is the router of WAY, or another machine on WAY's link. */
 bool trial_ways_share_link(const struct vip *vip, const struct trial_way *way,
                            const struct ip *address);
 
-/* True: a backend with traffic.source=client shares a subnet with the source of WAY. It may answer this
- * node directly, and clients from elsewhere through the holder. */
+/* True if a backend with traffic.source=client shares a subnet with the source of WAY. Such a
+ * backend may answer trials directly, although it answers other clients through the holder. */
 bool trial_ways_have_shortcut(const struct vip *vip, const struct trial_way *way);
 
 #endif

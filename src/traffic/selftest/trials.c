@@ -10,13 +10,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* The socket is read with each tick, so a flood of its packets can't keep the loop busy. */
+/* The socket is read only once a tick, so that a flood of packets can't keep the loop busy. */
 #define TICK_MS   50
 #define READS_MAX 2048
 
 #define REPEAT_MS 1000
 
-/* The socket costs each packet of the node a little time, and its closing takes milliseconds. */
+/* The socket closes after this idle time. It slows every packet, but closing takes milliseconds. */
 #define IDLE_MS 30000
 
 struct trial {
@@ -35,7 +35,7 @@ struct trial {
 
 struct trials {
     uv_timer_t timer;
-    int fd; /* -1: it isn't open. */
+    int fd; /* -1 while the socket is closed. */
     struct queue open;
     bool is_ticking;
 };
@@ -49,7 +49,7 @@ static void send_request(const struct trial *trial)
     trial_socket_send(trial->trials->fd, trial->way.interface, &trial->way.receiver, packet, size);
 }
 
-/* Without an answer, too, a reset ends what the holder and the backend keep of the SYN. */
+/* Sends a reset even without an answer, to free the SYN's state on the holder and the backend. */
 static void end(struct trial *trial)
 {
     uint8_t packet[TRIAL_PACKET_SIZE_MAX];
@@ -65,8 +65,8 @@ static void end(struct trial *trial)
     free(trial);
 }
 
-/* A datagram from another address may be a stray one, or the answer to another trial from the same
- * port. So it counts only if no trial expects it, and only if nothing better follows. */
+/* A datagram from another address may be stray, or answer another trial from the same port. So it
+ * counts as TRIAL_WRONG_SOURCE only if no trial expects it, and nothing better follows. */
 static void take_packet(struct trials *trials, const struct ip_packet *packet)
 {
     for (struct queue *i = trials->open.next; i != &trials->open; i = i->next) {
@@ -119,7 +119,7 @@ static void close_socket(uv_timer_t *timer)
     }
 }
 
-/* A callback may start and cancel trials, so those that end wait in a queue of their own. */
+/* A callback may start and cancel trials, so the ended trials first move to a separate queue. */
 static void on_tick(uv_timer_t *timer)
 {
     struct trials *trials = timer->data;
@@ -178,9 +178,9 @@ void trials_close(struct trials *trials)
     }
 }
 
-/* Only its port tells to which trial a datagram from another address belongs. And a holder changes a port
- * that two trials have towards one backend. So a port is shared only if it must be. Returns 0 if all are in
- * use for that destination. */
+/* Prefers a source port that no other trial uses: only the port identifies an answer from another
+ * address, and a holder changes a port that two trials use towards one backend. Returns 0 if all
+ * ports are in use for the destination. */
 static uint32_t choose_port(const struct trials *trials, const struct trial_options *options)
 {
     bool is_taken[TRIAL_PORTS] = {false};
@@ -259,7 +259,7 @@ int trials_start(struct trials *trials, const struct trial_options *options,
         return (int)error->code;
     }
     if (!trials->is_ticking) {
-        read_packets(trials); /* These have come for earlier trials. */
+        read_packets(trials); /* Discards late packets of earlier trials. */
         trials->is_ticking = true;
         uv_timer_start(&trials->timer, on_tick, TICK_MS, TICK_MS);
     }

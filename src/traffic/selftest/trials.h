@@ -1,9 +1,8 @@
-/* trials.h - acts as a client of a listen address. A *trial* is one connection that ends with a reset at
- * the SYN-ACK, so that no server program sees it, or one datagram. Either is sent up to three times,
- * a second apart.
+/* trials.h - acts as a client of a listen address. All functions and callbacks run on the loop.
  *
- * The caller names the next machine, so a trial needs neither a route nor an entry in the table of
- * neighbours. All functions and callbacks run on the loop. */
+ * A *trial* is one datagram, or one connection that is reset at the SYN-ACK so that no server
+ * program sees it. The request is sent up to three times, a second apart. The caller names the next
+ * hop's MAC address, so a trial needs neither a route nor a neighbour entry. */
 #ifndef LBSTATE_TRAFFIC_TRIALS_H
 #define LBSTATE_TRAFFIC_TRIALS_H
 
@@ -15,51 +14,50 @@
 
 #include <uv.h>
 
-/* A trial ends after this time. Time in which the loop hasn't run doesn't count. */
+/* A trial ends after this time. Time in which the loop has stalled doesn't count. */
 #define TRIAL_LIMIT_MS 3000
 
 struct trials;
 
 /* How this node's trials reach a listen address. */
 struct trial_way {
-    uint32_t interface; /* Its index. */
+    uint32_t interface; /* The interface's index. */
     struct mac receiver;
     struct ip source;
-    struct ip router; /* The family 0: RECEIVER has the listen address. */
+    struct ip router; /* Its family is 0 if RECEIVER is the holder and no router. */
 };
 
 struct trial_options {
     struct trial_way way;
     struct probe_target to;
     uint8_t protocol;
-    /* For UDP: the check whose request is sent, after check_settings_resolve(). NULL: an empty
-     * datagram. It is only read at the start. */
+    /* For UDP: the check whose request is sent, after check_settings_resolve(), or NULL for an
+     * empty datagram. Only trials_start() reads it. */
     const struct check_settings *check;
-    /* Chooses the source port. Connection tracking sends a UDP port that comes again within two
-     * minutes to its earlier backend, so the caller counts up. */
+    /* Chooses the source port. The caller increments TURN for each trial, because conntrack sends a
+     * UDP port that is reused within two minutes to its earlier backend. */
     unsigned turn;
-    /* If a router sends the trial back to this node, a backend still answers it. So it goes on. */
+    /* If a router sends the trial back, this node passes it to a backend, so keep waiting. */
     bool is_passed_on;
 
     void *data;
-    /* Called once, but not before trials_start() returns. The trial has ended by then. */
+    /* Called once, after trials_start() has returned. The trial has been freed by then. */
     void (*done)(void *data, const struct trial_result *result);
 };
 
-/* One trial. */
 struct trial;
 
 struct trials *trials_open(uv_loop_t *loop);
 
-/* All trials must have ended. TRIALS may be NULL. The loop must run afterwards. */
+/* All trials must have ended. TRIALS may be NULL. The loop must run afterwards, to free it. */
 void trials_close(struct trials *trials);
 
-/* ERROR_UNAVAILABLE: all source ports are in use for that destination. ERROR_INVALID: the check has
- * an invalid text. ERROR_IO, ERROR_NO_MEMORY. */
+/* ERROR_UNAVAILABLE: all source ports are in use for that destination. ERROR_INVALID: the check's
+ * request is invalid. Also ERROR_IO and ERROR_NO_MEMORY. */
 MUST_CHECK int trials_start(struct trials *trials, const struct trial_options *options,
                             struct trial **ret_trial, struct error *error);
 
-/* Ends a trial whose DONE wasn't called yet. It won't be called. TRIAL may be NULL. */
+/* Cancels TRIAL, which may be NULL. Its DONE must not have been called, and won't be. */
 void trials_cancel(struct trial *trial);
 
 #endif
