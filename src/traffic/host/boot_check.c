@@ -78,7 +78,7 @@ static void report(uv_work_t *work, int status)
     uv_timer_start(&check->timer, on_timer, PAUSE_MS, 0);
 }
 
-/* A slow disk must not stop the loop, which answers for the addresses. */
+/* Uses the thread pool, because a slow disk must not stall the loop, which answers ARP and ND. */
 static void on_timer(uv_timer_t *timer)
 {
     struct boot_check *check = timer->data;

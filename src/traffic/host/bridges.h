@@ -1,10 +1,10 @@
-/* bridges.h - the Linux bridges that need the rules of bridges.nft. Pure functions.
+/* bridges.h - lists the Linux bridges that need the rules of bridges.nft. Pure functions.
  *
- * With br_netfilter, translation happens while a frame is still in the bridge. If the new destination
- * is on the same link, the bridge doesn't route the packet but switches it, and drops it because it
- * would leave by the port on which it came. So those rules hide the translation from the bridge: they
- * put the old destination back, and set the new one again when the packet has reached the bridge's own
- * interface. Each packet shows whether br_netfilter is on, so it may be switched at any time. */
+ * With br_netfilter, DNAT happens while a frame is still in the bridge. If the new destination is
+ * on the same link, the bridge switches the frame instead of routing it, and drops it because it
+ * would leave by the port on which it came. So the rules hide the translation from the bridge: they
+ * restore the old destination, and set the new one again at the bridge's own interface. The rules
+ * detect br_netfilter for each packet, so it may be switched on or off at any time. */
 #ifndef LBSTATE_TRAFFIC_BRIDGES_H
 #define LBSTATE_TRAFFIC_BRIDGES_H
 
@@ -12,7 +12,7 @@
 
 #define BRIDGES_MAX 256 /* The kernel allows 1,024 base chains for a hook. */
 
-/* Zeroed lists are empty. They have no padding. */
+/* Starts zeroed. It has no padding, so it can be compared as bytes. */
 struct bridges {
     struct bridge {
         int index;
@@ -20,8 +20,8 @@ struct bridges {
     } all[BRIDGES_MAX]; /* Ordered by index. */
     size_t n;
 
-    /* Through these, other nodes send packets of direct return to backends. The node has no hook there,
-     * because it translates for its guests. */
+    /* A *crossing* is a bridge through which other nodes send direct return packets to backends.
+     * This node has no hook there, because it translates for its guests. */
     struct crossing {
         int index;
         char name[INTERFACE_NAME_SIZE];
@@ -30,11 +30,10 @@ struct bridges {
     size_t n_crossings;
 };
 
-/* Adds INTERFACE if it is a bridge, the list has room, and nft can quote its name. It may be NULL. */
+/* Adds INTERFACE if it is a bridge, there is room, and nft can quote its name. Ignores NULL. */
 void bridges_add(struct bridges *bridges, const struct interface *interface);
 
-/* Adds BRIDGE to the crossings, unless the other list has it already, there is no room, or nft can't
- * quote its name. */
+/* Adds BRIDGE to CROSSINGS, unless a list has it, there is no room, or nft can't quote its name. */
 void bridges_add_crossing(struct bridges *bridges, const struct interface *bridge);
 
 bool bridges_have(const struct bridges *bridges, int index);

@@ -20,8 +20,7 @@ void detours_close(struct detours *detours)
     detours->socket = NULL;
 }
 
-/* The packet has passed the rules when this returns. Whether it could be routed is of no interest,
- * and the rules' drop is an error, too. */
+/* On return the rules have seen the packet. Send errors are ignored: the rules' drop is one. */
 static int send_packet(uint8_t protocol, const struct probe_target *target, uint32_t priority,
                        struct error *error)
 {
@@ -41,8 +40,8 @@ static int send_packet(uint8_t protocol, const struct probe_target *target, uint
     return code;
 }
 
-/* The rules remember a question for at most two seconds. No two of this thread's questions in that
- * time get the same number, and the clock keeps them apart from those of the previous process. */
+/* Returns an id for a test packet, which the rules remember for at most two seconds. The id is
+ * unique in this thread for that time, and the clock keeps it apart from the previous process's. */
 static uint32_t number_question(void)
 {
     static _Thread_local uint64_t last;
@@ -52,7 +51,7 @@ static uint32_t number_question(void)
     return RULESET_QUESTION | (uint32_t)(last & 0xffff);
 }
 
-/* ERROR_NOT_FOUND: the kernel lacks the rules, so a packet would reach its target. */
+/* Returns ERROR_NOT_FOUND without lbstate's rules, when a packet would reach its target. */
 static int check_rules(struct detours *detours, struct error *error)
 {
     alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE] = {0};
@@ -85,7 +84,7 @@ int detours_find(struct detours *detours, uint8_t protocol, const struct probe_t
     return ERROR_NONE;
 }
 
-/* Returns the address of OWN, or all zeros if it has none that works without an interface. */
+/* Returns the IP address of OWN, or a zeroed one if OWN has none or a link-local one. */
 static struct ip read_address(const struct ifaddrs *own)
 {
     const int family = own->ifa_addr == NULL ? AF_UNSPEC : own->ifa_addr->sa_family;
@@ -103,7 +102,7 @@ static bool is_further(const struct ip *address, const struct probe_target *targ
     return address->family == target->address.family && ip_compare(address, &target->address) != 0;
 }
 
-/* Listing the addresses takes long beside many containers, so the last one is tried first. */
+/* Tries the last hit first, because listing the addresses is slow beside many containers. */
 int detours_find_further(struct detours *detours, uint8_t protocol,
                          const struct probe_target *target, bool *ret_has_detour,
                          struct error *error)

@@ -1,38 +1,37 @@
-/* detours.h - asks the kernel what this node does with packets for a target.
+/* detours.h - asks the kernel whether this node would translate a target's address again.
  *
- * A target has a *detour* if the node translates its address again: a container runtime publishes the
- * port, or it is a listen address that the node holds. The kernel translates a flow only once, so
- * lbstate's clients don't take the detour. Each function sends a packet that the rules note and drop
- * (ruleset.h). They don't block. */
+ * Such a *detour* exists if a container runtime publishes the port, or if the target is a listen
+ * address that the node holds. The kernel translates a flow only once, so lbstate's clients miss
+ * the detour. Each function sends a packet that detours.nft notes and drops. None blocks. */
 #ifndef LBSTATE_TRAFFIC_DETOURS_H
 #define LBSTATE_TRAFFIC_DETOURS_H
 
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/net/probe_target.h"
 
-/* A zeroed one is ready. */
+/* Starts zeroed. */
 struct detours {
     /* Private. */
     struct mnl_socket *socket;
-    struct ip further[2]; /* By family: where detours_find_further() has last found one. */
+    struct ip further[2]; /* By family: the address at which detours_find_further() last hit. */
 };
 
 void detours_close(struct detours *detours);
 
-/* PROTOCOL is IPPROTO_TCP or IPPROTO_UDP. Without the rules it finds none. Errors of nfnetlink.h, but
- * not ERROR_NOT_FOUND. */
+/* Tells whether TARGET has a detour; never while lbstate's rules are missing. PROTOCOL is
+ * IPPROTO_TCP or IPPROTO_UDP. Returns errors of nfnetlink.h, except ERROR_NOT_FOUND. */
 MUST_CHECK int detours_find(struct detours *detours, uint8_t protocol,
                             const struct probe_target *target, bool *ret_has_detour,
                             struct error *error);
 
-/* The same for the port of TARGET at a few other addresses of this node, such as that of the containers'
- * bridge. A detour there shows that the port is published at all addresses. */
+/* As detours_find(), for TARGET's port at a few other addresses of this node, such as that of a
+ * container bridge. A detour there shows that the port is published at all addresses. */
 MUST_CHECK int detours_find_further(struct detours *detours, uint8_t protocol,
                                     const struct probe_target *target, bool *ret_has_detour,
                                     struct error *error);
 
-/* Says whether the flows from other holders to TARGET, which is on this node, get a zone of their own.
- * It lasts for a day. A target with a detour must not get it. ERROR_IO. */
+/* Sets for a day whether flows from other holders to the local TARGET get their own conntrack zone.
+ * IS_APART must be false for a target with a detour. Fails with ERROR_IO. */
 MUST_CHECK int detours_set_apart(uint8_t protocol, const struct probe_target *target, bool is_apart,
                                  struct error *error);
 

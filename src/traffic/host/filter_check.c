@@ -14,17 +14,17 @@
 #define PAUSE_MS  1000
 #define MEMORY_US UINT64_C(10000000) /* A client repeats its SYN within this time. */
 
-/* By then the traces have named a filter that drops all clients of a port. */
+/* The finding waits this long, so that host_path.h can first report a port that fails wholly. */
 #define SETTLING_US UINT64_C(5000000)
 
-#define CLIENTS_MAX 256 /* As many as trace_read_asymmetric() has. */
+#define CLIENTS_MAX 256 /* The limit of trace_read_asymmetric(). */
 
-/* How sure it is that a filter drops real clients, and not just forged sources. */
+/* How certain it is that rp_filter drops real clients, and not just forged sources. */
 enum evidence {
     EVIDENCE_NONE,
-    EVIDENCE_ROUTED,  /* It drops a source behind a router. */
-    EVIDENCE_KNOWN,   /* It drops one that the node has served before. */
-    EVIDENCE_UPLINKS, /* It drops one whose route takes another uplink. */
+    EVIDENCE_ROUTED,  /* A dropped source is behind a router. */
+    EVIDENCE_KNOWN,   /* The node has served a dropped source before. */
+    EVIDENCE_UPLINKS, /* A source came by one uplink, and its route takes another. */
 };
 
 struct dropped {
@@ -34,11 +34,11 @@ struct dropped {
 
 struct reading {
     const struct uplinks *uplinks; /* May be NULL. */
-    struct route_lookup *routes;   /* NULL: no note has needed it yet. */
+    struct route_lookup *routes;   /* NULL until first needed. */
     struct dropped dropped[CLIENTS_MAX];
     size_t n_dropped;
     enum evidence evidence;
-    struct hop dropping; /* The interface with that evidence. */
+    struct hop dropping; /* The interface that EVIDENCE is about. */
     struct error error;
 };
 
@@ -63,7 +63,7 @@ static void note(struct reading *reading, enum evidence evidence, const struct h
     }
 }
 
-/* The filter is right to drop a source of the node's other links, which is probably forged. */
+/* A source on another link of this node is no evidence: it is probably forged. */
 static void take_asymmetric(void *data, const char *entry, const struct ip *client)
 {
     struct reading *reading = data;
@@ -115,15 +115,15 @@ static int read_asymmetric(struct filter_check *check, struct reading *reading)
         rv = replies_read(check->socket, take_attempt, reading, error);
     }
     if (rv != ERROR_NONE) {
-        nfnetlink_close(check->socket); /* It may have the rest of a dump. */
+        nfnetlink_close(check->socket); /* The socket may hold the rest of a dump. */
         check->socket = NULL;
     }
     route_lookup_close(reading->routes);
     return (int)error->code;
 }
 
-/* With policy routing, the filter may see another route back than the rules do. So the kernel must
- * also count drops while an interface IS_SUSPECT. */
+/* True if IS_SUSPECT, and the kernel's drop counter has lately grown. The traces alone don't
+ * suffice: with policy routing, rp_filter may see another return route than the rules do. */
 static bool is_confirmed(struct filter_check *check, bool is_suspect)
 {
     int64_t n_before = check->n_dropped;
@@ -148,7 +148,7 @@ static bool is_named_for_an_address(const struct vips *vips)
     return false;
 }
 
-/* Other nodes probably have the same setting, so a move wouldn't help. */
+/* The finding moves no address, because other nodes probably have the same setting. */
 static void report(struct filter_check *check, const struct reading *reading, bool fails)
 {
     struct finding_text text;
@@ -174,7 +174,7 @@ static void on_timer(uv_timer_t *timer)
                   LOG_TEXT("error", reading.error.message));
     }
     check->has_failed = has_failed;
-    /* A known client shows only while one of its attempts is open. */
+    /* A known client is visible only while it has an open attempt, so remember it. */
     if (reading.evidence == EVIDENCE_KNOWN) {
         check->real_until_us = now_us + MEMORY_US;
     } else if (reading.n_dropped > 0 && now_us < check->real_until_us) {

@@ -1,28 +1,27 @@
-/* filter_check.h - the finding of a node whose rp_filter drops some clients, because its route to them
- * takes another interface. Other clients are served, so no port seems to lose its clients.
- * All functions run on the loop. */
+/* filter_check.h - reports that rp_filter drops some clients, because the route back to them takes
+ * another interface. Other clients are served, so no check of a port notices. On the loop. */
 #ifndef LBSTATE_TRAFFIC_FILTER_CHECK_H
 #define LBSTATE_TRAFFIC_FILTER_CHECK_H
 
 #include "traffic/core/vips.h"
 
-/* Private. */
+/* All members are private. */
 struct filter_check {
-    const struct vips *vips; /* NULL: it doesn't run. */
+    const struct vips *vips; /* NULL unless started. */
     uv_timer_t timer;
     struct mnl_socket *socket;
     bool has_failed;
-    int64_t n_dropped; /* By the filter, at the last reading. -1: it wasn't read. */
+    int64_t n_dropped; /* The kernel's rp_filter drop counter at the last reading, or -1. */
     uint64_t confirmed_until_us;
-    uint64_t real_until_us; /* The dropped sources count as real clients. */
-    uint64_t quiet_us;      /* Of the last reading without any. */
+    uint64_t real_until_us; /* Until then the dropped sources count as real clients. */
+    uint64_t quiet_us;      /* When a reading last had no evidence of dropped clients. */
 };
 
-/* Reads the kernel's notes once a second while the node gets clients, or a network has BGP.
- * VIPS is borrowed. */
+/* Reads the asymmetric clients (trace.h) once a second, while the node gets clients or a network
+ * has BGP. VIPS is borrowed. */
 void filter_check_start(struct filter_check *check, uv_loop_t *loop, const struct vips *vips);
 
-/* CHECK may be zeroed. It must live until the loop has ended. */
+/* CHECK may be zeroed, and must live until the loop has ended. */
 void filter_check_stop(struct filter_check *check);
 
 #endif

@@ -1,4 +1,4 @@
-/* Walks the chains with a packet that is only partly known. */
+/* Evaluates the firewall's chains for a packet that is only partly known. */
 #include "traffic/host/firewall_rules.h"
 #include "traffic/kernel/ruleset.h"
 
@@ -12,32 +12,33 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The priorities at which the kernel changes a packet's addresses. */
+/* The hook priorities of the kernel's DNAT and SNAT. */
 #define DESTINATION_PRIORITY (-100)
 #define SOURCE_PRIORITY      100
 
 #define DEPTH_MAX 32
 
-/* Stands for the port that a client's kernel chooses. No rule is meant for one such port. */
+/* An arbitrary ephemeral source port. No real rule names a single one. */
 #define CLIENT_PORT 54979
 
-/* A bit that is neither known nor varying has one value for all clients. */
+/* KNOWN masks the valid bits of VALUE, and VARYING the bits that differ between clients. Any other
+ * bit is unknown, but equal for all clients. */
 struct packet {
     uint8_t value[sizeof(struct packet_image)];
     uint8_t known[sizeof(struct packet_image)];
     uint8_t varying[sizeof(struct packet_image)];
 };
 
-/* Whose packets can get to a place. */
+/* Which clients' packets can reach a rule or a verdict. */
 enum reach {
     REACH_NONE,
-    REACH_SOME, /* Only those of clients that a rule has singled out. */
+    REACH_SOME, /* Only the packets of clients that a rule has singled out. */
     REACH_ANY,
 };
 
-/* Of a chain that any client enters. */
+/* Which clients a chain may accept, drop or return, if all clients enter it. */
 struct outcome {
-    uint8_t accepts; /* enum reach, as are the next two. */
+    uint8_t accepts; /* ACCEPTS, DROPS and RETURNS are values of enum reach. */
     uint8_t drops;
     uint8_t returns;
     bool is_selective;
@@ -47,13 +48,13 @@ struct outcome {
 struct walk {
     const struct firewall *firewall;
     const struct firewall_way *way;
-    bool seeks_nat;   /* A translation then counts as a drop, and nothing else does. */
-    size_t client_at; /* Where the packet has the client's address. */
+    bool seeks_nat;   /* Looks for foreign NAT: only a translation counts as a drop. */
+    size_t client_at; /* The offset of the client's address in PACKET. */
     struct packet packet;
-    struct outcome outcomes[FIREWALL_CHAINS_MAX]; /* So that each chain is walked once. */
+    struct outcome outcomes[FIREWALL_CHAINS_MAX]; /* A cache, so that each chain is walked once. */
 };
 
-/* Whose packets can match, and whose can fail to. */
+/* Which clients' packets can match a test, and which can fail it. */
 struct split {
     enum reach matches;
     enum reach fails;
@@ -69,7 +70,7 @@ static uint8_t most(enum reach a, enum reach b)
     return (uint8_t)(a > b ? a : b);
 }
 
-/* VALUE is NULL if the bytes differ between clients. */
+/* Sets SIZE bytes of PACKET. VALUE is NULL if the bytes differ between clients. */
 static void put(struct packet *packet, size_t offset, const void *value, size_t size)
 {
     if (value == NULL) {
@@ -160,7 +161,7 @@ static void put_flow(struct packet *packet, const struct firewall_way *way, bool
              ~(uint32_t)XT_CONNTRACK_STATE_SNAT);
     put_bits(packet, IMAGE_AT(status), is_translated ? IPS_DST_NAT : 0, IPS_DST_NAT);
     put(packet, IMAGE_AT(direction), &(uint8_t){is_answer}, 1);
-    /* The bytes behind an address of IPv4 are zero in rules, too. */
+    /* Rules pad an IPv4 address with zeros, too, so all 16 bytes can be compared. */
     if (way->listen.family != 0) {
         put(packet, IMAGE_AT(original_address), way->listen.bytes, sizeof(way->listen.bytes));
     }
@@ -196,7 +197,7 @@ static bool meets(const struct firewall_chain *chain, const struct firewall_way 
     }
 }
 
-/* Makes the packet that CHAIN sees. It has arrived on the interface IN. */
+/* Sets WALK's packet to the one that CHAIN sees, after its arrival on the interface IN. */
 static void describe(struct walk *walk, const struct firewall_chain *chain, bool is_answer,
                      const struct hop_interface *in)
 {
@@ -209,7 +210,7 @@ static void describe(struct walk *walk, const struct firewall_chain *chain, bool
 
     memset(packet, 0, sizeof(*packet));
     put_headers(packet, way, is_answer, is_translated && !is_restored);
-    /* The kernel doesn't track neighbour discovery. */
+    /* ICMPv6 may be untracked, because the kernel doesn't track neighbour discovery. */
     if (!is_before(chain, FIREWALL_TRACKING_PRIORITY)) {
         put_flow(packet, way, is_answer, is_translated,
                  way->protocol == IPPROTO_ICMPV6 ||
@@ -226,7 +227,7 @@ static void describe(struct walk *walk, const struct firewall_chain *chain, bool
     }
 }
 
-/* False: the known bits rule out that the packet is in RANGE. */
+/* Returns false if the known bits of VALUE rule out that it is in RANGE. */
 static bool may_be_in(const struct firewall_range *range, const uint8_t *value,
                       const uint8_t *unknown, size_t size, bool is_known)
 {
@@ -308,7 +309,7 @@ static const struct outcome anything = {REACH_ANY, REACH_ANY, REACH_ANY, false, 
 
 static struct outcome walk_chain(struct walk *walk, size_t index, unsigned depth);
 
-/* Its RETURNS are the packets that come back from the action. */
+/* Applies RULE's action. The result's RETURNS covers the packets that come back from it. */
 /* NOLINTNEXTLINE(misc-no-recursion): DEPTH_MAX limits it. */
 static struct outcome act(struct walk *walk, const struct firewall_rule *rule, unsigned depth)
 {
@@ -344,7 +345,7 @@ static struct outcome walk_chain(struct walk *walk, size_t index, unsigned depth
     if (walk->outcomes[index].is_known) {
         return walk->outcomes[index];
     }
-    walk->outcomes[index] = anything; /* Rules that changed while they were read may have a loop. */
+    walk->outcomes[index] = anything; /* Ends loops, which a change during the read may cause. */
     for (size_t i = 0; i < chain->n_rules && reach != REACH_NONE; i++) {
         const struct firewall_rule *rule =
             firewall_at(walk->firewall, rules, firewall_rule, chain->first_rule + i);
@@ -404,7 +405,7 @@ static void write_label(const struct firewall_chain *chain, char out[FIREWALL_LA
     }
 }
 
-/* With iptables, both programs use the common tables. Only their further chains tell them. */
+/* Recognizes ufw and firewalld by their extra chains: with iptables both use the common tables. */
 static enum firewall_manager find_manager(const struct firewall *firewall,
                                           const struct firewall_chain *base)
 {

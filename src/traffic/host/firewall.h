@@ -1,7 +1,6 @@
-/* firewall.h - the filter rules of other programs, and what they do to a client's connection.
- *
- * A rule is understood as far as its tests are. A test that isn't may match or not, so a packet is
- * called blocked only if no way through the chains accepts it. */
+/* firewall.h - reads the filter rules of other programs, and predicts what they do to a client's
+ * connection. A test (one match of a rule) that this code can't evaluate may match or not. So a
+ * packet counts as blocked only if no path through the chains accepts it. */
 #ifndef LBSTATE_TRAFFIC_FIREWALL_H
 #define LBSTATE_TRAFFIC_FIREWALL_H
 
@@ -11,11 +10,11 @@
 #include "traffic/net/probe_target.h"
 #include "traffic/net/route_lookup.h"
 
-/* A zeroed one has no rules. */
+/* Starts zeroed, without rules. */
 struct firewall {
-    uint32_t generation; /* Of nftables, before it was read. */
-    bool has_legacy;     /* iptables-legacy has tables. Their changes have no generation. */
-    bool has_untracking; /* Some rule exempts packets from tracking. */
+    uint32_t generation; /* The nftables generation from just before the rules were read. */
+    bool has_legacy;     /* iptables-legacy has tables, whose changes GENERATION doesn't show. */
+    bool has_untracking; /* Some rule exempts packets from conntrack. */
     bool has_nat[2];     /* For IPv4 and IPv6: nftables has a chain of the type nat. */
     bool has_docker;     /* nftables has Docker's chain of published ports. */
 
@@ -24,91 +23,91 @@ struct firewall {
     struct buffer rules;
     struct buffer tests;
     struct buffer ranges;
-    size_t n_ended_tests;            /* The others belong to the rule that is being added. */
-    struct probe_target destination; /* Of that rule. */
+    /* The number of tests in finished rules. Further tests belong to the rule being added. */
+    size_t n_ended_tests;
+    struct probe_target destination; /* The DNAT destination of the rule being added. */
 };
 
-/* The way of a new connection through this host. */
+/* Describes a new connection and its path through this host. */
 struct firewall_way {
     int family;
     uint8_t protocol;
-    struct ip listen; /* Family 0: unknown, as for TARGET. */
+    struct ip listen; /* In LISTEN and TARGET, the family 0 means unknown. */
     struct ip target;
-    uint16_t listen_port; /* 0: any of several, as for TARGET_PORT. */
+    uint16_t listen_port; /* In both ports, 0 means any of several. */
     uint16_t target_port;
     uint8_t icmp_type;        /* For IPPROTO_ICMPV6, in place of the ports. */
     bool is_local;            /* The target is this host. */
-    bool is_floating;         /* It is, too, and nothing is translated. */
-    bool may_answer_at_front; /* A router may bring the answers to the clients' link. */
+    bool is_floating;         /* The target is this host, and nothing is translated. */
+    bool may_answer_at_front; /* A router may bring the target's answers in through FRONT. */
     struct hop_interface front;
     struct hop_interface back;
 
-    /* May be NULL. False: no client has an address from FIRST to LAST. */
+    /* Returns false if no client has an address from FIRST to LAST. May be NULL. */
     bool (*may_be_client)(void *data, const struct ip *first, const struct ip *last);
     void *data;
 };
 
-/* From the mildest to the worst. */
+/* What a firewall does to a connection, from the mildest to the worst. */
 enum firewall_effect {
     FIREWALL_PASSES,
-    FIREWALL_DENIES_SOME, /* It drops the packets of certain clients. */
-    FIREWALL_ADMITS_SOME, /* It passes only those of certain clients. */
-    FIREWALL_MAY_BLOCK,   /* It depends on tests that aren't understood. */
+    FIREWALL_DENIES_SOME, /* The packets of certain clients are dropped. */
+    FIREWALL_ADMITS_SOME, /* Only the packets of certain clients pass. */
+    FIREWALL_MAY_BLOCK,   /* The result depends on tests that can't be evaluated. */
     FIREWALL_BLOCKS,
 };
 
 #define FIREWALL_LABEL_SIZE 128
 
-/* The program that has made a chain, and whose commands change it. */
+/* The program that has made a chain, so that advice can name its commands. */
 enum firewall_manager { MANAGER_UNKNOWN, MANAGER_UFW, MANAGER_FIREWALLD };
 
 struct firewall_verdict {
     enum firewall_effect effect;
     bool is_selective; /* Some chain treats clients differently. */
 
-    /* Unless it passes: the base chain that has the effect, such as "ip filter FORWARD". */
+    /* The base chain that has EFFECT, such as "ip filter FORWARD"; unset for FIREWALL_PASSES. */
     char chain[FIREWALL_LABEL_SIZE];
     bool is_before_translation;
     enum firewall_manager manager;
 };
 
-/* Reads nftables, which includes iptables-nft, and iptables-legacy into the zeroed FIREWALL, which
- * must be closed after an error, too. Blocks, and has the errors of nfnetlink.h. ERROR_NOT_FOUND:
+/* Reads nftables, including iptables-nft, and iptables-legacy into the zeroed FIREWALL, which must
+ * be closed even after an error. Blocks. Returns errors of nfnetlink.h; ERROR_NOT_FOUND means that
  * the rules have changed meanwhile.
  *
- * Only root may list the tables of iptables-legacy, and asking for one creates it. So other users
- * ask only for those whose module is loaded. If INSISTS and the kernel has no such modules, they
- * ask for the table `filter`. */
+ * Only root may list the legacy tables, and asking for one creates it. So other users ask only for
+ * tables whose module is loaded, or with INSISTS for `filter` if x_tables is no module. */
 MUST_CHECK int firewall_read(struct firewall *firewall, bool insists, struct error *error);
 
-/* False: firewall_read() would give what FIREWALL has. Blocks. */
+/* Returns false if firewall_read() would certainly return the rules in FIREWALL again. Blocks. */
 bool firewall_may_differ(const struct firewall *firewall, bool insists);
 
 void firewall_close(struct firewall *firewall);
 
-/* The rest is pure. */
+/* The functions below are pure. */
 
 bool firewall_is_empty(const struct firewall *firewall);
 bool firewall_equals(const struct firewall *a, const struct firewall *b);
 
-/* Judges the client's first packet, or the backend's first answer. */
+/* Evaluates the rules for the client's first packet, or if IS_ANSWER the backend's first answer. */
 void firewall_judge(const struct firewall *firewall, const struct firewall_way *way, bool is_answer,
                     struct firewall_verdict *ret_verdict);
 
-/* Finds the container's port that Docker publishes at PUBLISHED, even if the host lacks that address. */
+/* Finds the container address that Docker publishes at PUBLISHED, which the host needn't have. */
 bool firewall_find_container(const struct firewall *firewall, uint8_t protocol,
                              const struct probe_target *published,
                              struct probe_target *ret_container);
 
-/* Whether a chain of the type nat takes a client's first packet before lbstate's chain can. */
+/* Whether another program's nat chain translates a client's first packet before lbstate can. */
 enum foreign_nat {
     FOREIGN_NAT_NONE,
-    FOREIGN_NAT_POSSIBLE, /* It takes certain clients, or has tests that aren't understood. */
-    FOREIGN_NAT_PROBABLE, /* It takes all, but has the same priority, so the later loaded chain wins. */
+    FOREIGN_NAT_POSSIBLE, /* The chain takes only some clients, or can't be evaluated. */
+    FOREIGN_NAT_PROBABLE, /* The chain takes all at lbstate's priority: the newer chain wins. */
     FOREIGN_NAT_CERTAIN,
 };
 
-/* Writes the label of that base chain to CHAIN, unless there is none. */
+/* Writes the label of the foreign base chain to CHAIN, unless the result is FOREIGN_NAT_NONE. */
 enum foreign_nat firewall_find_foreign_nat(const struct firewall *firewall,
                                            const struct firewall_way *way,
                                            char chain[FIREWALL_LABEL_SIZE]);

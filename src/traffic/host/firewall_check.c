@@ -17,7 +17,7 @@ struct candidates {
     size_t n;
 };
 
-/* The rules of a container runtime pass the packets of its own bridges, and no others. */
+/* True for a container or VM bridge. Its runtime's rules pass its packets, which proves nothing. */
 static bool is_for_guests(const char *name)
 {
     static const char *const patterns[] = {"docker[0-9]*", "br-????????????", "virbr[0-9]*",
@@ -41,8 +41,7 @@ static bool has_index(const struct candidates *candidates, uint32_t index)
     return false;
 }
 
-/* Finds the interfaces that have an address. If there are none or too many, an unknown one stands
- * for all. */
+/* Lists the interfaces with an address. With none or too many, lists one unknown interface. */
 static int find_candidates(struct candidates *candidates, struct error *error)
 {
     struct ifaddrs *list;
@@ -60,7 +59,7 @@ static int find_candidates(struct candidates *candidates, struct error *error)
              (i->ifa_addr->sa_family != AF_INET6 || address->sin6_scope_id != 0))) {
             continue;
         }
-        /* The label of an address may follow the name. */
+        /* The name may end with an address label, as in "eth0:1". */
         snprintf(interface.name, sizeof(interface.name), "%.*s", (int)strcspn(i->ifa_name, ":"),
                  i->ifa_name);
         interface.index = if_nametoindex(interface.name);
@@ -103,7 +102,7 @@ static bool blocks_family(const struct firewall *firewall, const struct candidat
     return true;
 }
 
-/* A family that the host doesn't forward is of no interest, unless it forwards none yet. */
+/* Skips a family that the host doesn't forward, unless the host forwards neither yet. */
 static unsigned report_families(const struct firewall *firewall,
                                 const struct candidates *candidates, bool has_own_forwarding,
                                 struct buffer *report)

@@ -26,7 +26,7 @@ struct table {
     struct firewall *firewall;
     const struct table_kind *kind;
     bool is_ipv4;
-    struct ipt_getinfo info; /* That of IPv6 is the same, as is the head of ENTRIES. */
+    struct ipt_getinfo info; /* IPv6 has the same layout for INFO and for the header of ENTRIES. */
     struct ipt_get_entries *entries;
 
     size_t first_chain;
@@ -34,7 +34,7 @@ struct table {
     size_t starts[FIREWALL_CHAINS_MAX]; /* The offset of each chain's first entry. */
 };
 
-/* What the entries of both families have in common. */
+/* The parts that struct ipt_entry and struct ip6t_entry have in common. */
 struct entry {
     const char *start;
     size_t matches_at;
@@ -43,7 +43,7 @@ struct entry {
     bool is_goto;
 };
 
-/* Returns a bit for each of KINDS that can be asked for. */
+/* Returns a bit for each table in KINDS that may be requested; see firewall_read(). */
 static unsigned find_tables(bool is_ipv4, bool insists)
 {
     FILE *file = fopen(is_ipv4 ? "/proc/net/ip_tables_names" : "/proc/net/ip6_tables_names", "re");
@@ -54,7 +54,7 @@ static unsigned find_tables(bool is_ipv4, bool insists)
         return 0;
     }
     if (file == NULL) {
-        /* With modules nothing is in doubt, and a request would load one. */
+        /* If x_tables is a module, sysfs shows all tables, and a request would load a module. */
         insists &= access("/sys/module/x_tables/initstate", F_OK) != 0;
         for (size_t i = 0; i < N_KINDS; i++) {
             snprintf(text, sizeof(text), "/sys/module/ip%stable_%s/initstate", is_ipv4 ? "" : "6",
@@ -185,7 +185,7 @@ static void add_rule(const struct table *table, size_t chain, struct entry entry
     firewall_end_rule(firewall, chain, action, next_chain);
 }
 
-/* HOOK is NF_INET_NUMHOOKS for a chain of the user. */
+/* HOOK is NF_INET_NUMHOOKS for a user-defined chain. */
 static void add_chain(struct table *table, size_t start, uint32_t hook)
 {
     static const char *const names[] = {"PREROUTING", "INPUT",       "FORWARD",
@@ -208,7 +208,7 @@ static void add_chain(struct table *table, size_t start, uint32_t hook)
     table->starts[table->n_chains++] = start;
 }
 
-/* Such an entry comes before each chain of the user, and ends the table. */
+/* True for the ERROR entry that precedes each user-defined chain, and ends the table. */
 static bool is_heading(struct entry entry)
 {
     return strcmp(get_target(entry)->u.user.name, XT_ERROR_TARGET) == 0;
@@ -267,7 +267,7 @@ static int fetch_table(struct table *table, int fd, struct error *error)
         return error_errno(error, errno == EAGAIN ? ERROR_NOT_FOUND : ERROR_IO, errno,
                            "iptables-legacy");
     }
-    /* A new table of the same size would have other offsets. */
+    /* Detects a concurrent replacement by a table of the same size, which has other offsets. */
     after = table->info;
     size = sizeof(after);
     if (getsockopt(fd, level, IPT_SO_GET_INFO, &after, &size) != 0 ||

@@ -1,4 +1,4 @@
-/* Reads the filter chains of nftables, its early chains of the type nat, and the chains that they lead to. */
+/* Reads nftables: filter chains, nat chains that may precede lbstate's, and their jump targets. */
 #include "traffic/host/firewall_rules.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/ruleset.h"
@@ -20,11 +20,11 @@
 struct reader {
     struct firewall *firewall;
     struct mnl_socket *socket;
-    struct mnl_socket *inner; /* For requests during a dump. */
-    struct error error;       /* The first one of INNER. */
+    struct mnl_socket *inner; /* For requests while SOCKET is in a dump. */
+    struct error error;       /* The first error on INNER. */
     size_t chain;
 
-    /* Of the current rule. A register is the test that a comparison with it would be. */
+    /* The state of the current rule. Each register holds the test that comparing it would make. */
     struct firewall_test registers[N_REGISTERS];
     enum firewall_action action;
     size_t next_chain;
@@ -33,7 +33,7 @@ struct reader {
 struct member {
     uint8_t low[FIREWALL_VALUE_SIZE];
     uint8_t high[FIREWALL_VALUE_SIZE];
-    bool is_end; /* Of an interval: LOW is the first value behind it. */
+    bool is_end; /* The element ends an interval, and LOW is the first value after that. */
     enum firewall_action action;
     size_t next_chain;
 };
@@ -63,7 +63,7 @@ static const char *get_text(const struct nlattr *attribute)
     return attribute == NULL ? "" : mnl_attr_get_str(attribute);
 }
 
-/* Returns the size of the value in the child TYPE of NEST. 0: there is none, or it is too long. */
+/* Copies the value of NEST's attribute TYPE. Returns its size, or 0 if missing or too long. */
 static size_t get_value(const struct nlattr *nest, uint16_t type, uint8_t out[FIREWALL_VALUE_SIZE])
 {
     const struct nlattr *value =
@@ -83,8 +83,8 @@ static struct firewall_chain *get_chain(const struct reader *reader, size_t i)
     return firewall_at(reader->firewall, chains, firewall_chain, i);
 }
 
-/* The first attribute of each request names the table, and the second the object. NAME may be NULL.
- * Rules and elements are dumped. */
+/* Requests the object NAME, which may be NULL, of CHAIN's table. Rules and elements are dumped. In
+ * all these requests, attribute 1 names the table and attribute 2 the object. */
 static int ask(struct mnl_socket *socket, unsigned type, const struct firewall_chain *chain,
                const char *name, void (*on_message)(void *data, const struct nlmsghdr *message),
                void *data, struct error *error)
@@ -101,7 +101,7 @@ static int ask(struct mnl_socket *socket, unsigned type, const struct firewall_c
     return nfnetlink_request(socket, request, on_message, data, error);
 }
 
-/* Finds or adds the chain NAME of the current table. False: there are too many. */
+/* Finds or adds the chain NAME of the current table. Returns false if there is no room. */
 static bool find_chain(struct reader *reader, const char *name, size_t *ret_index)
 {
     const struct firewall_chain *current = get_chain(reader, reader->chain);
@@ -145,7 +145,7 @@ static enum firewall_action read_verdict(struct reader *reader, const struct nla
                                 : ACTION_UNKNOWN;
 }
 
-/* The kernel has two numberings: for registers of 16 bytes, and of 4. */
+/* Returns an index of 4-byte registers. The kernel also has a numbering for 16-byte registers. */
 static size_t get_register(const struct nlattr *data, uint16_t type)
 {
     uint32_t number = get_number(data, type);
@@ -266,7 +266,8 @@ static struct firewall_test load_masked(const struct reader *reader, const struc
     return test;
 }
 
-/* An expression without the register TYPE writes to the packet or its flow. */
+/* Loads TEST into the register in the attribute TYPE. Without one, the expression is a statement
+ * that writes to the packet or its flow. */
 static void store(struct reader *reader, const struct nlattr *data, uint16_t type,
                   struct firewall_test test)
 {
@@ -276,7 +277,7 @@ static void store(struct reader *reader, const struct nlattr *data, uint16_t typ
         reader->action = ACTION_MARK;
         return;
     }
-    /* What is loaded behind it for a concatenation comes later. */
+    /* The load may overwrite the next registers. A concatenation fills those again later. */
     for (size_t i = first; i < first + FIREWALL_VALUE_SIZE / 4 && i < N_REGISTERS; i++) {
         reader->registers[i] = i == first ? test : make_opaque(IMAGE_AT(opaque));
     }
@@ -355,7 +356,7 @@ static void on_members(void *data, const struct nlmsghdr *message)
     }
 }
 
-/* The end of an interval comes before the start of the adjacent one. */
+/* Sorts the end of an interval before the start of an adjacent one. */
 static int compare_members(const void *a, const void *b)
 {
     const struct member *first = a;
@@ -365,7 +366,7 @@ static int compare_members(const void *a, const void *b)
     return order != 0 ? order : second->is_end - first->is_end;
 }
 
-/* Gives each start of an interval its last value. */
+/* Sets HIGH of each of the sorted MEMBERS to the value before the next member. */
 static void close_intervals(struct member *members, size_t n, size_t key_size)
 {
     for (size_t i = 0; i < n; i++) {
@@ -381,7 +382,7 @@ static void close_intervals(struct member *members, size_t n, size_t key_size)
     }
 }
 
-/* A named set isn't read: it may have millions of members, which change without a transaction. */
+/* Reads only anonymous sets. A named one may be huge, and may change without a transaction. */
 static void read_set(struct set *set, const char *name)
 {
     struct reader *reader = set->reader;
@@ -408,7 +409,7 @@ static void read_set(struct set *set, const char *name)
     }
 }
 
-/* A concatenation isn't understood, but it may be about the client's address. */
+/* A concatenation is opaque, but counts as a test of the client if it has the source address. */
 static struct firewall_test begin_lookup(const struct reader *reader, size_t first, size_t key_size)
 {
     struct firewall_test test = begin_test(reader, first, key_size);
@@ -425,7 +426,7 @@ static struct firewall_test begin_lookup(const struct reader *reader, size_t fir
     return test;
 }
 
-/* Adds a rule for a member of a verdict map. The tests before the map stay for the next one. */
+/* Adds a rule for one MEMBER of a verdict map, and copies the earlier tests for the next one. */
 static void add_branch(struct reader *reader, struct firewall_test test,
                        const struct member *member)
 {
@@ -499,7 +500,7 @@ static void add_extension(struct reader *reader, const struct nlattr *data, bool
     }
 }
 
-/* False: KIND doesn't fill a register. */
+/* Returns false if an expression of this KIND loads no register. */
 static bool read_load(struct reader *reader, const char *kind, const struct nlattr *data)
 {
     if (strcmp(kind, "payload") == 0) {
@@ -542,7 +543,8 @@ static void read_expression(struct reader *reader, const char *kind, const struc
     } else if (strcmp(kind, "nat") == 0 || strcmp(kind, "redir") == 0) {
         reader->action = ACTION_TRANSLATE;
     } else if (strcmp(kind, "notrack") == 0) {
-        firewall->has_untracking = true; /* A verdict may replace the action. */
+        /* Set here too, as a later verdict may replace the action. */
+        firewall->has_untracking = true;
         if (get_chain(reader, reader->chain)->priority < FIREWALL_TRACKING_PRIORITY) {
             reader->action = ACTION_UNTRACK;
         } else {
@@ -551,7 +553,7 @@ static void read_expression(struct reader *reader, const char *kind, const struc
     } else if (strcmp(kind, "match") == 0 || strcmp(kind, "target") == 0) {
         add_extension(reader, data, strcmp(kind, "target") == 0);
     } else if (strcmp(kind, "limit") == 0) {
-        /* The clients that exceed a limit are singled out. */
+        /* A rate limit treats some clients differently: those that exceed it. */
         firewall_add_opaque(firewall, IMAGE_AT(client),
                             (get_number(data, NFTA_LIMIT_FLAGS) & NFT_LIMIT_F_INV) == 0);
     } else if (strcmp(kind, "dynset") == 0 || strcmp(kind, "connlimit") == 0) {
@@ -592,7 +594,7 @@ static bool is_for_ip(const struct firewall_chain *chain)
            (chain->family == NFPROTO_NETDEV && chain->hook == NF_NETDEV_INGRESS);
 }
 
-/* DEVICE may be NULL. A chain for ingress then meets no packet. */
+/* DEVICE may be NULL. An ingress chain without a device sees no packet, and is skipped. */
 static void append_chain(struct reader *reader, struct firewall_chain chain,
                          const struct nlattr *device)
 {
@@ -639,7 +641,7 @@ static void on_chain(void *data, const struct nlmsghdr *message)
         reader->firewall->has_nat[0] |= chain.family != NFPROTO_IPV6;
         reader->firewall->has_nat[1] |= chain.family != NFPROTO_IPV4;
         chain.is_nat = true;
-        /* Those of iptables come later, and so do Docker's and Kubernetes' many rules. */
+        /* Skip nat chains after lbstate's, such as the large ones of Docker and Kubernetes. */
         if (chain.hook != NF_INET_PRE_ROUTING || chain.priority > RULESET_TRANSLATION_PRIORITY) {
             return;
         }
@@ -688,7 +690,7 @@ static int read_chains(struct reader *reader, struct error *error)
         nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETCHAIN, NFPROTO_UNSPEC, NLM_F_DUMP);
     int code = nfnetlink_request(reader->socket, request, on_chain, reader, error);
 
-    /* A jump appends its chain. */
+    /* The list grows during this loop, because each jump appends its chain. */
     for (; code == ERROR_NONE &&
            reader->chain < firewall_count(reader->firewall, chains, firewall_chain);
          reader->chain++) {

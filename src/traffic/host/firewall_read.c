@@ -1,4 +1,4 @@
-/* Reads the rules of both kinds of firewall. */
+/* Reads the rules of both nftables and iptables-legacy. */
 #include "traffic/host/firewall_rules.h"
 
 int firewall_read(struct firewall *firewall, bool insists, struct error *error)

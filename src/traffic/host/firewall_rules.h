@@ -1,33 +1,33 @@
-/* firewall_rules.h - the form in which the parts of firewall.h keep the rules of nftables and of
- * iptables. Each test compares some bytes of a struct packet_image. Structs are compared as bytes.
- * A lack of memory leaves the firewall's buffers failed. */
+/* firewall_rules.h - the common form in which firewall.h keeps nftables and iptables rules. Each
+ * test compares some bytes of a struct packet_image. The structs are compared as bytes. Without
+ * memory the firewall's buffers become failed (buffer_failed()). */
 #ifndef LBSTATE_TRAFFIC_FIREWALL_RULES_H
 #define LBSTATE_TRAFFIC_FIREWALL_RULES_H
 
 #include "traffic/host/firewall.h"
 
-/* A jump to a further chain isn't understood. */
+/* A jump to a chain beyond this limit counts as ACTION_UNKNOWN. */
 #define FIREWALL_CHAINS_MAX 2048
 
-/* At this priority the kernel finds a packet's flow. */
+/* The hook priority at which conntrack looks up a packet's flow. */
 #define FIREWALL_TRACKING_PRIORITY (-200)
 
 #define FIREWALL_NAME_SIZE  256
 #define FIREWALL_VALUE_SIZE 16
 
-/* What rules can ask about a packet, in the byte order of nftables' registers. */
+/* All that rules can test about a packet, in the byte order of nftables' registers. */
 struct packet_image {
-    uint8_t opaque[FIREWALL_VALUE_SIZE]; /* Stands for all that isn't understood, */
-    uint8_t client[FIREWALL_VALUE_SIZE]; /* and for what differs between clients. */
+    uint8_t opaque[FIREWALL_VALUE_SIZE]; /* Stands for any value that this code doesn't model. */
+    uint8_t client[FIREWALL_VALUE_SIZE]; /* Stands for such a value that differs between clients. */
     uint8_t network[40];
     uint8_t transport[20];
     char in_name[IF_NAMESIZE];
     char out_name[IF_NAMESIZE];
     uint32_t in_index;
     uint32_t out_index;
-    uint32_t route_type; /* Of the destination: RTN_UNICAST or RTN_LOCAL. */
+    uint32_t route_type; /* The destination's type: RTN_UNICAST or RTN_LOCAL. */
     uint32_t state;
-    uint32_t xt_state; /* With the bits for translation that iptables has. */
+    uint32_t xt_state; /* As STATE, with iptables' extra bits for SNAT and DNAT. */
     uint32_t status;
     uint8_t original_address[16];
     uint16_t original_port;
@@ -39,7 +39,7 @@ struct packet_image {
 
 #define IMAGE_AT(member) offsetof(struct packet_image, member)
 
-/* Offsets in NETWORK and TRANSPORT. */
+/* Offsets within the members NETWORK and TRANSPORT of struct packet_image. */
 enum {
     IPV4_PROTOCOL_AT = 9,
     IPV4_SOURCE_AT = 12,
@@ -57,14 +57,14 @@ struct firewall_range {
     uint8_t high[FIREWALL_VALUE_SIZE];
 };
 
-/* It matches if the masked bytes are in one of its ranges. */
+/* One match of a rule: true if the masked bytes at OFFSET are in one of the test's ranges. */
 struct firewall_test {
     uint32_t first_range;
     uint32_t n_ranges;
     uint8_t offset;
     uint8_t size;
     bool is_inverted;
-    bool is_opaque; /* The bytes are known, but not what they are compared with. */
+    bool is_opaque; /* The test can't be evaluated. OFFSET still tells which bytes it looks at. */
     uint8_t mask[FIREWALL_VALUE_SIZE];
 };
 
@@ -75,8 +75,8 @@ enum firewall_action {
     ACTION_RETURN,
     ACTION_JUMP,
     ACTION_GOTO,
-    ACTION_MARK,      /* Leaves a mark, which a later rule may test. */
-    ACTION_UNTRACK,   /* A packet that isn't tracked goes on, but can't be translated. */
+    ACTION_MARK,      /* Sets a mark, which a later rule may test. */
+    ACTION_UNTRACK,   /* notrack: the packet goes on, but can't be translated. */
     ACTION_TRANSLATE, /* Gives the packet another destination. */
     ACTION_UNKNOWN,   /* May accept, drop or go on. */
 };
@@ -85,19 +85,19 @@ struct firewall_rule {
     uint32_t first_test;
     uint32_t n_tests;
     enum firewall_action action;
-    uint32_t chain;                  /* Of a jump or goto. */
-    struct probe_target destination; /* Of iptables' DNAT. Port 0: it is unknown. */
+    uint32_t chain;                  /* The chain to which a jump or goto leads. */
+    struct probe_target destination; /* The target of iptables' DNAT. Its port is 0 if unknown. */
 };
 
 struct firewall_chain {
     uint32_t first_rule;
     uint32_t n_rules;
-    uint32_t hook; /* These four are for a base chain. NF_INET_INGRESS also stands for netdev's. */
+    uint32_t hook; /* HOOK to DROPS are for base chains. NF_INET_INGRESS includes netdev's hook. */
     int32_t priority;
-    char device[IF_NAMESIZE]; /* Of the hook ingress. A chain with several has an entry for each. */
+    char device[IF_NAMESIZE]; /* For ingress. A chain with several devices has an entry for each. */
     bool drops;
     bool is_base;
-    bool is_nat;              /* A base chain of that type, which may come before lbstate's. */
+    bool is_nat;              /* A base chain of the type nat that may precede lbstate's. */
     bool has_published_ports; /* Docker's chain, which gets the packets for all local addresses. */
     bool is_legacy;
     uint8_t family; /* An NFPROTO_ constant. */
@@ -111,27 +111,28 @@ struct firewall_chain {
 /* Returns a test of SIZE bytes at OFFSET, with a full mask and without ranges. */
 struct firewall_test firewall_make_test(size_t offset, size_t size);
 
-/* Adds a range to TEST. Those of one test must be added in a row. */
+/* Adds a range to TEST. All ranges of one test must be added consecutively. */
 void firewall_add_range(struct firewall *firewall, struct firewall_test *test, const void *low,
                         const void *high);
 
-/* These add a test to the next rule. MASK may be NULL. */
+/* These three add a test to the rule being built. MASK may be NULL. */
 void firewall_add_test(struct firewall *firewall, const struct firewall_test *test);
 void firewall_add_equality(struct firewall *firewall, size_t offset, size_t size, const void *value,
                            const void *mask, bool is_inverted);
 void firewall_add_opaque(struct firewall *firewall, size_t offset, bool is_inverted);
 
-/* Adds the rule to CHAIN, unless ACTION is none. The rules of a chain must be added in a row. */
+/* Adds the rule being built to CHAIN, or discards it for ACTION_NONE. All rules of one chain must
+ * be added consecutively. */
 void firewall_end_rule(struct firewall *firewall, size_t chain, enum firewall_action action,
                        size_t next_chain);
 
-/* firewall_xt.c: the extensions of iptables, which both of its variants use. */
+/* In firewall_xt.c: parsers for the extensions that iptables-nft and iptables-legacy share. */
 void firewall_add_xt_match(struct firewall *firewall, const char *name, unsigned revision,
                            const void *info, size_t size);
 enum firewall_action firewall_get_xt_action(const char *name, const void *info, size_t size);
 struct probe_target firewall_get_xt_destination(uint8_t family, const void *info, size_t size);
 
-/* firewall_nft.c and firewall_legacy.c: the parts of firewall_read() and firewall_may_differ(). */
+/* In firewall_nft.c and firewall_legacy.c: parts of firewall_read() and firewall_may_differ(). */
 MUST_CHECK int firewall_read_nft(struct firewall *firewall, struct error *error);
 bool firewall_has_generation(uint32_t generation);
 MUST_CHECK int firewall_read_legacy(struct firewall *firewall, bool insists, struct error *error);

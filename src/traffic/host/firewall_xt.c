@@ -1,4 +1,4 @@
-/* The matches and targets of iptables, as tests and actions. */
+/* Converts the match and target extensions of iptables into tests and actions. */
 #include "traffic/host/firewall_rules.h"
 
 #include <arpa/inet.h>
@@ -14,7 +14,7 @@
 #include <string.h>
 
 union info {
-    struct xt_conntrack_mtinfo2 conntrack; /* Revision 3 begins in the same way. */
+    struct xt_conntrack_mtinfo2 conntrack; /* Revision 3 begins with the same fields. */
     struct xt_state_info state;
     struct xt_tcp tcp;
     struct xt_udp udp;
@@ -184,7 +184,7 @@ enum firewall_action firewall_get_xt_action(const char *name, const void *info, 
     return is_among(name, harmless) ? ACTION_NONE : ACTION_UNKNOWN;
 }
 
-/* Revisions 1 and 2 of DNAT begin in the same way. Revision 0 is shorter, and iptables no longer uses it. */
+/* Revisions 1 and 2 of DNAT begin with the same fields. iptables no longer uses revision 0. */
 struct probe_target firewall_get_xt_destination(uint8_t family, const void *info, size_t size)
 {
     struct probe_target destination = {.address.family = family == NFPROTO_IPV4 ? 4 : 6};

@@ -35,8 +35,8 @@ static unsigned check_capability(struct buffer *report, unsigned capability, con
     return 1;
 }
 
-/* Many hosts have IPv6 addresses and balance only IPv4. So one family that forwards is enough; the
- * daemon checks each route's own. */
+/* One forwarding family suffices, because many hosts have IPv6 addresses but balance only IPv4. The
+ * daemon later checks the family of each route. */
 static unsigned check_forwarding(struct buffer *report)
 {
     if (sysctl_read("ipv4/ip_forward") > 0 || sysctl_read("ipv6/conf/all/forwarding") > 0) {
@@ -49,7 +49,7 @@ static unsigned check_forwarding(struct buffer *report)
     return 1;
 }
 
-/* The installation of any package with a file in sysctl.d may apply all of them, too. */
+/* Reports sysctl.d files that switch forwarding off at boot, or when a package reapplies them. */
 static unsigned check_next_boot(bool has_own_forwarding, struct buffer *report)
 {
     static const char *const ipv4[] = {"net.ipv4.ip_forward", "net.ipv4.conf.all.forwarding", NULL};
@@ -67,7 +67,7 @@ static unsigned check_next_boot(bool has_own_forwarding, struct buffer *report)
         buffer_printf(report,
                       "%s sets %s=0 at each boot: change it there, or IPv6 VIPs with NAT fail.\n",
                       last.path, ipv6[0]);
-        n += sysctl_read("ipv6/conf/all/forwarding") > 0; /* Otherwise it has none that work. */
+        n += sysctl_read("ipv6/conf/all/forwarding") > 0; /* Counts only if IPv6 NAT works now. */
     }
     return n;
 }
@@ -94,7 +94,7 @@ static unsigned check_tracking(struct buffer *report)
     return n;
 }
 
-/* It doesn't count, because most nodes only translate. */
+/* Only a remark, not counted as a problem, because most nodes use only NAT. */
 static void remark_on_direct(struct buffer *report)
 {
     struct error error = ERROR_INIT;
@@ -107,7 +107,7 @@ static void remark_on_direct(struct buffer *report)
     }
 }
 
-/* It doesn't count either, because the node serves. */
+/* Only a remark, not counted as a problem, because the node still serves. */
 static void remark_on_timeouts(struct buffer *report)
 {
     struct error error = ERROR_INIT;
@@ -196,7 +196,7 @@ int host_clean_up(struct error *error)
     struct elements services = {0};
     struct mnl_socket *socket = NULL;
     struct export_interface exports = {0};
-    int code = export_interface_remove(&exports, error); /* First, so that the router turns away. */
+    int code = export_interface_remove(&exports, error); /* First, so that routers stop sending. */
 
     export_interface_close(&exports);
     if (code == ERROR_NONE) {

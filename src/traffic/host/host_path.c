@@ -14,14 +14,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* VIPs are examined in slices, so that the loop stays free for the link. */
+/* VIPs are examined in time slices, so that the loop stays free to answer on the link. */
 #define SLICE_US       4000
 #define SLICE_PAUSE_MS 10
 
-/* So many new VIPs a second are examined before a lease offers this node for them. */
+/* This many new VIPs a second are examined at once, before a lease offers this node for them. */
 #define AT_ONCE_MAX 256
 
-/* A firewall that is being loaded may block for a moment. */
+/* A new block is reported only after this time: a firewall may block briefly while it loads. */
 #define SETTLING_US 1500000
 
 struct host_path {
@@ -30,12 +30,12 @@ struct host_path {
     struct host_readings *readings;
     uv_timer_t slice_timer;
     uint64_t routes_epoch;
-    bool has_default_route[2]; /* By family. */
+    bool has_default_route[2]; /* Index 0 is IPv4, and 1 is IPv6. */
     bool has_lost_default_route[2];
 
     struct conntrack_pressure conntrack_pressure;
     struct backoff conntrack_pressure_backoff;
-    /* The size of the table of flows while it is reported as full. 0: it isn't. */
+    /* The conntrack table's size while it is reported as full, or else 0. */
     long full_table_size;
 
     struct queue all;
@@ -75,7 +75,7 @@ static void on_guess_change(struct host_path_vip *entry)
     mark(entry->vip->vips->host_path, entry);
 }
 
-/* The ports that have failed so far may just be closed. */
+/* Once one port is known to be open, the ports that have failed so far may just be closed. */
 static void on_first_port(struct address_ports *ports)
 {
     struct host_path_vip *entry = port_learning_get_entry(ports);
@@ -101,7 +101,7 @@ static void forget_served(struct host_path_vip *entry)
     }
 }
 
-/* What clients have met under other rules says nothing of the present rules. */
+/* After a change of the firewall, forgets the losses that the old rules may have caused. */
 static void forget_old_losses(const struct host_path *host_path, struct host_path_vip *entry)
 {
     if (entry->losses_epoch != host_path->readings->firewall_epoch) {
@@ -120,7 +120,7 @@ static uint64_t get_epoch(const struct host_path *host_path, const struct obstac
     return obstacle->is_firewall ? host_path->readings->firewall_epoch : host_path->routes_epoch;
 }
 
-/* Finds the worst of what the recent clients have met. */
+/* Finds the worst obstacle that explains a recent loss of clients. Returns false without one. */
 static bool explain_losses(struct host_path *host_path, struct host_path_vip *entry,
                            const struct obstacle_scene *scene, uint64_t now_us,
                            struct obstacle *ret_obstacle)
@@ -140,7 +140,7 @@ static bool explain_losses(struct host_path *host_path, struct host_path_vip *en
         host_path->readings->insists |=
             (loss->kind == LOSS_REQUESTS || loss->kind == LOSS_ANSWERS) &&
             (!is_explained || obstacle.finding.severity != FINDING_UNFIT);
-        /* Backends that were all offline or drained meanwhile get a new start. */
+        /* Restart the count, as when all backends were offline or drained meanwhile. */
         if (!is_explained && loss->kind >= LOSS_SILENCE) {
             *loss = (struct loss){.has_served = loss->has_served};
         }
@@ -182,7 +182,7 @@ static bool name_suspect(struct host_path_vip *entry, const struct obstacle_scen
     return false;
 }
 
-/* A probe's control says more than the traces of failing backends. */
+/* A probe that works only without the listen address says more than traces of failing backends. */
 static bool supersedes(const struct obstacle *with_symptom, const struct obstacle *other)
 {
     return with_symptom->finding.severity > other->finding.severity ||
@@ -190,7 +190,8 @@ static bool supersedes(const struct obstacle *with_symptom, const struct obstacl
             with_symptom->blames_listen && other->is_at_backends);
 }
 
-/* IS_FOUND: OBSTACLE is set. It stays unless a target with a symptom supersedes it. Returns true if it is set now. */
+/* Sets OBSTACLE to the worst target's symptom, unless IS_FOUND says that it has a better cause
+ * already. Returns true if OBSTACLE is set now. */
 static bool name_symptom(const struct host_path_vip *entry, bool is_found,
                          struct obstacle *obstacle)
 {
@@ -205,8 +206,9 @@ static bool name_symptom(const struct host_path_vip *entry, bool is_found,
     return is_found;
 }
 
-/* An answer is routed while it has its target's address. One target stands for all. A rule for marks
- * may serve other traffic, so it doesn't excuse a default route that was lost. */
+/* True if policy routing gives the targets' answers a default route. An answer is routed with its
+ * target's address as source; one target stands for all. A rule for marks may be meant for other
+ * traffic, so it doesn't make up for a lost default route. */
 static bool routes_answers(const struct host_path *host_path, const struct service *service)
 {
     bool guesses_marks = !host_path->has_lost_default_route[service->address.family == 6];
@@ -222,7 +224,7 @@ static bool routes_answers(const struct host_path *host_path, const struct servi
                                          guesses_marks);
 }
 
-/* The same for clients without a route. A node with a default route lacks one only on purpose. */
+/* As name_symptom(), for unrouted clients. Skipped with a default route: they are then intended. */
 static bool name_unrouted_clients(const struct host_path *host_path,
                                   const struct host_path_vip *entry, uint64_t now_us, bool is_found,
                                   struct obstacle *obstacle)
@@ -243,7 +245,7 @@ static bool name_unrouted_clients(const struct host_path *host_path,
     return true;
 }
 
-/* An earlier loss counts while its cause may still be there. */
+/* True if the node stays unfit for an earlier loss, because its cause may still be there. */
 static bool recall_loss(const struct host_path *host_path, struct host_path_vip *entry,
                         const struct obstacle_scene *scene, uint64_t now_us,
                         struct obstacle *ret_obstacle)
@@ -268,7 +270,7 @@ static bool foresee(struct host_path_vip *entry, const struct obstacle_scene *sc
         entry->blocked_since_us = now_us;
         forget_served(entry);
     }
-    /* Only clients that were served since the obstacle appeared refute the obstacle. */
+    /* Only clients that were served since the obstacle appeared disprove the obstacle. */
     return entry->losses == NULL || obstacles_foresee(scene, entry->losses, ret_obstacle);
 }
 
@@ -387,9 +389,9 @@ static size_t count_of_port(const struct trace *traces, size_t n)
     return count;
 }
 
-/* With the source `node`, clients and probes share a host's few ICMP errors. KEY is the trace of a
- * UDP target. A trace has no target port, so a host with several targets at PORT_INDEX is left
- * out. */
+/* Passes a client's ICMP refusal to the prober: with traffic.source=node, clients and probes share
+ * a host's rate limit for ICMP errors. KEY is the trace of a UDP target. A trace has no target
+ * port, so a host with several targets at PORT_INDEX is skipped. */
 static void tell_of_refusal(const struct host_path *host_path, const struct plan *plan,
                             size_t port_index, const struct trace *key)
 {
@@ -412,7 +414,7 @@ static void tell_of_refusal(const struct host_path *host_path, const struct plan
     }
 }
 
-/* TRACES are sorted, and have one port. Without an arrival the sources are forged. */
+/* TRACES are sorted, and are of one port. Without TRACE_ARRIVED their sources are forged. */
 static void add_target_samples(struct host_path *host_path, struct host_path_vip *entry,
                                size_t port_index, const struct trace *traces, size_t n)
 {
@@ -450,7 +452,7 @@ static void add_target_samples(struct host_path *host_path, struct host_path_vip
     }
 }
 
-/* TRACES are sorted, and have one address. The ports of a range make one sample, and so do all
+/* TRACES are sorted, and are of one address. The ports of a range make one sample, and so do all
  * ports that lead to the default target. */
 static void add_samples(struct host_path *host_path, const struct trace *traces, size_t n)
 {
@@ -461,8 +463,8 @@ static void add_samples(struct host_path *host_path, const struct trace *traces,
     unsigned stages = 0;
     size_t port_index = 0;
 
-    /* Of direct return, only the node's own clients are traced. They say nothing of other
-     * clients. Those of a tenant over its flow limit are refused on purpose. */
+    /* With direct return only the node's own clients are traced, which say nothing about others. A
+     * tenant over its flow limit has its clients refused on purpose. */
     if (entry == NULL || !entry->was_held || get_service(entry)->is_direct ||
         entry->vip->plan->node.is_over_flow_limit) {
         return;
@@ -493,7 +495,7 @@ static void add_samples(struct host_path *host_path, const struct trace *traces,
     if (first != NULL) {
         add_sample(host_path, entry, port_index, first->protocol, stages);
     }
-    /* As for UDP, a packet that passes needs no answer. */
+    /* The default target is judged like UDP: a packet that passes needs no answer. */
     if (default_stages != 0) {
         add_sample(host_path, entry, get_service(entry)->n_ports, IPPROTO_UDP,
                    default_stages & ~(1U << TRACE_REFUSED));
@@ -513,7 +515,8 @@ static void take_traces(struct host_path *host_path, const struct buffer *buffer
     }
 }
 
-/* A node that has lost its addresses has room again, but would fill up as before. */
+/* Sets or clears the finding for a full conntrack table. The finding outlasts the pressure, because
+ * a node that has lost its addresses has room again, but would fill up as before. */
 static void take_tracking(struct host_path *host_path, const struct tracking_sample *sample)
 {
     const struct vips *vips = host_path->vips;
@@ -521,7 +524,8 @@ static void take_tracking(struct host_path *host_path, const struct tracking_sam
     uint64_t now_us = host_path->readings->started_us;
 
     conntrack_pressure_add_sample(&host_path->conntrack_pressure, sample);
-    if (vips->n_direct > 0 && vips->n_direct == vips->table.n_entries) { /* No VIP needs flows. */
+    /* If all VIPs use direct return, none needs conntrack. */
+    if (vips->n_direct > 0 && vips->n_direct == vips->table.n_entries) {
         host_path->full_table_size = 0;
         findings_clear(findings, OWNER_CONNTRACK_PRESSURE);
     } else if (host_path->conntrack_pressure.is_full && host_path->full_table_size == 0) {
@@ -537,8 +541,8 @@ static void take_tracking(struct host_path *host_path, const struct tracking_sam
     }
 }
 
-/* Clients without a way back have one when a default route comes. Other changes of the routes may be too
- * frequent for a loss to become certain. */
+/* Forgets the unrouted clients when a default route appears. Other route changes don't reset them,
+ * since those may be too frequent for a loss to become certain. */
 static void follow_default_route(struct host_path *host_path, int family)
 {
     bool had = host_path->has_default_route[family == 6];
@@ -570,7 +574,7 @@ static void take_reading(void *data, const struct host_reading *reading)
     take_tracking(host_path, &reading->tracking);
     port_learning_take_traces(&host_path->ports, host_path->vips, &reading->traces,
                               host_path->readings->started_us, on_guess_change);
-    /* After a change of the firewall, some traces are from before the change. */
+    /* After a change of the firewall, skip the traces: some are from before the change. */
     if (!has_changed) {
         take_traces(host_path, &reading->traces);
     }
@@ -770,7 +774,7 @@ bool host_path_catch_up(const struct vip *vip, uint64_t since_us)
     const struct host_path_vip *entry = vip->notes->host_path;
 
     if (host_path->readings->taken_us >= since_us) {
-        /* Without a finding, a VIP waits only while a firewall settles. */
+        /* A waiting VIP without a finding means that a firewall is still settling. */
         return entry == NULL || (queue_empty(&entry->in_stale) &&
                                  (queue_empty(&entry->in_waiting) ||
                                   findings_get(vip->findings, FINDING_PASSAGE) != NULL));

@@ -1,9 +1,9 @@
-/* host_path.h - host path diagnosis: finds out whether this host passes the clients' packets and
- * the backends' answers. Sets the findings of the topic `passage`. All functions run on the loop.
+/* host_path.h - diagnoses whether this host passes the clients' packets and the backends' answers,
+ * and sets the findings of the topic `passage`. All functions run on the loop.
  *
- * Once a second, libuv's thread pool reads the firewall and the traces. Each node judges the rules
- * for each address, so a node with a blocking firewall is unfit before it holds any address. The
- * holder also judges by what happens to packets. */
+ * Once a second, libuv's thread pool reads the firewall and the traces (trace.h). Each node
+ * evaluates the rules for each address, so a node with a blocking firewall is unfit before it holds
+ * any address. The holder also uses the traces of real packets. */
 #ifndef LBSTATE_TRAFFIC_HOST_PATH_H
 #define LBSTATE_TRAFFIC_HOST_PATH_H
 
@@ -20,53 +20,52 @@ struct route_lookup;
 struct vip;
 struct vips;
 
-/* ERROR_IO, ERROR_NO_MEMORY. */
+/* VIPS is borrowed. Fails with ERROR_IO or ERROR_NO_MEMORY. */
 MUST_CHECK int host_path_open(uv_loop_t *loop, const struct vips *vips,
                               struct host_path **ret_host_path, struct error *error);
 
-/* All VIPs must be forgotten. The loop must run afterwards, to free the memory. */
+/* Call host_path_forget() for each VIP first. The loop must run afterwards, to free the memory. */
 void host_path_close(struct host_path *host_path);
 
-/* To be called after each change of VIP, which must have rules or a floating address. PARENT is that of
- * its route. */
+/* Call after each change of VIP, which must have rules or be a floating address. PARENT is the
+ * parent interface of VIP's route. */
 void host_path_follow(struct host_path *host_path, const struct vip *vip, const char *parent);
 
-/* Ends the finding of VIP, too. VIP needn't have been followed. */
+/* Drops the state of VIP, and clears its finding. Harmless if VIP was never followed. */
 void host_path_forget(const struct vip *vip);
 
-/* Returns what stops the packets of VIP on this host, whether the host holds the address or not.
- * NULL: no obstacle is known. The finding is about a second old, and is valid until the loop goes
- * on.
- *
- * What clients have lately met at the backends is left out, because a probe knows the present.
- * Their failures count only for the source `client`, which no probe can have. */
+/* Returns what stops the packets of VIP on this host, holder or not, or NULL if nothing is known.
+ * The finding is about a second old, and valid until control returns to the loop. Recent client
+ * failures at the backends are left out, because a probe is more current, except with
+ * traffic.source=client, whose source no probe can have. */
 const struct finding *host_path_get_finding(const struct vip *vip);
 
-/* True: the firewall admits certain clients to that port of VIP, but none of the members' cluster
- * addresses on its link. This node's own address there stands for their other ones. False if
- * the admitted ones may be just administrators, while the node drops clients and has served none. */
+/* True if the firewall admits certain clients to PORT of VIP, but none of the members' cluster
+ * addresses on that link. This node's own address there stands for the members' other addresses.
+ * False if the admitted clients may be just administrators, while the port drops all clients and
+ * has served none. */
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port);
 
-/* True: the firewall may drop the packets of certain clients to that port of VIP, and pass others. */
+/* True if the firewall may drop some clients' packets to PORT of VIP, and pass those of others. */
 bool host_path_singles_clients_out(const struct vip *vip, uint8_t protocol, uint16_t port);
 
-/* Returns the interface on the link of the address of VIP, or NULL. It is valid until the loop goes on. */
+/* Returns the interface on VIP's link, or NULL. It is valid until control returns to the loop. */
 const struct interface *host_path_get_front(const struct vip *vip);
 
-/* True: VIP floats, its record names no ports, and no client is known to use the checked one. */
+/* True if VIP is a floating address that names no ports, and no client uses its checked port. */
 bool host_path_is_port_unused(const struct vip *vip);
 
-/* True: the finding on VIP reflects the host at SINCE_US or later. Otherwise this brings the next
- * reading forward. A firewall that has just begun to block takes up to 3 s. */
+/* True if VIP's finding reflects the host at SINCE_US or later. Otherwise this schedules the next
+ * reading sooner. A firewall that has just begun to block takes up to 3 s to show. */
 bool host_path_catch_up(const struct vip *vip, uint64_t since_us);
 
 /* Returns the open ports that the diagnosis learns and uses. HOST_PATH owns them. */
 struct shared_ports *host_path_get_ports(struct host_path *host_path);
 
-/* Returns the readings of the other programs' rules, which are about a second old. HOST_PATH owns them. */
+/* Returns the last reading of other programs' rules, about a second old. HOST_PATH owns it. */
 const struct host_readings *host_path_get_readings(const struct host_path *host_path);
 
-/* Returns the routes, which are about a second old. HOST_PATH owns them. */
+/* Returns the cache of routes, which is about a second old. HOST_PATH owns it. */
 struct route_lookup *host_path_get_routes(const struct host_path *host_path);
 
 #endif

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* Readings take at most a fiftieth of a core, as long as the traces last. */
+/* Readings take at most a fiftieth of a core, but the pause must end before the traces expire. */
 #define PAUSE_MS     1000
 #define PAUSE_MAX_MS 5000
 #define PAUSE_FACTOR 50
@@ -19,26 +19,26 @@
 #define URGENT_PAUSE_MS     250
 #define URGENT_PAUSE_FACTOR 20
 
-/* The thread owns a job while the job runs. */
+/* The pool's thread owns a job while the job runs. */
 struct job {
     uv_work_t work;
     bool insists;
     bool has_firewall;
     struct firewall firewall;
-    uint64_t traces_since_us; /* 0: the traces aren't read. */
+    uint64_t traces_since_us; /* 0 if no traces are wanted. */
     struct host_reading reading;
     uint64_t cost_ms;
     struct error error;
 };
 
 struct reader {
-    struct host_readings readings; /* First. The thread reads its firewall and epoch, too. */
+    struct host_readings readings; /* Must be first. The job reads its firewall and epoch, too. */
     struct host_readings_owner owner;
-    uv_timer_t timer; /* Isn't active while the job runs. */
+    uv_timer_t timer; /* Stopped while the job runs. */
     struct job job;
     bool has_failed;
     bool is_closing;
-    unsigned n_open; /* The timer and the job. */
+    unsigned n_open; /* A reference count: one for the timer, one for a running job. */
 };
 
 static void on_due(uv_timer_t *timer);
@@ -64,7 +64,7 @@ static int read_tracking(struct tracking_sample *sample, struct error *error)
                : ERROR_NONE;
 }
 
-/* The traces come first, so that the rules which they have met are known. */
+/* Reads the traces before the firewall, so that no trace is newer than the rules that are read. */
 static void run_job(uv_work_t *work)
 {
     struct reader *reader = work->data;

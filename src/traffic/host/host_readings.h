@@ -1,4 +1,4 @@
-/* host_readings.h - reads the firewall, the traces and the table of flows about once a second, in
+/* host_readings.h - reads the firewall, the traces and conntrack's counters about once a second, in
  * libuv's thread pool. All functions and callbacks run on the loop. */
 #ifndef LBSTATE_TRAFFIC_HOST_READINGS_H
 #define LBSTATE_TRAFFIC_HOST_READINGS_H
@@ -11,25 +11,25 @@
 struct host_reading {
     bool has_new_firewall;
     struct buffer
-        traces; /* Of struct trace; sorted by address, protocol, port, target and stage. */
+        traces; /* Each struct trace, sorted by address, protocol, port, target and stage. */
     struct tracking_sample tracking;
 };
 
 struct host_readings_owner {
     void *data;
     bool (*wants_traces)(void *data);
-    /* Gets each successful reading, which is valid during the call. A failure is logged. */
+    /* Gets each successful READING, which is valid during the call. Failed readings are logged. */
     void (*take)(void *data, const struct host_reading *reading);
 };
 
-/* The owner may set INSISTS, and only reads the rest. Times are of clock_monotonic_us(). */
+/* The owner may set INSISTS, and only reads the rest. Times are from clock_monotonic_us(). */
 struct host_readings {
     struct firewall firewall;
-    uint64_t firewall_epoch; /* Grows with each change. 0: the firewall hasn't been read. */
-    uint64_t changed_us;     /* Of the firewall. */
-    uint64_t started_us;     /* Of the last reading, which may still run. */
+    uint64_t firewall_epoch; /* Grows with each change of FIREWALL; 0 until the first reading. */
+    uint64_t changed_us;     /* When the firewall last changed. */
+    uint64_t started_us;     /* When the last reading started. It may still run. */
     uint64_t taken_us;       /* When the last successful reading started. */
-    bool insists;            /* Packets were lost without a known cause; see firewall_read(). */
+    bool insists; /* Passed to firewall_read(); set when packets are lost without a known cause. */
 };
 
 /* The first reading begins at once. */
@@ -38,7 +38,7 @@ struct host_readings *host_readings_open(uv_loop_t *loop, const struct host_read
 /* No callback follows. The loop must run afterwards, to free the memory. */
 void host_readings_close(struct host_readings *readings);
 
-/* Brings the next reading forward, as far as its cost allows. */
+/* Starts the next reading now, unless that would exceed the CPU budget. */
 void host_readings_hurry(struct host_readings *readings);
 
 #endif

@@ -10,7 +10,7 @@
 #include <sys/param.h>
 
 #define PAUSE_MS     1000
-#define PAUSE_FACTOR 500 /* With many records, rounds take at most that part of a CPU. */
+#define PAUSE_FACTOR 500 /* Rounds take at most 1/PAUSE_FACTOR of a core. */
 
 struct examined {
     struct probe_target target;
@@ -23,8 +23,8 @@ struct round {
     enum { FOLLOWER_UNKNOWN, FOLLOWER_ABSENT, FOLLOWER_RUNS } follower;
     struct examined examined[NEAR_PORTS_MAX];
     size_t n_examined;
-    bool has_node_source[2]; /* By family: some record has NAT with that source. */
-    struct error error;      /* The first one ends the round. */
+    bool has_node_source[2]; /* By family: some record has traffic.source=node. */
+    struct error error;      /* The first error ends the round. */
 };
 
 static int set_apart(struct round *round, const struct examined *port, bool has_detour)
@@ -37,13 +37,13 @@ static int set_apart(struct round *round, const struct examined *port, bool has_
         }
         round->follower = is_found ? FOLLOWER_RUNS : FOLLOWER_ABSENT;
     }
-    /* The copies outlive conntrackd, so its end changes nothing. */
+    /* The zone stays when conntrackd ends, because its copies of flows outlive it. */
     return has_detour || round->follower == FOLLOWER_RUNS
                ? detours_set_apart(port->protocol, &port->target, !has_detour, &round->error)
                : ERROR_NONE;
 }
 
-/* A proxy may listen on a published port, as Docker's does. Then clients don't need the detour. */
+/* A detour is harmless if a proxy, such as Docker's, also listens on the published port. */
 static int examine(struct round *round, struct examined *port, bool is_own)
 {
     bool has_detour = false;
@@ -61,7 +61,7 @@ static int examine(struct round *round, struct examined *port, bool is_own)
     return rv;
 }
 
-/* Returns the result for WANTED. NULL: it is unknown. */
+/* Returns the result for WANTED, examining it once a round. Returns NULL if it is unknown. */
 static const struct examined *find(struct round *round, struct examined wanted, bool is_own)
 {
     for (size_t i = 0; i < round->n_examined; i++) {
@@ -102,8 +102,8 @@ static const struct examined *visit_target(struct round *round, const struct ser
     return target->state == TARGET_ACTIVE ? failing : NULL;
 }
 
-/* Clients would fail at TARGET. True: so would this node's probes, which take the target out. A standby
- * can't tell that by the status, which is the holder's. */
+/* For a TARGET whose clients would fail: true if this node's probes would fail too, and remove it.
+ * A node that isn't the holder can't use the check's status, which is the holder's. */
 static bool fails_check(struct round *round, const struct service *service,
                         const struct target *target)
 {
@@ -124,7 +124,7 @@ static bool fails_check(struct round *round, const struct service *service,
 
 /* A target at which this node would translate a connection twice. */
 struct near_target {
-    const struct ip *target; /* NULL: there is none. */
+    const struct ip *target; /* NULL if there is no such target. */
     const char *further_advice;
     bool is_avoided; /* The second try gives its clients another target. */
 };
@@ -155,7 +155,7 @@ static struct near_target describe(const struct vip *vip, const struct service_p
             ", or let the health check use that very port, so that the holder leaves it out";
         near.is_avoided = port->protocol == IPPROTO_TCP && port->first == port->last &&
                           check->has_second_try && plan_count_usable(vip->plan, port) > 1;
-    } else if (record != NULL && record->n_backends > 0) { /* A forward has no checks. */
+    } else if (record != NULL && record->n_backends > 0) { /* A forward has no health checks. */
         near.further_advice =
             ", or check that port with healthcheck=true so that the holder leaves it out";
     }
@@ -191,7 +191,7 @@ static void visit_vip(struct round *round, const struct vip *vip)
             worst = (struct near_target){.target = &other->address, .further_advice = ""};
         }
     }
-    /* The clients of a floating address, which has no service here, need no rules. */
+    /* SERVICE is NULL for a floating address, whose clients need no rules. */
     if (service != NULL && forwarding_keeps_losing_rules(vips->forwarding)) {
         findings_set(vip->findings, OWNER_NEAR_TARGETS, CODE_RULES_KEEP_CHANGING, NULL);
     } else if (worst.target != NULL) {
@@ -224,8 +224,8 @@ static void check_barriers(const struct vips *vips)
     findings_set(vips->findings, OWNER_BARRIERS, codes[gap], FIELDS(.limit = BARRIERS_MAX));
 }
 
-/* Without any chain of the type nat, the kernel doesn't translate its flows. It then takes a backend's
- * packet for its own, and resets the connection. */
+/* Warns if a flush removes the last nat chain. The kernel then stops translating existing flows,
+ * takes a backend's packet for its own, and resets the connection. */
 static void check_reloads(const struct round *round)
 {
     struct near_targets *near = round->near;
@@ -250,7 +250,7 @@ static void on_timer(uv_timer_t *timer)
     struct round round = {.near = near};
     uint64_t start_us = clock_thread_cpu_us();
 
-    /* Without the rules, the packets would reach their targets. */
+    /* Without lbstate's rules, the test packets of detours.h would reach their targets. */
     if (vips->has_committed && vips->failure[0] == '\0') {
         for (const struct vip *vip = vips_next(vips, NULL); vip != NULL;
              vip = vips_next(vips, vip)) {

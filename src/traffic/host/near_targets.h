@@ -1,22 +1,21 @@
-/* near_targets.h - looks after the targets that are this node itself, or listen addresses. Firewalls
- * and container runtimes don't say when they change, so it examines them each second. On the loop.
+/* near_targets.h - examines targets that are this node itself, or listen addresses. It polls each
+ * second, because firewalls and container runtimes don't announce changes. Runs on the loop.
  *
  * - Without health checks, nothing keeps clients from a target with a detour (detours.h). Such a
- *   target makes this node unfit for its address: the findings of the topic `translation`.
- * - A backend's own flow has the same ends as the holder's, so conntrackd couldn't copy that one to
- *   the backend's node. While conntrackd runs, the backend's flows are set apart.
+ *   target makes this node unfit for its address, by a finding of the topic `translation`.
+ * - A local backend's flow has the same tuple as the holder's, so conntrackd couldn't copy the
+ *   holder's flow here. While conntrackd runs, the backend's flows get their own conntrack zone.
  *
- * A node that keeps losing its rules to another program is unfit in that topic, too.
- * The topic's finding for all addresses is that br_netfilter is on without the rules of bridges.h. A gap
- * of barriers.h is a warning of the topic `connections`. A firewall whose reloads reset connections is one
- * of the topic `translation`. */
+ * The same timer reports a node that keeps losing its rules to another program, br_netfilter
+ * without the rules of bridges.h, and firewall reloads that reset connections (all `translation`),
+ * and a gap in barriers.h (a warning of the topic `connections`). */
 #ifndef LBSTATE_TRAFFIC_NEAR_TARGETS_H
 #define LBSTATE_TRAFFIC_NEAR_TARGETS_H
 
 #include "traffic/core/vips.h"
 #include "traffic/host/detours.h"
 
-/* Ports of near targets that are examined, in all records together and in one range. */
+/* The most ports that are examined: in all records together, and in one port range. */
 #define NEAR_PORTS_MAX       256
 #define NEAR_RANGE_PORTS_MAX 16
 
@@ -26,14 +25,14 @@ struct near_targets {
     uv_timer_t timer;
     struct detours detours;
     bool has_failed;
-    unsigned n_flushes; /* As the last round has seen them. */
-    bool was_flushed;   /* While the node has had a record with the source node. */
+    unsigned n_flushes; /* forwarding_count_flushes() at the last round. */
+    bool was_flushed;   /* The rules were flushed while a record had traffic.source=node. */
 };
 
 /* VIPS is borrowed. */
 void near_targets_start(struct near_targets *near, uv_loop_t *loop, const struct vips *vips);
 
-/* NEAR may be zeroed. It must live until the loop has ended. */
+/* NEAR may be zeroed, and must live until the loop has ended. */
 void near_targets_stop(struct near_targets *near);
 
 #endif

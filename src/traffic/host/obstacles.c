@@ -6,17 +6,17 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Rules that have served clients may single some clients out by a test that isn't understood. Such
- * rules are blamed only after so many samples without a served client. */
+/* Rules that have served clients may drop others on purpose, by a test that can't be evaluated.
+ * Such rules are blamed only after this many samples without a served client. */
 #define DISTRUST_SAMPLES 8
 
-/* Hardly any rule names this port. */
+/* A port that hardly any rule names, to see what the rules do regardless of the port. */
 #define UNUSED_PORT 4
 
 #define CLIENT_LOOKUPS_MAX   32
 #define PORT_INDEX_TEXT_SIZE 40
 
-/* The way from a port, or from the default target's ports, to one target. */
+/* An iterator over the paths from one port index to its targets; see next_path(). */
 struct path {
     const struct obstacle_scene *scene;
     struct firewall_way way;
@@ -24,7 +24,7 @@ struct path {
     struct hop back;
     unsigned n_lookups;
     size_t port_index;
-    struct service_port port; /* Of PORT_INDEX, with the targets that are in use. */
+    struct service_port port; /* The port at PORT_INDEX, with only the targets in use. */
     size_t next_target;
     size_t step;
 };
@@ -67,7 +67,7 @@ static struct hop find_front(const struct obstacle_scene *scene)
     return route_lookup_find_interface(scene->route_lookup, scene->front);
 }
 
-/* Prepares next_path() for up to N_TARGETS of PORT_INDEX. */
+/* Prepares next_path() to visit up to N_TARGETS targets of PORT_INDEX. */
 static struct path begin_paths(const struct obstacle_scene *scene, struct hop front,
                                size_t port_index, size_t n_targets)
 {
@@ -112,7 +112,7 @@ static bool next_target(struct path *path)
 
 static void find_way_to_target(struct path *path)
 {
-    /* A node that doesn't have a floating address is judged as if it had. */
+    /* A floating address is judged as if this node had it, even while it doesn't. */
     path->back = path->way.is_floating
                      ? (struct hop){.kind = HOP_LOCAL}
                      : route_lookup_find_forwarded(path->scene->route_lookup, &path->way.target,
@@ -123,7 +123,7 @@ static void find_way_to_target(struct path *path)
                                     path->back.interface.index != path->front.interface.index;
 }
 
-/* With direct return, only the packets for a backend on this node meet its firewall. */
+/* Advances to the next target. With direct return only local ones meet this node's firewall. */
 static bool next_path(struct path *path)
 {
     const struct service *service = path->scene->plan->service;
@@ -191,7 +191,7 @@ static enum finding_code choose_firewall_code(const struct path *path,
     return CODE_FIREWALL_DROPS_FORWARDED;
 }
 
-/* Writes "" for rules that no known program manages. */
+/* Writes advice with MANAGER's command that opens the port, or "" for an unknown manager. */
 static void name_command(const struct path *path, enum firewall_manager manager, char *out,
                          size_t size)
 {
@@ -211,7 +211,7 @@ static bool blame_firewall(const struct path *path, const struct firewall_verdic
 {
     char port_index[PORT_INDEX_TEXT_SIZE];
     char command[96];
-    /* The finding has the address and the port that the chain sees. */
+    /* The finding names the address and port that the chain sees, before or after DNAT. */
     const bool sees_target = is_answer || !verdict->is_before_translation;
     const struct finding_fields fields = {
         .effect = path->scene->firewall->has_untracking
@@ -277,13 +277,13 @@ static bool foresee_path(const struct path *path, struct obstacle *obstacle)
         struct firewall_verdict verdict;
 
         firewall_judge(path->scene->firewall, &path->way, is_answer, &verdict);
-        /* A flow of UDP may need no answer. */
+        /* Blocked answers count only for TCP, because a UDP flow may need none. */
         if (verdict.effect == FIREWALL_BLOCKS &&
             (!is_answer || path->way.protocol == IPPROTO_TCP)) {
             return blame_firewall(path, &verdict, is_answer, obstacle);
         }
     }
-    /* The interface is switched on with the first rules, which may not be loaded yet. */
+    /* own_forwarding.h enables forwarding with the first rules, which may not be loaded yet. */
     if (path->scene->has_own_forwarding && !path->back.host_forwards) {
         return false;
     }
@@ -297,10 +297,10 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
     const struct service *service = scene->plan->service;
     size_t n_port_indexes = count_port_indexes(service);
     size_t step = (n_port_indexes + OBSTACLES_TARGETS_MAX - 1) / OBSTACLES_TARGETS_MAX;
-    size_t n_targets = 1; /* For each port. */
+    size_t n_targets = 1; /* The targets examined for each port. */
     struct hop front;
 
-    /* Without rules only blame_forwarding() is left, which needs another source. */
+    /* Without rules only blame_forwarding() could apply, and it doesn't with this source. */
     if (firewall_is_empty(scene->firewall) && service->source == SOURCE_LISTEN) {
         return false;
     }
@@ -330,7 +330,7 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
     return false;
 }
 
-/* NULL: each port has a usable target, or no active one. */
+/* Returns an offline target of a port that has no usable target, or NULL. */
 static const struct target *find_offline(const struct plan *plan)
 {
     for (size_t i = 0; i < plan->service->n_ports && plan->service->n_checks > 0; i++) {
@@ -376,7 +376,8 @@ bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstac
     return false;
 }
 
-/* Container runtimes accept the packets of their own subnets. Such rules admit no client. */
+/* False if the range is routed to another interface than the clients', as a container subnet is. A
+ * rule that accepts such a range admits no client. */
 static bool may_be_client(void *data, const struct ip *first, const struct ip *last)
 {
     struct path *path = data;
@@ -417,7 +418,7 @@ static bool blocks_sources(const struct path *path, struct firewall_way way, str
     return verdict.effect == FIREWALL_BLOCKS;
 }
 
-/* IS_CLIENT gets PATH. */
+/* True if the firewall admits only some clients on WAY. IS_CLIENT gets PATH as its data. */
 static bool admits_some(struct path *path, struct firewall_way way,
                         bool (*is_client)(void *, const struct ip *, const struct ip *))
 {
@@ -471,7 +472,8 @@ static struct firewall_way to_unused_port(struct firewall_way way)
     return way;
 }
 
-/* Each call judges the rules again, so only the first ranges count. */
+/* True if clients in the range pass only by a rule for this port. Each call evaluates all rules
+ * again, so only the first CLIENT_LOOKUPS_MAX ranges count. */
 static bool needs_rule_for_port(void *data, const struct ip *first, const struct ip *last)
 {
     struct path *path = data;
@@ -495,7 +497,7 @@ static bool is_lasting(const struct loss *loss)
     return !loss->has_served || loss->n_samples >= DISTRUST_SAMPLES;
 }
 
-/* The cause is unknown, so another node may be no better. */
+/* Reports a loss without a known cause. It moves no address: another node may be no better. */
 static bool name_loss(const struct path *path, bool is_answer, enum finding_severity severity,
                       struct obstacle *obstacle)
 {
@@ -532,7 +534,7 @@ static bool explain_requests(struct path *path, const struct loss *loss, struct 
            name_loss(path, false, FINDING_WARNING, obstacle);
 }
 
-/* Nobody admits a client's packets in order to drop the answers. */
+/* Blames even a selective firewall: nobody admits a client in order to drop its answers. */
 static bool explain_answers(const struct path *path, const struct loss *loss,
                             struct obstacle *obstacle)
 {
@@ -545,7 +547,7 @@ static bool explain_answers(const struct path *path, const struct loss *loss,
     if (verdict.effect >= FIREWALL_ADMITS_SOME) {
         return blame_firewall(path, &verdict, true, obstacle);
     }
-    /* An unnumbered uplink is strict by default, which proves nothing if no answer comes there. */
+    /* An unnumbered uplink has strict rp_filter by default. Blame it only if answers use it. */
     if (((path->way.may_answer_at_front || !path->front.lacks_loose_mode) &&
          blame_filter(path, &path->front, true, obstacle)) ||
         blame_filter(path, &path->back, true, obstacle)) {
@@ -555,7 +557,8 @@ static bool explain_answers(const struct path *path, const struct loss *loss,
            name_loss(path, true, FINDING_UNSERVED, obstacle);
 }
 
-/* The traces can't tell whose translation a packet has. A floating address is meant for other programs' rules. */
+/* Uses the rules alone, because traces can't tell who has translated a packet. Floating addresses
+ * are skipped, because other programs may rightly translate them. */
 static bool blame_foreign_nat(const struct path *path, struct obstacle *obstacle)
 {
     char port_index[PORT_INDEX_TEXT_SIZE];
@@ -576,7 +579,7 @@ static bool blame_foreign_nat(const struct path *path, struct obstacle *obstacle
     return true;
 }
 
-/* Writes what else on this node may look like failing backends, or "". */
+/* Writes advice about causes on this node that may look like failing backends, or "". */
 static void name_own_causes(const struct path *path, bool is_silent, char *out, size_t size)
 {
     struct firewall_verdict verdict;
@@ -592,7 +595,7 @@ static void name_own_causes(const struct path *path, bool is_silent, char *out, 
     }
 }
 
-/* Most ports of a range or a default target may rightly be closed. */
+/* Blames the backends, except in a port range, where most ports may be closed on purpose. */
 static bool explain_backends(const struct path *path, const struct loss *loss,
                              struct obstacle *obstacle)
 {
@@ -619,8 +622,8 @@ static bool explain_backends(const struct path *path, const struct loss *loss,
     return true;
 }
 
-/* A refusal needs a failed probe, too. So its finding ends with the next probe that passes, or gives
- * way to that of the check. */
+/* Blames the service of a floating address. A refusal counts only beside a failed probe, so its
+ * finding ends with the next good probe, or is replaced by that of the health check. */
 static bool explain_own_service(const struct path *path, const struct loss *loss,
                                 struct obstacle *obstacle)
 {
@@ -636,8 +639,8 @@ static bool explain_own_service(const struct path *path, const struct loss *loss
     return true;
 }
 
-/* A flood with forged sources looks the same while no real client comes. So this moves no address,
- * and a port that has served clients gets more time. */
+/* Reports clients without a return route. A flood of forged sources looks the same while no real
+ * client comes, so this moves no address, and a port that has served clients gets more time. */
 static bool name_unrouted(const struct path *path, const struct loss *loss,
                           struct obstacle *obstacle)
 {
@@ -662,7 +665,7 @@ bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
     bool is_found = false;
 
     assert(loss->n_samples >= LOSS_SAMPLES);
-    /* All targets fail, so a few tell the cause. */
+    /* All targets fail, so examining four of them is enough. */
     path = begin_paths(scene, find_front(scene), port_index, 4);
     if (loss->kind == LOSS_UNROUTED) {
         return name_unrouted(&path, loss, ret_obstacle);
@@ -704,8 +707,8 @@ static const char *get_further_remedy(const struct service *service, size_t port
                : "";
 }
 
-/* Answers to forged clients don't leave either, so this needs a cause on the way of PATH's target. Other
- * targets serve their clients, so the address stays. */
+/* Explains one target's lost answers only by a definite cause, because answers to forged clients
+ * don't leave either. The address doesn't move, because other targets serve their clients. */
 static bool explain_answers_of_target(struct path *path, struct obstacle *obstacle)
 {
     struct firewall_verdict verdict;

@@ -26,8 +26,8 @@ static bool is_tagged(const struct interface *interface)
     return interface->tag == INTERFACE_OWN_TAG;
 }
 
-/* The kernel doesn't report a write of the same value. So a new interface is left alone until it is up:
- * systemd-networkd applies IPv4Forwarding= before that. */
+/* A new interface is left alone until it is up, because systemd-networkd applies IPv4Forwarding=
+ * before that, and the kernel wouldn't report a write that leaves the value unchanged. */
 static bool is_eligible(const struct interface *interface)
 {
     return !interface->host_forwards_ipv4 && !interface->is_loopback && !interface->is_port &&
@@ -57,7 +57,7 @@ bool own_forwarding_plan(struct own_forwarding *list, const struct interface *in
     return !interface->forwards_ipv4;
 }
 
-/* The caller closes INVENTORY in any case. */
+/* The caller closes INVENTORY, even after an error. */
 static int read_interfaces(struct inventory *inventory, struct error *error)
 {
     int code = inventory_read(inventory, error);
@@ -70,9 +70,9 @@ static int read_interfaces(struct inventory *inventory, struct error *error)
     return code;
 }
 
-/* The kernel can't forward packets that the card has merged. It switches LRO off for the sysctl, but
- * older kernels don't for netlink. A bond or bridge passes the change on to its ports. As for the sysctl,
- * a card that refuses is no error. */
+/* The kernel can't forward packets that LRO has merged. It switches LRO off when the sysctl enables
+ * forwarding, but older kernels don't when netlink does. A bond or bridge passes the change on to
+ * its ports. As with the sysctl, a card that refuses is no error. */
 static void disable_lro(const struct interface *interface)
 {
     struct ethtool_value flags = {.cmd = ETHTOOL_GFLAGS};
@@ -91,7 +91,7 @@ static void disable_lro(const struct interface *interface)
     close(fd);
 }
 
-/* One request has both settings, so that no crash leaves forwarding on without the tag. */
+/* Sets both values in one request, so that no crash leaves forwarding on without the tag. */
 static int configure(const struct interface *interface, bool forwards, uint32_t tag,
                      struct error *error)
 {
@@ -152,7 +152,7 @@ int own_forwarding_restore(const struct own_forwarding *kept, struct error *erro
     return code;
 }
 
-/* `flush table` leaves the chain, without its rules. */
+/* Checks for rules, not just for the chain, because `flush table` leaves the chain empty. */
 static void read_chain(void *has_rules, const struct nlmsghdr *message)
 {
     *(bool *)has_rules = !nfnetlink_is_u32(nfnetlink_find(message, NFTA_CHAIN_USE), 0);
@@ -183,7 +183,7 @@ bool own_forwarding_check_filter(void)
         log_event(LOG_LEVEL_ERROR, "forwarding", "The node may route for its neighbours",
                   LOG_TEXT("error", error.message));
     }
-    nfnetlink_close(socket); /* This may wait until the kernel has freed the deleted rules. */
+    nfnetlink_close(socket); /* Last, as it may wait for the kernel to free deleted rules. */
     return is_filtered;
 }
 

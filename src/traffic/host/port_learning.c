@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-/* Only few VIPs have a range, a default target or a guessed port, so these have an allocation of their own. */
+/* Allocated separately, because few VIPs have a range, a default target or a guessed port. */
 struct wide_ports {
     struct address_ports ports;
     struct host_path_vip *entry;

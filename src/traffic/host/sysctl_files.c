@@ -6,15 +6,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A file hides those of its name in the later folders. */
+/* A file overrides files of the same name in the later folders. */
 #define FILES "{/etc,/run,/usr/local/lib,/usr/lib,/lib}/sysctl.d/*.conf"
 
-/* The last assignments so far. An empty path: there is none. */
+/* The last matching assignments so far. An empty path means none. */
 struct search {
     const char *const *names;
     struct sysctl_assignment by_name;
     struct sysctl_assignment by_pattern;
-    bool ignores_patterns; /* A line has the name, with or without a value. */
+    bool ignores_patterns; /* A line names the setting exactly, even if without a value. */
 };
 
 static void read_line(struct search *search, const char *path, const char *line)
@@ -62,7 +62,7 @@ static bool is_before(const char *path, const char *other)
     return strcmp(strrchr(path, '/'), strrchr(other, '/')) < 0;
 }
 
-/* Returns the file that is applied after PREVIOUS, or for "/" the first one. NULL: there is none. */
+/* Returns the file that is applied after PREVIOUS, or NULL. PREVIOUS is "/" for the first file. */
 static const char *next_file(const glob_t *files, const char *previous)
 {
     const char *next = NULL;
