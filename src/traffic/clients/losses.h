@@ -138,7 +138,7 @@ bool conntrack_pressure_is_near(const struct tracking_sample *sample);
 void conntrack_pressure_add_sample(struct conntrack_pressure *conntrack_pressure,
                                    const struct tracking_sample *sample);
 
-/* Keeps an address from moving in circles between nodes that notice a fault only as its holder. */
+/* Keeps an address from moving back and forth between nodes that see a fault only as holders. */
 struct backoff {
     unsigned n_faults;
     uint64_t last_us;

@@ -1,6 +1,7 @@
 /* reply_check.h - reports that the real clients of a port aren't served, unless another finding
- * explains why. These findings have the topic `replies`. They move no address, because another node
- * may be no better. traffic.self_test=false switches them off. All functions run on the loop. */
+ * explains why. These findings have the topic `replies`. They cause no failover, because another
+ * node may be no better. traffic.self_test=false switches them off. All functions run on the
+ * loop. */
 #ifndef LBSTATE_TRAFFIC_REPLY_CHECK_H
 #define LBSTATE_TRAFFIC_REPLY_CHECK_H
 

@@ -95,7 +95,7 @@ struct reply_extent {
 
 enum reply_verdict {
     REPLY_NO_FAULT,
-    REPLY_FEW_CLIENTS_FAIL, /* The few may be banned or scanners; the rest is idle or served. */
+    REPLY_FEW_CLIENTS_FAIL, /* Only a few clients fail, who may be banned or scanners. */
     REPLY_CLIENTS_FAIL,
 };
 

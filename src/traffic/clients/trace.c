@@ -14,7 +14,7 @@ static const char *const stage_names[TRACE_STAGES] = {"arrived",  "astray",    "
 struct reader {
     uint64_t since_us;
     struct buffer *traces;
-    enum trace_stage stage; /* That of the set being read. */
+    enum trace_stage stage; /* The stage of the set being read. */
     size_t n_elements;
 };
 

@@ -1,5 +1,5 @@
 /* transfer_check.h - reports that clients which a port has served still finish their handshakes,
- * but get no more data. These findings have the topic `transfers`. They move no address, because
+ * but get no more data. These findings have the topic `transfers`. They cause no failover, because
  * another node may be no better. traffic.self_test=false switches them off. Runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_TRANSFER_CHECK_H
 #define LBSTATE_TRAFFIC_TRANSFER_CHECK_H

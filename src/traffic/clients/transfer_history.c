@@ -332,7 +332,7 @@ static void forgive_backends(struct transfer_history *history, uint64_t now_us)
     }
 }
 
-/* When a port recovers, backends that haven't had a client since must not keep the blame. */
+/* When a port recovers, ends its backends' failures too: some just haven't had a client yet. */
 static void end_failures_of_backends(struct transfer_history *history,
                                      enum transfer_state port_state, uint64_t now_us)
 {

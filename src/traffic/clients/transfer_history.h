@@ -115,7 +115,7 @@ struct transfer_fault {
     struct ip client;  /* One of the failing clients. */
     struct ip backend; /* Its family is 0 unless only this backend fails. */
     bool is_routed;    /* Only routed clients fail. */
-    bool is_certain;   /* If false, the service may be healthy. */
+    bool is_certain;   /* If false, the fault is only suspected. */
 };
 
 /* The part of a history that another node needs to judge the port if all connections fail there. */

@@ -13,7 +13,7 @@
 #define TRANSFER_WAIT_US UINT64_C(12000000)
 
 enum transfer_outcome {
-    TRANSFER_OPEN,    /* It is too early to tell. */
+    TRANSFER_OPEN,    /* It is too early to tell the outcome. */
     TRANSFER_UNCLEAR, /* The connection says nothing about the server, as with a monitor. */
     TRANSFER_SERVED,  /* The client has acknowledged data of the server. */
 
@@ -34,7 +34,7 @@ enum transfer_outcome {
 
 /* The data that one side of a connection sends. All members are private. */
 struct transfer_stream {
-    uint32_t start; /* The sequence number of its first byte. */
+    uint32_t start; /* The sequence number of the stream's first byte. */
     uint32_t n_sent;
     uint32_t n_seen;         /* The bytes in the logged segments, including retransmissions. */
     uint32_t n_acknowledged; /* A FIN counts as a byte. */

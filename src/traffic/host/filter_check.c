@@ -63,7 +63,7 @@ static void note(struct reading *reading, enum evidence evidence, const struct h
     }
 }
 
-/* A source on another link of this node is no evidence: it is probably forged. */
+/* Collects clients that rp_filter drops. One on another local link is probably forged. */
 static void take_asymmetric(void *data, const char *entry, const struct ip *client)
 {
     struct reading *reading = data;
@@ -148,7 +148,7 @@ static bool is_named_for_an_address(const struct vips *vips)
     return false;
 }
 
-/* The finding moves no address, because other nodes probably have the same setting. */
+/* The finding causes no failover, because other nodes probably have the same setting. */
 static void report(struct filter_check *check, const struct reading *reading, bool fails)
 {
     struct finding_text text;

@@ -397,7 +397,7 @@ static void write_label(const struct firewall_chain *chain, char out[FIREWALL_LA
 
     snprintf(out, FIREWALL_LABEL_SIZE, "%s%s %.48s %.48s", family,
              chain->is_legacy ? "tables-legacy" : "", chain->table, chain->name);
-    /* The kernel allows any byte in a name. */
+    /* Replace unprintable bytes, since the kernel allows any byte in a name. */
     for (; *out != '\0'; out++) {
         if (*out < ' ' || *out > '~') {
             *out = '?';

@@ -17,8 +17,8 @@
 
 /* All that rules can test about a packet, in the byte order of nftables' registers. */
 struct packet_image {
-    uint8_t opaque[FIREWALL_VALUE_SIZE]; /* Stands for any value that this code doesn't model. */
-    uint8_t client[FIREWALL_VALUE_SIZE]; /* Stands for such a value that differs between clients. */
+    uint8_t opaque[FIREWALL_VALUE_SIZE]; /* Tested in place of any field that this struct lacks. */
+    uint8_t client[FIREWALL_VALUE_SIZE]; /* As OPAQUE, if the field differs between clients. */
     uint8_t network[40];
     uint8_t transport[20];
     char in_name[IF_NAMESIZE];

@@ -307,7 +307,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
                 host_path->readings->started_us < host_path->readings->changed_us + SETTLING_US &&
                 now_us < entry->blocked_since_us + 2 * SETTLING_US;
         is_found = !waits;
-        waits |= scene.is_port_unused; /* Another node may have served a client there. */
+        waits |= scene.is_port_unused; /* Another node may yet report the port as used. */
     } else {
         is_found = recall_loss(host_path, entry, &scene, now_us, &obstacle) ||
                    obstacles_explain_offline(&scene, &obstacle) ||

@@ -78,7 +78,7 @@ static void run_job(uv_work_t *work)
         code = trace_read(job->traces_since_us, traces, error);
     }
     if (code == ERROR_NOT_FOUND) {
-        /* The table is being rebuilt. */
+        /* lbstate's nftables table is being rebuilt. */
         buffer_reset(traces);
         error_clear(error);
         code = ERROR_NONE;

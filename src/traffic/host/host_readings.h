@@ -11,7 +11,7 @@
 struct host_reading {
     bool has_new_firewall;
     struct buffer
-        traces; /* Each struct trace, sorted by address, protocol, port, target and stage. */
+        traces; /* An array of struct trace, sorted by address, protocol, port, target and stage. */
     struct tracking_sample tracking;
 };
 

@@ -77,7 +77,8 @@ static struct path begin_paths(const struct obstacle_scene *scene, struct hop fr
     path.way.family = service->address.family;
     path.way.listen = service->address;
     path.way.front = front.interface;
-    path.way.is_floating = service->is_floating || service->is_direct; /* No translation. */
+    /* Means here: without DNAT. */
+    path.way.is_floating = service->is_floating || service->is_direct;
     path.way.protocol = IPPROTO_TCP;
     if (port_index < service->n_ports) {
         path.port = plan_port_in_use(scene->plan, &service->ports[port_index]);
@@ -362,7 +363,7 @@ bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstac
                                          .protocol = IPPROTO_ICMPV6,
                                          .icmp_type = types[i],
                                          .is_local = true,
-                                         .is_floating = true, /* No translation. */
+                                         .is_floating = true, /* Means here: without DNAT. */
                                          .front = back.interface};
         struct firewall_verdict verdict;
 
@@ -497,7 +498,7 @@ static bool is_lasting(const struct loss *loss)
     return !loss->has_served || loss->n_samples >= DISTRUST_SAMPLES;
 }
 
-/* Reports a loss without a known cause. It moves no address: another node may be no better. */
+/* Reports a loss without a known cause. It causes no failover: another node may be no better. */
 static bool name_loss(const struct path *path, bool is_answer, enum finding_severity severity,
                       struct obstacle *obstacle)
 {
@@ -640,7 +641,7 @@ static bool explain_own_service(const struct path *path, const struct loss *loss
 }
 
 /* Reports clients without a return route. A flood of forged sources looks the same while no real
- * client comes, so this moves no address, and a port that has served clients gets more time. */
+ * client comes, so this causes no failover, and a port that has served clients gets more time. */
 static bool name_unrouted(const struct path *path, const struct loss *loss,
                           struct obstacle *obstacle)
 {
@@ -690,7 +691,7 @@ bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
     return is_found;
 }
 
-/* A PORT_INDEX beyond the ports of SERVICE stands for its default target. */
+/* Returns extra advice, or "". A PORT_INDEX beyond SERVICE's ports means its default target. */
 static const char *get_further_remedy(const struct service *service, size_t port_index)
 {
     const struct service_port *port =
@@ -708,7 +709,7 @@ static const char *get_further_remedy(const struct service *service, size_t port
 }
 
 /* Explains one target's lost answers only by a definite cause, because answers to forged clients
- * don't leave either. The address doesn't move, because other targets serve their clients. */
+ * don't leave either. There is no failover, because other targets serve their clients. */
 static bool explain_answers_of_target(struct path *path, struct obstacle *obstacle)
 {
     struct firewall_verdict verdict;

@@ -2,7 +2,7 @@
  * address's packets to its holder, and that the address has routed clients. A node that the router
  * has never reached can't learn that otherwise. A report is valid for a day after a holder last saw
  * both facts. Each node repeats the reports, so a restarted daemon learns them again. No report
- * moves an address. Runs on the loop; each NOW_US is monotonic. */
+ * causes a failover. Runs on the loop; each NOW_US is monotonic. */
 #ifndef LBSTATE_TRAFFIC_ROUTER_REPORTS_H
 #define LBSTATE_TRAFFIC_ROUTER_REPORTS_H
 

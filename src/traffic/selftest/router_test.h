@@ -4,7 +4,7 @@
  * The holder's trial comes back to the holder, unless the router has a wrong ARP entry or a filter.
  * Any other node tries only until one trial has passed, so that it knows the path works when it
  * takes over; that needs a health check. A report (router_reports.h) tells a new holder the same.
- * The holder's finding has the topic `self_test`, and moves no address. */
+ * The holder's finding has the topic `self_test`, and causes no failover. */
 #ifndef LBSTATE_TRAFFIC_ROUTER_TEST_H
 #define LBSTATE_TRAFFIC_ROUTER_TEST_H
 

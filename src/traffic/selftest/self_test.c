@@ -43,9 +43,9 @@
  * unlike other clients. Its failures then stay excused even without clients. */
 #define LASTING_EXCUSES 16
 
-/* A router that spreads trials over good and bad paths does so with real clients, too. Such a split
- * rules out an excuse for this many failed series, since the next ones may miss the good paths by
- * chance. A route that changes during a series looks like a split, but only once. */
+/* If trials through one router partly fail, the router spreads real clients over good and bad
+ * paths, too. The port then has no excuse for this many failed series, since the next ones may miss
+ * the good paths by chance. A route change during a series looks the same, but only once. */
 #define SPLIT_SERIES 3
 
 /* A member's last answer counts this long: over a daemon's restart, but not in a later outage. */
@@ -67,7 +67,7 @@ struct answer {
 struct fault {
     bool is_set;
     enum trial_excuse excuse; /* An excuse turns the finding into a warning. */
-    unsigned n_inexcusable;   /* The remaining series without an excuse; see SPLIT_SERIES. */
+    unsigned n_inexcusable;   /* How many more failed series can't be excused; see SPLIT_SERIES. */
     bool has_other_way;       /* See trial_tally_has_other_way(). */
     bool has_wrong_source;
     /* The way whose source gets no answers, unless its interface is 0. */

@@ -1,6 +1,6 @@
 /* self_test.h - regularly sends trials to the checked addresses of other holders, as a client
  * would, and sets the findings of the topic `self_test` (doc/reference/self-test.md). These
- * findings move no address. Runs on the loop.
+ * findings cause no failover. Runs on the loop.
  *
  * A *round* gives each port one trial. After a failure, a port gets series until one passes. */
 #ifndef LBSTATE_TRAFFIC_SELF_TEST_H

@@ -8,7 +8,7 @@
 enum trial_excuse {
     EXCUSE_NONE,      /* Real clients probably fail, too. */
     EXCUSE_SERVED,    /* Real clients are served. */
-    EXCUSE_GUARDED,   /* The holder's firewall admits only other clients. */
+    EXCUSE_GUARDED,   /* The holder's firewall admits some clients, but not this node. */
     EXCUSE_UNUSED,    /* No client is known to use the port. */
     EXCUSE_OTHER_WAY, /* A trial along the path of routed clients was answered. */
 };

@@ -141,7 +141,7 @@ struct trial_result trial_packet_judge(const struct trial_ends *ends,
     struct ip_packet inner = *packet;
     enum trial_outcome outcome;
 
-    /* The first fragment of a large answer is enough. */
+    /* Skip IPv6's fragment header: the first fragment of a large answer is enough. */
     if (inner.to.family == 6 && inner.protocol == IPPROTO_FRAGMENT && inner.size >= FRAGMENT_SIZE &&
         ip_packet_get_16(inner.payload + 2) >> 3 == 0) {
         inner.protocol = inner.payload[0];
