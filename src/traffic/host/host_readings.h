@@ -10,8 +10,7 @@
 
 struct host_reading {
     bool has_new_firewall;
-    struct buffer
-        traces; /* An array of struct trace, sorted by address, protocol, port, target and stage. */
+    struct buffer traces; /* Of struct trace, sorted by address, protocol, port, target, stage. */
     struct tracking_sample tracking;
 };
 

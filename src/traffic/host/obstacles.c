@@ -77,7 +77,7 @@ static struct path begin_paths(const struct obstacle_scene *scene, struct hop fr
     path.way.family = service->address.family;
     path.way.listen = service->address;
     path.way.front = front.interface;
-    /* Means here: without DNAT. */
+    /* Direct return has no DNAT, so the firewall sees it like a floating address. */
     path.way.is_floating = service->is_floating || service->is_direct;
     path.way.protocol = IPPROTO_TCP;
     if (port_index < service->n_ports) {
@@ -363,7 +363,7 @@ bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstac
                                          .protocol = IPPROTO_ICMPV6,
                                          .icmp_type = types[i],
                                          .is_local = true,
-                                         .is_floating = true, /* Means here: without DNAT. */
+                                         .is_floating = true, /* ND isn't translated. */
                                          .front = back.interface};
         struct firewall_verdict verdict;
 
