@@ -3,13 +3,13 @@
  * ROW(owner, topic, scope, evidence)
  *
  * Scope:
- * - ONE_ADDRESS: each address may have the finding. Of those with one topic, the address shows the
- *   most severe one, and else that of the earlier row.
- * - ALL_ADDRESSES: the host has the finding, and it concerns each address. A lease begins with these.
- * - HOST_ONLY: the host has the finding, and shows it beside any other of its topic.
+ * - ONE_ADDRESS: each address may have the finding. Among its findings of one topic, an address
+ *   shows the most severe; the earlier row wins a tie.
+ * - ALL_ADDRESSES: the host has the finding, and it concerns each address. A lease lists it first.
+ * - HOST_ONLY: the host has the finding, and shows it beside other findings of the same topic.
  *
- * Evidence: CAUSE, LOST_REPLIES, FAILED_TRANSFERS or FAILED_TRIALS. An error explains the findings whose
- * evidence comes later in this list. */
+ * Evidence: CAUSE, LOST_REPLIES, FAILED_TRANSFERS or FAILED_TRIALS. A finding above a warning
+ * explains the findings whose evidence comes later in this list. */
 
 ROW(LINK_REPORT, LINK, ONE_ADDRESS, CAUSE)
 ROW(GATEWAY_REACH, ROUTER, ONE_ADDRESS, CAUSE)

@@ -9,14 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* One fault can concern thousands of addresses. Further lines get the level debug. */
+/* One fault can concern thousands of addresses. Lines beyond this limit get the level debug. */
 #define LOGGED_MAX    20
 #define LOG_PERIOD_US UINT64_C(10000000)
 
-#define WITHOUT_GATEWAY    FINDING_SEVERITIES /* The index of the last queue. */
-#define OMITTED_ROUTES_MAX 1024               /* As in struct lease_body. */
+#define WITHOUT_GATEWAY    FINDING_SEVERITIES /* The queue of unfit `router` findings. */
+#define OMITTED_ROUTES_MAX 1024               /* The limit in struct lease_body. */
 
-/* finding_owners.h explains both. */
+/* finding_owners.h explains these two enums. */
 enum scope { ONE_ADDRESS, ALL_ADDRESSES, HOST_ONLY };
 enum evidence { CAUSE, LOST_REPLIES, FAILED_TRANSFERS, FAILED_TRIALS };
 
@@ -33,19 +33,19 @@ static const struct {
 struct findings {
     struct node *node;
     struct finding *first;
-    uint64_t counted_in; /* The last lease that has named or counted the address. */
-    struct ip address;   /* The family 0: these are the findings of the host. */
+    uint64_t counted_in; /* The number of the last lease that named or counted the address. */
+    struct ip address;   /* The family is 0 for the findings of the host. */
     struct ip_subnet route;
     struct findings_role role;
 };
 
-/* What the host and all addresses share. */
+/* The state that the findings of the host and of all addresses have in common. */
 struct node {
     struct findings host;
     void (*on_unfit)(void *data, const struct ip *address);
     void *data;
     bool has_news;
-    /* The shown findings, by is_assigned and severity. The last has the unfit ones of the topic `router`. */
+    /* The shown findings, indexed by is_assigned, and then by severity or WITHOUT_GATEWAY. */
     struct queue queues[2][FINDING_SEVERITIES + 1];
     uint64_t n_leases;
     uint64_t log_period_us;
@@ -83,7 +83,7 @@ void findings_free(struct findings *of)
         queue_remove(&finding->link);
         free(finding);
     }
-    free(of); /* The host's findings are the first member of their node. */
+    free(of); /* For the host this frees the whole struct node, whose first member OF is. */
 }
 
 static bool is_host(const struct findings *of)
@@ -227,7 +227,7 @@ static void enqueue(struct finding *finding)
     node->has_news = true;
 }
 
-/* Returns the pointer to the finding of OWNER, or else the NULL at the end of the list. */
+/* Returns the list pointer that leads to the finding of OWNER, or the list's final NULL pointer. */
 static struct finding **find_slot(struct findings *of, enum finding_owner owner)
 {
     struct finding **slot = &of->first;
@@ -239,7 +239,7 @@ static struct finding **find_slot(struct findings *of, enum finding_owner owner)
     return slot;
 }
 
-/* Takes over FINDING. NULL: OWNER has none any more. */
+/* Replaces the finding of OWNER, and takes ownership of FINDING. NULL clears the finding. */
 static void replace(struct findings *of, enum finding_owner owner, struct finding *finding)
 {
     const bool has_rivals = owners[owner].scope != HOST_ONLY;
@@ -355,7 +355,7 @@ struct omitted_route {
 };
 
 struct selection {
-    uint64_t lease; /* Its number. */
+    uint64_t lease; /* The number of the lease that is being written. */
     struct sent_finding sent[FINDINGS_SENT_MAX];
     size_t n_sent;
     bool omits_unfit;
@@ -371,8 +371,8 @@ static void select_finding(struct selection *selection, const struct finding *fi
     finding->of->counted_in = selection->lease;
 }
 
-/* Counts the findings from LINK to the end of QUEUE, each address once. The sent ones of that queue begin
- * at FIRST. */
+/* Counts the findings that don't fit into the lease, from LINK to the end of QUEUE, each address
+ * once. FIRST is the index in SENT of the queue's first selected finding. */
 static void count_rest(struct selection *selection, size_t first, const struct queue *queue,
                        const struct queue *link)
 {
@@ -406,8 +406,8 @@ static void count_rest(struct selection *selection, size_t first, const struct q
     hash_table_close(&causes);
 }
 
-/* Notes the routes of the findings from LINK to the end of QUEUE. One lost gateway concerns all addresses
- * of its link and family, and no others. False: the lease can't say that. */
+/* Collects the routes of the gateway findings from LINK to the end of QUEUE, which don't fit into
+ * the lease. A lost gateway concerns all addresses of a route alike. False: too many routes. */
 static bool note_routes(struct selection *selection, const struct queue *queue,
                         const struct queue *link)
 {
@@ -438,7 +438,7 @@ static void select_queue(struct selection *selection, const struct node *node, b
     for (; link != queue && selection->n_sent < FINDINGS_SENT_MAX; link = link->next) {
         const struct finding *finding = queue_object(link, struct finding, link);
 
-        /* The self-test of a yielded address is about its stand-in. */
+        /* A yielded address sends only its self-test finding, which is about the stand-in. */
         if (owners[finding->owner].scope != ALL_ADDRESSES &&
             (!finding->of->role.is_yielded || topic_of(finding) == FINDING_SELF_TEST)) {
             select_finding(selection, finding);
@@ -499,7 +499,7 @@ void findings_write(struct findings *host, struct json_writer *w)
             select_finding(&selection, find_shown(host, topic));
         }
     }
-    /* What moves an address or fails its clients comes first. */
+    /* A lease has limited room, so findings that move an address or fail clients come first. */
     select_queue(&selection, node, true, FINDING_UNFIT);
     select_queue(&selection, node, true, WITHOUT_GATEWAY);
     select_queue(&selection, node, true, FINDING_UNSERVED);

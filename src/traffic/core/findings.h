@@ -1,10 +1,10 @@
-/* findings.h - what this node has found wrong with its listen addresses and its host. Leases carry the
- * findings to the leader, which moves addresses by them and shows them in the status
+/* findings.h - what this node has found wrong with its listen addresses and its host. Leases carry
+ * the findings to the leader, which shows them in the status and may move addresses
  * (doc/development/traffic-protocol.md).
  *
- * Each owner sets and clears its own finding, and needn't know the other owners. An address *shows* one
- * finding of each topic, which the table in finding_owners.h chooses. Only shown findings are logged, sent and
- * returned. No I/O but the log; on the loop. */
+ * An *owner* is a module that sets and clears its own finding, and needn't know other owners. An
+ * address *shows* one finding of each topic, chosen by the table in finding_owners.h. Only shown
+ * findings are logged, sent and returned. No I/O but the log; the functions run on the loop. */
 #ifndef LBSTATE_TRAFFIC_FINDINGS_H
 #define LBSTATE_TRAFFIC_FINDINGS_H
 
@@ -30,8 +30,8 @@ struct finding {
 
     /* Private. */
     struct findings *of;
-    struct finding *next; /* Of the same address. */
-    struct queue link;    /* Empty unless the finding is shown. */
+    struct finding *next; /* The next finding of the same address. */
+    struct queue link;    /* In a queue of shown findings; empty while the finding is hidden. */
     enum finding_owner owner;
     char texts[];
 };
@@ -39,61 +39,61 @@ struct finding {
 /* The findings of one address, or those of the host. */
 struct findings;
 
-/* What this node is to an address. */
+/* This node's role for an address, which decides how the address' findings are reported. */
 struct findings_role {
-    bool is_assigned; /* The findings are logged as warnings, and sent first. */
-    bool is_yielded;  /* Another machine serves the address, so only the self-test is sent. */
+    bool is_assigned; /* This node has the address: its findings are warnings in the log. */
+    bool is_yielded;  /* Another machine serves the address: only self-test findings are sent. */
     bool stands_in;   /* This node serves the address in place of its holder. */
 };
 
-/* Returns the findings of the host. ON_UNFIT may be NULL. It is called when ADDRESS begins or ceases to
- * show an unfit finding of some topic. ADDRESS is NULL for the host. */
+/* Returns the host's findings, for findings_free(). ON_UNFIT, which may be NULL, is called when an
+ * address begins or ceases to show an unfit finding of some topic. ADDRESS is NULL for the host. */
 struct findings *findings_new(void (*on_unfit)(void *data, const struct ip *address), void *data);
 
-/* Returns the findings of ADDRESS, which must be freed before those of the HOST. */
+/* Returns a new, empty set of findings for ADDRESS. The caller must free it before HOST. */
 struct findings *findings_add(struct findings *host, const struct ip *address);
 
-/* Logs nothing, and calls nothing. OF may be NULL. */
+/* Frees the findings OF, which may be NULL, without a log line or a callback. */
 void findings_free(struct findings *of);
 
 void findings_set_role(struct findings *of, struct findings_role role);
 
-/* To be called before OF gets a finding of the topic `router`. A full lease names only its ROUTE. */
+/* Call this before OF gets a finding of the topic `router`. A full lease names only the ROUTE. */
 void findings_set_route(struct findings *of, const struct ip_subnet *route);
 
-/* Replaces the finding of OWNER. CODE must have the owner's topic; CODE_NONE clears the finding. FIELDS
- * may be NULL. A field with a changing number would be logged and sent each time. */
+/* Replaces the finding of OWNER. CODE must have the owner's topic; CODE_NONE clears the finding.
+ * FIELDS may be NULL. Avoid fields that keep changing: each change is logged and sent. */
 void findings_set(struct findings *of, enum finding_owner owner, enum finding_code code,
                   const struct finding_fields *fields);
 
-/* The same for a result of finding_describe(), which is copied. */
+/* As findings_set(), but with a TEXT from finding_describe(), which is copied. */
 void findings_put(struct findings *of, enum finding_owner owner, const struct finding_text *text);
 
 void findings_clear(struct findings *of, enum finding_owner owner);
 
-/* Returns the finding of TOPIC that OF shows, or NULL. For the host, it is one that concerns every
- * address. The result is valid until a finding of OF changes. */
+/* Returns the finding of TOPIC that OF shows, or NULL. For the host, only the scope ALL_ADDRESSES
+ * counts. The result is valid until a finding of OF changes. */
 const struct finding *findings_get(const struct findings *of, enum finding_topic topic);
 
 /* True: OF has an unfit finding of any topic but IGNORED. */
 bool findings_are_unfit(const struct findings *of, enum finding_topic ignored);
 
-/* True: an error of the address OF, or of its host, explains the failures that OWNER would see. The owner
- * must then drop its evidence, or it would report those failures after the repair. */
+/* True: a finding above a warning, of the address OF or of the host, explains the failures that
+ * OWNER would see. OWNER must then drop its evidence, or it would report them after the repair. */
 bool findings_explain(const struct findings *of, enum finding_owner owner);
 
-/* True: a finding above a warning concerns an assigned address, or the HOST. The self-test doesn't
- * count, because the testing member reports it. */
+/* True: an assigned address or the HOST has a finding above a warning. Findings of the self-test
+ * don't count, because they come from the testing member, not from the holder. */
 bool findings_fail_clients(const struct findings *host);
 
-/* True: an address has a finding of TOPIC with the severity unserved. This visits all findings of
- * that severity. */
+/* True: some address has a finding of TOPIC with the severity "unserved". The time is linear in the
+ * number of findings with that severity. */
 bool findings_leave_unserved(const struct findings *host, enum finding_topic topic);
 
 /* True: a shown finding has changed since findings_write(). */
 bool findings_have_news(const struct findings *host);
 
-/* Writes the members "findings", "omits_unfit", "omitted_gateway_routes" and "more_failing" of a lease. */
+/* Writes "findings", "omits_unfit", "omitted_gateway_routes" and "more_failing" of a lease. */
 void findings_write(struct findings *host, struct json_writer *w);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include <netinet/in.h>
 
-/* Returns the end of a sentence about TARGET, or NULL. */
+/* Returns what is odd about TARGET, such as "is a broadcast address", or NULL. AT indexes WAYS. */
 static const char *target_fault(const struct ip *target, const uint8_t *ways, size_t at)
 {
     const char *fault = ip_host_fault(target);
@@ -16,7 +16,7 @@ static const char *target_fault(const struct ip *target, const uint8_t *ways, si
     return fault;
 }
 
-/* Returns the first odd target, or NULL. */
+/* Returns the first target of SERVICE that is no ordinary host address, or NULL. */
 static const struct ip *find_odd_target(const struct service *service, const uint8_t *ways,
                                         const char **ret_fault)
 {
@@ -36,8 +36,8 @@ static const struct ip *find_odd_target(const struct service *service, const uin
     return *ret_fault == NULL ? NULL : &service->default_target;
 }
 
-/* Returns the address of a member whose cluster port, *RET_PORT, the record uses, or NULL. A check that
- * only connects passes there, so nothing else would show the conflict. */
+/* Returns the address of a member if the record uses that member's cluster port, *RET_PORT; or
+ * NULL. A plain TCP check passes on that port, so nothing else would show the conflict. */
 static const struct ip *find_cluster_port(const struct record_facts *facts, uint16_t *ret_port)
 {
     const struct service_check *check = facts->own_check;

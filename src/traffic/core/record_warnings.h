@@ -1,5 +1,5 @@
-/* record_warnings.h - what is odd about a record that is served all the same: the findings of the topic
- * `record`. A restore or SQL can store such a record. */
+/* record_warnings.h - warns of odd records that are served anyway: the findings of the topic
+ * `record`. The API refuses such records, but a restore or direct SQL can store them. */
 #ifndef LBSTATE_TRAFFIC_RECORD_WARNINGS_H
 #define LBSTATE_TRAFFIC_RECORD_WARNINGS_H
 
@@ -9,14 +9,14 @@
 
 struct record_facts {
     const struct service
-        *service; /* NULL unless this node holds the address, and has rules for it. */
-    const struct service_check *own_check; /* NULL unless the address floats. */
-    bool is_stray;                         /* The address is outside the routes of its network. */
-    const uint8_t *ways;                   /* As in struct service_routes. */
+        *service; /* NULL unless this node holds the address and has rules for it. */
+    const struct service_check *own_check; /* The check of a floating address, or NULL. */
+    bool is_stray;                         /* The address is outside its network's routes. */
+    const uint8_t *ways;                   /* An enum way for each target, or NULL. */
     const struct protected_addresses *members;
 };
 
-/* Sets or clears its finding in FINDINGS. */
+/* Sets or clears the finding of OWNER_RECORD_WARNINGS in FINDINGS. */
 void record_warnings_check(struct findings *findings, const struct record_facts *facts);
 
 #endif

@@ -62,8 +62,8 @@ static void log_route(const struct checked_route *checked)
     }
 }
 
-/* Returns the interface with the NUMBER, from 0, among those on which the clients of ROUTE may arrive: its
- * parent, and those with a router. NULL: there are no more. */
+/* Lists the interfaces on which clients of a BGP ROUTE may arrive: the parent, and then the uplinks
+ * to routers. Returns the name at the index NUMBER, or NULL after the last name. */
 static const char *get_uplink(const struct uplinks *uplinks, const struct route *route,
                               size_t number)
 {
@@ -81,9 +81,9 @@ static const char *get_uplink(const struct uplinks *uplinks, const struct route 
     return name == NULL || name[0] == '\0' ? NULL : name;
 }
 
-/* A route with BGP is in no subnet of an interface, and the nodes needn't share a link. It works while
- * any uplink does, but each uplink that gets clients must forward them. The parent of RESOLVED is the one
- * that the diagnosis judges: that of ROUTE or of the default route if it works, or else the first. */
+/* A BGP route works while any uplink exists, but each uplink that gets clients must forward them.
+ * RESOLVED gets the parent that the diagnosis judges: the first uplink that fails its check, or
+ * else the route's parent or the default route's interface, or else the first uplink. */
 static int check_bgp_route(const struct check *check, const struct route *route,
                            struct route *resolved, struct error *error)
 {
@@ -106,7 +106,7 @@ static int check_bgp_route(const struct check *check, const struct route *route,
         if (interface == NULL) {
             continue;
         }
-        /* A node without the store learns of newer records of a whole route from hellos. */
+        /* With bgp-routes, hellos tell a node without the store that newer records exist. */
         if (route->is_whole || check->after.needs_hellos) {
             segments_add_address(link_get_segments(check->link), interface);
         }
@@ -121,7 +121,8 @@ static int check_bgp_route(const struct check *check, const struct route *route,
     return link_check_interface(check->link, &route->subnet, parent, error);
 }
 
-/* The node would send the packets for all of ROUTE into its bridge, and so would the router. */
+/* With bgp-routes, the node and the router send all packets for ROUTE to the export interface. So
+ * ROUTE must contain no address that the node needs to reach. */
 static int check_whole_route(const struct check *check, const struct ip_subnet *route,
                              struct error *error)
 {
@@ -259,7 +260,7 @@ const char *routes_failure(const struct routes *routes)
     return first == NULL || routes->n_working > 0 ? NULL : first->fault;
 }
 
-/* As get_uplink(), for any route. Without BGP, its only interface may have the name "". */
+/* As get_uplink(), for any ROUTE. A route without BGP has one interface, whose name may be "". */
 static const char *get_parent(const struct uplinks *uplinks, const struct route *route,
                               size_t number)
 {
@@ -281,7 +282,7 @@ void routes_find_bridges(const struct routes *routes, const struct link *link,
     }
 }
 
-/* An interface without a carrier keeps its hook, so that no packet misses the hook later. */
+/* Interfaces without a carrier are included, so that their hooks exist when the carrier returns. */
 void routes_find_parents(const struct routes *routes, const struct link *link,
                          const struct uplinks *uplinks, struct entrances *out)
 {

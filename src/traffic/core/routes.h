@@ -1,5 +1,5 @@
-/* routes.h - for which routes of the served networks this node has a working interface, and which
- * ones it must not offer as a whole. */
+/* routes.h - checks which routes (subnets of listen addresses) this node can serve. A route needs a
+ * working interface, and with bgp-routes it must not cut the node off. Runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_ROUTES_H
 #define LBSTATE_TRAFFIC_ROUTES_H
 
@@ -11,12 +11,12 @@
 #include "traffic/link/link.h"
 #include "traffic/net/protected_addresses.h"
 
-#define ROUTES_MAX 1024 /* Working routes; a lease can't have more. */
+#define ROUTES_MAX 1024 /* The most working routes that a lease can list. */
 
 /* A zeroed struct has no routes. */
 struct routes {
-    bool needs_hellos;   /* On the uplinks of all routes with BGP, from the next check on. */
-    bool hellos_changed; /* Set with each change of NEEDS_HELLOS. A check clears it. */
+    bool needs_hellos;   /* The next check starts hellos on the uplinks of all BGP routes. */
+    bool hellos_changed; /* Set with each change of NEEDS_HELLOS; routes_check() clears it. */
 
     /* Private. */
     struct hash_table checked;
@@ -25,30 +25,30 @@ struct routes {
 
 void routes_close(struct routes *routes);
 
-/* Checks the routes of CATALOG, and logs what differs from the last time. True: a route has another
- * fault or interface than before. UPLINKS may be NULL if no route has BGP. */
+/* Checks the routes of CATALOG, and logs what has changed since the last check. True: the fault or
+ * the interface of a route has changed. UPLINKS may be NULL if no route is behind BGP. */
 bool routes_check(struct routes *routes, const struct catalog *catalog, struct link *link,
                   const struct uplinks *uplinks,
                   const struct protected_addresses *protected_addresses);
 
 /* Returns why ROUTE doesn't work; NULL if it does. */
 const char *routes_fault(const struct routes *routes, const struct route *route);
-/* True: that fault is that the node has no interface on the network of ROUTE. */
+/* True: ROUTE doesn't work because the node has no interface on the route's network. */
 bool routes_lack_network(const struct routes *routes, const struct route *route);
 
-/* Returns ROUTE with the parent that was chosen for it, if it has BGP and was checked. The result is
- * valid until the next check, and is no argument for the other functions. */
+/* Returns a checked BGP route with the chosen interface as its parent, and any other ROUTE as it
+ * is. The result is valid until the next check. Don't pass it to the other functions. */
 const struct route *routes_resolve(const struct routes *routes, const struct route *route);
 
-/* Calls VISIT for each route with BGP. FAULT is that of routes_fault(). */
+/* Calls VISIT for each route behind BGP, with the result of routes_fault() as FAULT. */
 void routes_visit_bgp(const struct routes *routes,
                       void (*visit)(void *data, const struct route *route, const char *fault),
                       void *data);
 
-/* Returns the fault of a route if no route works. Otherwise, and without routes, returns NULL. */
+/* If there are routes and none of them works, returns the fault of one. Otherwise returns NULL. */
 const char *routes_failure(const struct routes *routes);
 
-/* Adds the bridges of the routes to OUT. UPLINKS is that of the last check, here and below. */
+/* Adds the bridges of the routes to OUT. Here and below, pass the UPLINKS of the last check. */
 void routes_find_bridges(const struct routes *routes, const struct link *link,
                          const struct uplinks *uplinks, struct bridges *out);
 
@@ -60,7 +60,7 @@ void routes_find_parents(const struct routes *routes, const struct link *link,
 void routes_find_entrances(const struct routes *routes, const struct link *link,
                            const struct uplinks *uplinks, struct entrances *out);
 
-/* Writes the working routes as an array. */
+/* Writes the subnets of the working routes as a JSON array. */
 void routes_write(const struct routes *routes, struct json_writer *w);
 
 #endif

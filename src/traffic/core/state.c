@@ -8,13 +8,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define LOGGED_MAX    200 /* Warnings in LOG_PERIOD_US. Further lines have the level debug. */
+#define LOGGED_MAX    200 /* Warnings in LOG_PERIOD_US; further lines get the level debug. */
 #define LOG_PERIOD_US UINT64_C(10000000)
 
 #define TO(STATE) (1U << VIP_##STATE)
 #define TO_ANSWER (TO(UNVERIFIED) | TO(HOLDER) | TO(STAND_IN))
 
-/* The store can lead from any state to VIP_IDLE and VIP_BACKUP. */
+/* A change in the store can lead from any state to VIP_IDLE or VIP_BACKUP. */
 #define BY_STORE (TO(IDLE) | TO(BACKUP))
 
 static const struct {
@@ -26,7 +26,7 @@ static const struct {
     [VIP_YIELDED] = {"yielded", BY_STORE | TO(PROBING)},
     [VIP_FAULT] = {"fault", BY_STORE | TO(YIELDED) | TO(PROBING)},
     [VIP_PROBING] = {"probing", BY_STORE | TO(YIELDED) | TO(FAULT) | TO_ANSWER},
-    /* The metrics and the logs keep the released name. */
+    /* Metrics and logs keep the released name "in_doubt". */
     [VIP_UNVERIFIED] = {"in_doubt", BY_STORE | TO(YIELDED) | TO(FAULT) | TO(PROBING) | TO_ANSWER},
     [VIP_HOLDER] = {"holder", BY_STORE | TO(YIELDED) | TO(FAULT) | TO(PROBING) | TO_ANSWER},
     [VIP_STAND_IN] = {"stand_in", BY_STORE | TO(FAULT) | TO(PROBING) | TO_ANSWER},
@@ -37,7 +37,7 @@ const char *vip_state_name(enum vip_state state)
     return states[state].name;
 }
 
-/* One fault can move thousands of addresses. */
+/* Limits the rate of warnings, because one fault can move thousands of addresses. */
 static enum log_level choose_level(struct vip_states *all)
 {
     uint64_t now_us = clock_monotonic_us();

@@ -17,27 +17,27 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Longer than the next holder needs to load its rules, and to announce the address. */
+/* Longer than the next holder needs to load its rules and to announce the address. */
 #define BALANCE_AFTER_MOVE_US UINT64_C(3000000)
 
-/* What is known of an address. */
+/* What one run of vip_update() knows about an address. */
 struct facts {
-    const struct catalog_record *record; /* NULL: the address isn't served. */
+    const struct catalog_record *record; /* NULL: no served record has the address. */
     const struct route *route;
-    bool is_assigned; /* To this node. */
-    /* The network has BGP: every node balances the address, and none answers for it. */
+    bool is_assigned; /* The store names this node as the holder. */
+    /* The address is behind BGP: every node balances it, and no node answers ARP or NDP for it. */
     bool is_bgp;
-    /* The address is assigned and not yielded, or the node stands in for its holder. */
+    /* This node is the holder and hasn't yielded the address, or it stands in for the holder. */
     bool is_mine;
     bool has_rules;   /* The kernel should have rules for the address. */
-    bool is_floating; /* The address has no rules, and goes on the interface instead. */
+    bool is_floating; /* The address goes on an interface, and gets no balancing rules. */
     bool is_valid;    /* HAS_RULES or IS_FLOATING is set. */
     bool has_interface;
-    const char *refusal; /* NULL: this node can serve the address. */
+    const char *refusal; /* Why this node can't serve the address, or NULL. */
     enum refusal_code refusal_code;
 };
 
-/* Puts LINK into QUEUE if IS_WANTED, and else takes it out. A queued LINK keeps its place. */
+/* Puts LINK into QUEUE if IS_WANTED, and otherwise takes it out. A queued LINK keeps its place. */
 static void enqueue(struct queue *queue, struct queue *link, bool is_wanted)
 {
     if (!is_wanted) {
@@ -106,7 +106,7 @@ void vip_remove(struct vip *vip)
     source_pools_forget(vip);
     advertisement_forget(vip);
     findings_free(vip->findings);
-    queue_remove(&vip->in_marked); /* Last, because the end of a finding may mark VIP. */
+    queue_remove(&vip->in_marked); /* Must come last: the calls above may mark VIP again. */
     hash_table_remove(&vip->vips->table, &vip->entry);
     health_free(vip->health);
     plan_unref(vip->plan);
@@ -116,7 +116,7 @@ void vip_remove(struct vip *vip)
     free(vip);
 }
 
-/* Replaces *TEXT by a copy of VALUE; either may be NULL. Returns true if they differed. */
+/* Replaces *TEXT by a copy of VALUE; either may be NULL. True: the text has changed. */
 static bool set_text(char **text, const char *value)
 {
     if (*text == NULL || value == NULL ? *text == value : strcmp(*text, value) == 0) {
@@ -163,7 +163,7 @@ void vip_follow_link(struct vip *vip, bool is_unverified)
         enter_answering(vip, is_unverified);
     }
     if (vip->single_ports != NULL) {
-        vips_mark(vip); /* An unverified node doesn't choose. */
+        vips_mark(vip); /* Only a verified holder chooses the target of a single port. */
     }
 }
 
@@ -172,7 +172,8 @@ static bool is_direct(const struct catalog_record *record)
     return record != NULL && record->service != NULL && record->service->is_direct;
 }
 
-/* The first and the last record of a kind change what a route needs. */
+/* Adds a VIP to the counter *N or takes it out. The first and the last record of a kind change what
+ * the routes need, so the routes are then checked again. */
 static void count(struct vips *vips, size_t *n, bool *is_counted, bool counts)
 {
     bool had_none = *n == 0;
@@ -200,15 +201,15 @@ static void count_bgp_nat(struct vip *vip, const struct facts *facts)
     vip->vips->n_bgp_nat += vip->is_bgp_nat;
 }
 
-/* Returns why ADDRESS, of RECORD, is that of a machine which this node needs. NULL: it isn't. */
+/* Returns why ADDRESS can't be used by RECORD: it belongs to a machine that this node needs. NULL:
+ * the address is free. */
 static const char *find_owner(const struct vips *vips, const struct ip *address,
                               const struct catalog_record *record)
 {
     const struct ip_subnet host = {*address, address->family == 4 ? 32 : 128};
     const struct uplinks *uplinks = vips->advertisements.uplinks;
 
-    /* A node that is a backend of direct return has the address on its loopback, as any other
-     * backend does. */
+    /* With direct return this node may be a backend, and then has the address on its loopback. */
     if (link_is_own_address(vips->link, address) &&
         !(is_direct(record) && link_is_on_loopback(vips->link, address))) {
         return "It is an address of this node";
@@ -228,8 +229,8 @@ static const char *find_owner(const struct vips *vips, const struct ip *address,
                : NULL;
 }
 
-/* Returns why a tenant's record would reach a node or a whole link through an address that
- * traffic.targets contains. NULL: it wouldn't. Only the nodes know their subnets. */
+/* Returns why a tenant's record is refused although traffic.targets allows its targets, or NULL. A
+ * target may be a broadcast or anycast address, which only a node of that subnet can tell. */
 static const char *find_trespass(const struct vips *vips, const struct catalog_record *record)
 {
     const struct interfaces *interfaces = link_get_interfaces(vips->link);
@@ -295,7 +296,7 @@ static struct facts gather(const struct vips *vips, const struct vip *vip)
     return facts;
 }
 
-/* Follows the version of the record, and probes if IS_PROBED. */
+/* Renews the health of VIP for a new version of RECORD. Starts or stops the probes by IS_PROBED. */
 static void update_health(struct vip *vip, const struct catalog_record *record, bool is_probed)
 {
     struct health *before = vip->health;
@@ -321,13 +322,13 @@ static void update_health(struct vip *vip, const struct catalog_record *record, 
     if (is_probed && vip->health->prober == NULL) {
         health_start_probes(vip->health, vip->vips->prober);
     }
-    /* Last, so that the prober keeps the targets that both versions have. */
+    /* Free the old health last, so that the prober keeps the targets of both versions. */
     if (vip->health != before) {
         health_free(before);
     }
 }
 
-/* Takes the reference to PLAN, which may be NULL. */
+/* Takes over the caller's reference to PLAN, which may be NULL. */
 static void replace_plan(struct vip *vip, const struct plan *plan)
 {
     plan_unref(vip->plan);
@@ -355,8 +356,8 @@ static void remove_rules(struct vip *vip)
     forwarding_remove(vip->vips->forwarding, &vip->address);
 }
 
-/* Behind BGP, each node probes an address in one of its subnets. The probes outlast the carrier, and so
- * their result does. A whole route takes its addresses in any case. */
+/* Behind BGP, each node checks for conflicts if the address is in one of its subnets. The check and
+ * its result survive a lost carrier. With bgp-routes, the addresses are taken without a check. */
 static void update_bgp_conflict_check(struct vip *vip, const struct facts *facts)
 {
     static const struct route by_subnet;
@@ -390,15 +391,15 @@ static void update_conflict_check(struct vip *vip, const struct facts *facts)
                           is_wanted ? facts->route : NULL, vip->findings);
 }
 
-/* Behind BGP. No neighbour can be reached on an interface that doesn't work. */
+/* True: an address behind BGP may belong to another machine on a working link of this node. */
 static bool may_be_neighbour(const struct vip *vip)
 {
     return vip->conflict_check.usage == USAGE_BLOCKED &&
            link_find_place(vip->vips->link, &vip->address, "") != NULL;
 }
 
-/* Only the nodes have sources in a whole route, and release 0.3.0 gave their IPv4 clients one of its
- * addresses. */
+/* True: traffic.allow overlaps an IPv4 ROUTE with bgp-routes. Such an entry means the nodes' own
+ * clients, which had a source address from the route in release 0.3.0. */
 static bool allows_route(const struct service *service, const struct route *route)
 {
     bool is_allowed = false;
@@ -410,9 +411,9 @@ static bool allows_route(const struct service *service, const struct route *rout
     return is_allowed;
 }
 
-/* Clients come to this node until the next holder has announced the address. If the node has the
- * address as a backend of direct return, it would reset the other backends' connections meanwhile. So
- * it goes on balancing for a moment. True: it does so now. */
+/* After a move, clients come here until the next holder announces the address. A node that is also
+ * a backend of direct return would reset the other backends' connections meanwhile. So such a node
+ * goes on balancing for a moment. True: the node is doing so now. */
 static bool update_after_move(struct vip *vip, const struct facts *facts,
                               const struct node_facts *node, bool is_held)
 {
@@ -426,7 +427,7 @@ static bool update_after_move(struct vip *vip, const struct facts *facts,
     return !queue_empty(&vip->in_after_move);
 }
 
-/* Lets each subject advance, and returns the plan that follows from their results. */
+/* Updates the modules that provide the plan's inputs, and returns the new plan. */
 static struct plan *make_plan(struct vip *vip, const struct facts *facts, bool is_held)
 {
     struct health *health = vip->health;
@@ -459,7 +460,8 @@ static struct plan *make_plan(struct vip *vip, const struct facts *facts, bool i
     return plan;
 }
 
-/* Gives the kernel the new plan if it differs. The weights alone change in vip_adapt_weights(). */
+/* Makes a new plan, and gives it to the kernel if it differs. If only the adapted weights differ,
+ * the old plan stays: vip_adapt_weights() changes those. */
 static void update_plan(struct vip *vip, const struct facts *facts, bool is_held)
 {
     struct vips *vips = vip->vips;
@@ -500,9 +502,9 @@ bool vip_adapt_weights(struct vip *vip, uint64_t now_ms)
     return true;
 }
 
-/* An interface that is down doesn't end the translation, so that the flows survive its restart.
- * Such an interface ends the probes, which would blame the targets. The probes also wait until
- * neighbours get answers. */
+/* While the interface is down, the translation goes on, so that flows survive its restart. But the
+ * probes stop, because they would blame the targets. Probes also wait until the node answers
+ * ARP. */
 static void update_rules(struct vip *vip, const struct facts *facts)
 {
     struct vips *vips = vip->vips;
@@ -515,8 +517,8 @@ static void update_rules(struct vip *vip, const struct facts *facts)
     update_health(vip, facts->record, is_probed);
     update_plan(vip, facts, is_held);
     if (is_held != vip->is_held) {
-        /* A VIP that attracts clients already was adopted: the kernel still has the earlier
-         * rules. */
+        /* Clients must wait for the rules. A VIP that attracts clients already was adopted, so the
+         * kernel still has the previous daemon's rules. */
         bool must_wait = is_held && !vip_attracts(vip);
 
         vip->is_held = is_held;
@@ -531,8 +533,8 @@ static void update_rules(struct vip *vip, const struct facts *facts)
     }
 }
 
-/* Has the kernel trace the clients of a floating address. Must follow remove_rules(), and precede
- * update_rules(), because the address may have had rules until now, or have them from now on. */
+/* Has the kernel trace the clients of a floating address. Call it after remove_rules() and before
+ * update_rules(), because a load balancer may replace the floating address, or the reverse. */
 static void update_traced(struct vip *vip, const struct facts *facts)
 {
     const struct catalog_record *record = facts->record;
@@ -582,7 +584,7 @@ static bool is_ready(const struct vip *vip, const struct facts *facts)
     return vip->is_held && vip->commit == 0 && (vip_is_answered(vip) || !vip->awaits_flows);
 }
 
-/* Chooses among the states in which the node should have the address. */
+/* Chooses the state of a VIP that this node should have: fault, probing, or an answering state. */
 static void update_wanted(struct vip *vip, const struct facts *facts)
 {
     const char *failure = vip->vips->failure;
@@ -608,8 +610,8 @@ static void update_refusal(struct vip *vip, const struct facts *facts)
     vip->refusal_code = facts->refusal_code;
     if (set_text(&vip->refusal, facts->refusal)) {
         vips->has_news = true;
-        /* The fault of a route is logged once for all its addresses. A failed check is logged as a
-         * finding. */
+        /* Two refusals are logged elsewhere: a route's fault once for all its addresses, and a
+         * failed check of a floating address as a finding. */
         if (facts->refusal != NULL && (!facts->is_floating || vip->floating->is_refused) &&
             (facts->has_interface || !facts->is_valid || facts->route == NULL)) {
             log_vip(LOG_LEVEL_WARNING, "Can't serve an address", vip, facts->refusal);
@@ -682,7 +684,7 @@ static void update_floating(struct vip *vip, struct facts *facts)
     }
 }
 
-/* The finding about the gateway is a reason for a hand-over. */
+/* The gateway is checked first, because a lost gateway is a reason for a hand-over. */
 static void update_handover(struct vip *vip, const struct facts *facts)
 {
     const struct interface *interface =
@@ -767,7 +769,7 @@ void vip_update(struct vip *vip)
     } else {
         host_path_forget(vip);
     }
-    /* VIP may be in a batch of reports that was written before this change. */
+    /* VIP may be in a batch of reports that predates this update, so it is queued anew. */
     queue_remove(&vip->in_reports);
     enqueue(&vips->reports, &vip->in_reports,
             vips->member_id != 0 && facts.is_assigned && vip->health != NULL &&
@@ -778,10 +780,10 @@ void vip_update(struct vip *vip)
         vip_remove(vip);
     } else if (vip_is_answered(vip) != was_answered && held != NULL &&
                held->service->n_checks > 0) {
-        vips_mark(vip); /* To start or stop its probes. */
+        vips_mark(vip); /* The next update starts or stops the probes. */
     } else if (held != NULL &&
                held->node.closes_missed != advertisement_closes_missed(vip, facts.record)) {
-        vips_mark(vip); /* Its rank has changed after its rules. */
+        vips_mark(vip); /* The BGP offer has changed since the plan was made. */
     }
 }
 

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* Longer than the timeouts of the recipes, so that a former primary which hangs has its result. */
+/* Longer than the timeouts in doc/how-to/recipes.md, so that a hung former primary has failed. */
 #define HESITATION_US UINT64_C(3500000)
 
 static void mark_all(struct vips *vips)
@@ -33,7 +33,7 @@ static void mark_bgp(struct vips *vips)
     }
 }
 
-/* Finds or adds a VIP, and marks it. */
+/* Finds or adds the VIP of ADDRESS, and marks it for an update. */
 static struct vip *touch(struct vips *vips, const struct ip *address)
 {
     struct vip *vip = vips_find(vips, address);
@@ -83,8 +83,8 @@ static void adopt_rank(struct vip *vip, enum offer_rank rank)
     vip->advertisement.rank = rank;
 }
 
-/* The offer of a whole route has brought connections for all its addresses. The one that carries the
- * offer is updated first, so that it goes on carrying it. */
+/* The adopted BGP offer of a whole route covers all VIPs in the route. ANCHOR, the VIP that carries
+ * the offer, is moved to the front of the updates, so that it keeps the offer. */
 static void adopt_route(struct vips *vips, struct vip *anchor, const struct exported_address *shown)
 {
     for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
@@ -97,7 +97,7 @@ static void adopt_route(struct vips *vips, struct vip *anchor, const struct expo
     queue_push(vips->marked.next, &anchor->in_marked);
 }
 
-/* Somebody may have flushed the rules since the earlier run made the offer. */
+/* True: an offer of the previous daemon is kept. Its VIP is missing if the rules were flushed. */
 static bool adopts_offer(void *data, const struct exported_address *shown)
 {
     struct vips *vips = data;
@@ -342,7 +342,7 @@ static int follow_uplinks(struct vips *vips, struct error *error)
                                        : ERROR_NONE;
 }
 
-/* Walks all addresses. */
+/* Takes time linear in the number of VIPs. */
 static void find_bridges(struct vips *vips)
 {
     struct entrances entrances = {0};
@@ -378,7 +378,7 @@ static int check_routes(struct vips *vips, struct error *error)
     routes_find_parents(&vips->routes, vips->link, vips->advertisements.uplinks, &parents);
     bonds_check(vips->findings, vips->link, &parents);
     advertisement_check_uplinks(vips);
-    /* Each backend that flaps may change the hellos, but no bridge depends on them. */
+    /* Skip the costly search if only the hellos have changed, as after a backend's flap. */
     if (vips->catalog.routes_changed || has_changed) {
         find_bridges(vips);
         forwarding_follow_interfaces(vips->forwarding, link_get_interfaces(vips->link),
@@ -405,8 +405,8 @@ static void update_speaker(const struct vips *vips)
 {
     const size_t *counts = vips->states.counts;
     const struct speaker speaker = {
-        /* Other daemons would take an empty server for a recovered server that has deleted its
-         * addresses. */
+        /* A store that has never had a network names no epoch. Other daemons would take it for a
+         * recovered store that has deleted their addresses. */
         .history = vips->catalog.has_had_network ? vips->catalog.history : 0,
         .member_id = vips->member_id,
         .revision = (uint64_t)vips->catalog.revision,
@@ -435,7 +435,7 @@ static bool hesitates(struct vips *vips)
     return false;
 }
 
-/* A stop ends all balancing after moves at once: the next run would adopt each address that the rules hold. */
+/* A stop ends the balancing after moves at once: the next daemon would adopt those addresses. */
 static void end_after_move(struct vips *vips)
 {
     while (!queue_empty(&vips->after_move)) {
@@ -478,7 +478,7 @@ int vips_settle(struct vips *vips, struct error *error)
     floats_settle(vips);
     update_marked(vips);
     handovers_settle(vips);
-    /* The first rules after a restart must already have each hook that the records need. */
+    /* The updates may change what the routes need. Even the first commit must have all hooks. */
     if ((vips->catalog.routes_changed || vips->routes.hellos_changed) &&
         check_routes(vips, error) != ERROR_NONE) {
         return (int)error->code;
@@ -581,7 +581,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
                                       .is_listen_address = is_listen_address};
     int rv;
 
-    /* The first commit removes what an earlier run has left, even if there are no records. */
+    /* NEEDS_COMMIT: the first commit removes the previous daemon's rules, even without records. */
     *vips = (struct vips){.catalog = {.data = vips, .on_changed = on_record_changed},
                           .gateways = {.data = vips,
                                        .find_route = gateway_reach_find_route,
@@ -630,7 +630,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
     return rv;
 }
 
-/* The modules free themselves while the loop runs to its end. */
+/* Nothing to do: each module frees itself while the loop runs to its end. */
 static void on_closed(void *data)
 {
     (void)data;
