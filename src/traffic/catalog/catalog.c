@@ -20,8 +20,8 @@
 
 #define UPLINKS_PROJECT "default"
 
-/* A network lives while the store has it or while it has entries, so that the order of a
- * revision's changes is irrelevant. */
+/* A network stays in the catalog while the store has it or while it has entries. So the changes of
+ * one revision may come in any order. */
 struct network {
     struct hash_entry in_catalog;
     struct queue entries;
@@ -33,28 +33,28 @@ struct network {
     bool is_whole;
     bool withdraws;
     bool has_bounded_targets;
-    uint64_t tenant; /* See usage_counts.h; 0: it is none. */
+    uint64_t tenant; /* The network's number as a tenant (usage_counts.h); 0: it is no tenant. */
     bool lacks_self_test;
     bool has_gateway_failover;
-    struct buffer uplink; /* The key of its uplink, if it is a served OVN network; else empty. */
-    struct buffer routes; /* Of struct route. */
+    struct buffer uplink; /* The KEY of the uplink of a served OVN network; otherwise empty. */
+    struct buffer routes; /* An array of struct route. */
     char parent[ROUTE_PARENT_SIZE];
-    char key[]; /* The project and the name, each with its NUL. */
+    char key[]; /* The project and the network's name, each with a NUL. */
 };
 
-/* The entries with one listen address. There is rarely more than one. */
+/* All entries that have the same listen address. There is rarely more than one. */
 struct listing {
     struct hash_entry in_catalog;
     struct ip address;
     struct queue entries;
-    struct route route; /* What catalog_find() has returned. */
+    struct route route; /* Storage for the route that catalog_find() returns. */
 };
 
 struct entry {
     struct catalog_record record;
     enum lbstate_kind kind;
-    bool inherits_withdrawal; /* It is a load balancer without the key. */
-    bool inherits_self_test;  /* It lacks the key. */
+    bool inherits_withdrawal; /* A load balancer without traffic.withdraw: the network decides. */
+    bool inherits_self_test;  /* The record lacks traffic.self_test: the network decides. */
     struct network *network;
     struct queue in_network;
     struct listing *listing;
@@ -86,7 +86,8 @@ static struct listing *find_listing(const struct catalog *catalog, const struct 
                              struct listing, in_catalog);
 }
 
-/* Returns the network that has the routes of NETWORK. NULL: NETWORK isn't served. */
+/* Returns the network that defines the routes of NETWORK: its uplink, or NETWORK itself. NULL:
+ * NETWORK isn't served. */
 static const struct network *route_owner(const struct catalog *catalog,
                                          const struct network *network)
 {
@@ -102,7 +103,7 @@ static const struct route *routes_of(const struct network *network, size_t *ret_
     return (const void *)network->routes.data;
 }
 
-/* A lan network comes first, so that an import takes no address from it. */
+/* Orders the entries of one address. A lan network wins, so an import can't take its address. */
 static bool precedes(const struct entry *a, const struct entry *b)
 {
     int order = strcmp(a->record.project, b->record.project);
@@ -159,7 +160,7 @@ const struct catalog_record *catalog_find(const struct catalog *catalog, const s
     return &best->record;
 }
 
-/* NULL: ADDRESS has no stray route. */
+/* Returns the host route of an ADDRESS outside the routes of its network, or NULL. */
 static const struct route *find_stray_route(const struct catalog *catalog, const struct ip *address)
 {
     const struct route *route;
@@ -287,7 +288,7 @@ static void add_routes(struct network *network, const char *list, struct route *
         xalloc_die();
     }
     while ((element = text_list_next(&elements)) != NULL) {
-        /* The key of a bridge's address may say "none". */
+        /* Skip what is no subnet: a bridge may have ipv4.address=none. */
         if (ip_subnet_parse(element, &route->subnet)) {
             route->subnet.address = ip_subnet_first(&route->subnet);
             buffer_append(&network->routes, route, sizeof *route);
@@ -356,8 +357,8 @@ static bool has_other_defaults(const struct service *service, bool is_lan)
     return false;
 }
 
-/* Gives the record of ENTRY the settings that follow from its keys and its
- * network. A service is constant, so a change makes a new one. */
+/* Applies the defaults of the network to the record of ENTRY. A service is constant, so a changed
+ * default makes a new service. */
 static void follow_network(struct catalog *catalog, struct entry *entry)
 {
     bool is_lan = entry->network->type == LBSTATE_NETWORK_TYPE_LAN;
@@ -386,7 +387,7 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
         return;
     }
     source = source_resolve(service->source_keys, entry->network->source);
-    /* Answers to the listen address would go to the router's choice, which may be another node. */
+    /* Behind BGP, the router may send answers for the listen address to another node. */
     source = source == SOURCE_LISTEN && entry->network->is_bgp ? SOURCE_NODE : source;
     lends_address =
         entry->network->is_whole || (entry->network->is_bgp && service->address.family == 6);
@@ -413,7 +414,7 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
     entry->record.version = ++catalog->last_version;
 }
 
-/* Passes a change of NETWORK or of its project on to its entries. */
+/* Updates the entries of NETWORK after a change of the network or of its project. */
 static void update_entries(struct catalog *catalog, struct network *network)
 {
     const uint64_t project = fnv_add_text(FNV_START, network->key);
@@ -436,7 +437,7 @@ static void update_entries(struct catalog *catalog, struct network *network)
     note_entries(catalog, network);
 }
 
-/* RECORD is NULL for a delete. */
+/* RECORD is NULL if the project was deleted. */
 static void change_project(struct catalog *catalog, const char *name,
                            const struct lbstate_project *record)
 {
@@ -537,7 +538,7 @@ static void read_withdrawal(struct entry *entry, const struct lbstate_load_balan
     entry->record.withdraws = config_is_true(value);
 }
 
-/* Reads the keys that don't depend on the kind of the record. */
+/* Reads the keys that load balancers, forwards and floating addresses have in common. */
 static void read_keys(struct entry *entry, const struct lbstate_pair *config, size_t n_config)
 {
     const char *self_test = service_config_get(config, n_config, SELF_TEST_KEY);
@@ -585,7 +586,7 @@ static void read_record(struct catalog *catalog, struct entry *entry,
     }
 }
 
-/* Returns CATALOG_MEMBERS_MAX if ID has no name. */
+/* Returns CATALOG_MEMBERS_MAX if the catalog doesn't know the member ID. */
 static size_t index_of_member(const struct catalog *catalog, uint64_t id)
 {
     size_t i = 0;
@@ -625,7 +626,7 @@ static void change_entry(struct catalog *catalog, struct network *network,
     struct entry *entry;
     struct ip address;
 
-    /* Only SQL can store a name that is no address. No packet is meant for such a record. */
+    /* Only direct SQL can store a name that is no address. Such a record gets no packets. */
     if (!ip_parse(change->name, &address)) {
         return;
     }
@@ -732,7 +733,7 @@ void catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *ev
         catalog->history = history;
         catalog->routes_changed = true;
     }
-    /* A holder may come before its record. */
+    /* An event may list a holder or health before its record, so records are applied first. */
     for (int pass = 0; pass < 2; pass++) {
         for (size_t i = 0; i < event->n_changes; i++) {
             if (is_about_record(event->changes[i]) == (pass == 1)) {

@@ -1,5 +1,5 @@
-/* catalog.h - what the store says: networks, and records with their holders and health. The catalog
- * is made of the watch's events, and does no I/O. */
+/* catalog.h - this node's view of the store: networks, and records with their holders and health.
+ * The catalog is built from the watch's events. No I/O; it runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_CATALOG_H
 #define LBSTATE_TRAFFIC_CATALOG_H
 
@@ -9,72 +9,71 @@
 #include "traffic/catalog/catalog_record.h"
 #include "traffic/tenants/usage_counts.h"
 
-/* A valid parent fits with its VLAN. No interface has so long a name, so a truncated name matches
- * none. */
+/* Fits an interface name with its VLAN suffix. A truncated name is too long to match an
+ * interface. */
 #define ROUTE_PARENT_SIZE 24
 
-/* Listen addresses on one link. Has no padding, and unused bytes are 0. */
+/* A subnet of listen addresses on one link. As a hash key, it has no padding and zeroed gaps. */
 struct route {
     struct ip_subnet subnet;
-    char parent[ROUTE_PARENT_SIZE]; /* "": the interface is found by the subnet. */
-    /* 1: the route is only a record's address, outside the routes of a lan network. */
+    char parent[ROUTE_PARENT_SIZE]; /* The interface. "": the subnet selects the interface. */
+    /* 1: this is a host route for a record that lies outside the routes of its lan network. */
     uint16_t is_stray;
-    uint8_t is_bgp;   /* 1: the route's network has traffic.announce=bgp or bgp-routes. */
-    uint8_t is_whole; /* 1: it has bgp-routes. */
+    uint8_t is_bgp;   /* 1: the network has traffic.announce=bgp or bgp-routes. */
+    uint8_t is_whole; /* 1: BGP announces the route as a whole (traffic.announce=bgp-routes). */
 };
 
 #define CATALOG_MEMBERS_MAX 64
 
 struct catalog_member {
     uint64_t id;
-    char name[64]; /* Only for messages, so a longer name is cut. */
+    char name[64]; /* Used only in messages, so a longer name is truncated. */
 };
 
-/* A zeroed catalog with ON_CHANGED is empty. */
+/* To make an empty catalog, zero the struct and set ON_CHANGED. */
 struct catalog {
     void *data;
-    /* What catalog_find() returns for ADDRESS is about to change, or has changed. */
+    /* Called when the result of catalog_find() for ADDRESS is about to change, or has changed. */
     void (*on_changed)(void *data, const struct ip *address);
 
-    bool is_loaded;         /* The catalog has had all records. */
-    bool routes_changed;    /* For the owner to clear. */
-    int64_t revision;       /* Of the last event. */
-    int64_t whole_revision; /* Of the newest record that has had bgp-routes since the last load. */
-    uint64_t history;       /* A hash of the records' history. 0: the catalog isn't loaded. */
+    bool is_loaded;         /* The watch has delivered all records at least once. */
+    bool routes_changed;    /* The routes need a new check. The owner clears the flag. */
+    int64_t revision;       /* The revision of the last event. */
+    int64_t whole_revision; /* The newest revision of a bgp-routes record since the last load. */
+    uint64_t history;       /* A hash of the database's epoch. 0: the catalog isn't loaded. */
 
-    size_t n_tenants; /* Networks that are tenants (usage_counts.h). */
+    size_t n_tenants; /* The number of networks that are tenants (tenants/usage_counts.h). */
 
-    bool has_had_network; /* In that history. */
-    bool is_emptied;      /* This history has had no network, but the one before had. */
+    bool has_had_network; /* The current epoch has had a network. */
+    bool is_emptied; /* The current epoch has had no network, but the previous epoch had one. */
 
-    /* For the owner to set at first: catalog_set_level() wasn't called yet. If a key of
-     * rules/keys/additions.h is a switch, no record can be read meanwhile, and events are dropped. */
+    /* The owner sets this flag at the start, and catalog_set_level() clears it. Meanwhile events
+     * are dropped if the release has switches (switches.h), because their values are unknown. */
     bool awaits_level;
-    bool lacks_additions; /* The cluster can't store those of rules/keys/additions.h yet. */
-    /* For the owner to clear: events were dropped, or read with other switches. The catalog needs
-     * LBSTATE_WATCH_ALL again. */
+    bool lacks_additions; /* The cluster can't store the keys of rules/keys/additions.h yet. */
+    /* Events were dropped, or the switches have changed, so the catalog needs LBSTATE_WATCH_ALL
+     * again. The owner clears the flag. */
     bool must_reload;
 
     /* Private. */
     struct hash_table networks;
     struct hash_table listings;
-    struct usage_counts restricted; /* The projects with restricted=true, by a hash of the name. */
+    struct usage_counts restricted; /* The projects with restricted=true, by name hash. */
     int64_t last_version;
-    struct catalog_member members[CATALOG_MEMBERS_MAX]; /* A new member replaces the oldest. */
+    struct catalog_member members[CATALOG_MEMBERS_MAX]; /* A ring: the oldest is replaced. */
     size_t n_named;
 };
 
 void catalog_close(struct catalog *catalog);
 
-/* LEVEL is what all members understand (entity/traffic_body.h). */
+/* Sets the protocol LEVEL that all members understand (entity/traffic_body.h). */
 void catalog_set_level(struct catalog *catalog, int64_t level);
 
-/* Applies an event of any type. */
 void catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *event);
 
-/* Returns the served record of ADDRESS, or NULL. Networks with different uplinks may have the same
- * address; every node then chooses the same record. RET_ROUTE, which may be NULL, gets the route
- * that has the address, or NULL. Both are valid until the next event. */
+/* Returns the served record of ADDRESS, or NULL. If several networks have the address, every node
+ * chooses the same record. *RET_ROUTE gets the route that contains the address, or NULL; RET_ROUTE
+ * may be NULL. The record and the route are valid until the next event. */
 const struct catalog_record *catalog_find(const struct catalog *catalog, const struct ip *address,
                                           const struct route **ret_route);
 
@@ -82,8 +81,8 @@ const struct catalog_record *catalog_find(const struct catalog *catalog, const s
  * event. */
 const char *catalog_find_member(const struct catalog *catalog, uint64_t id);
 
-/* Calls VISIT for the routes of all served networks, and then for the stray routes. A route may
- * come more than once. */
+/* Calls VISIT for the routes of all served networks, and then for the host routes with IS_STRAY. A
+ * route may come more than once. */
 void catalog_visit_routes(const struct catalog *catalog,
                           void (*visit)(void *data, const struct route *route), void *data);
 

@@ -86,7 +86,7 @@ int catalog_record_read_own_check(struct catalog_record *record,
     return ERROR_NONE;
 }
 
-/* Only SQL can store an invalid value. The key moves no packet, so that must not end the service. */
+/* Only direct SQL can store an invalid list. The list routes no packet, so an error is ignored. */
 void catalog_record_read_client_ports(struct catalog_record *record,
                                       const struct lbstate_address *address)
 {
@@ -129,7 +129,7 @@ static struct stored_target read_target(const struct lbstate_health_target *targ
     return stored;
 }
 
-/* Appends the choices of TARGET to those of HEALTH, and notes them in STORED. */
+/* Appends the choices of TARGET to the array in HEALTH, and notes their range in STORED. */
 static void read_choices(struct stored_health *health, struct stored_target *stored,
                          const struct lbstate_health_target *target)
 {

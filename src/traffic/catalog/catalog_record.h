@@ -1,5 +1,5 @@
-/* catalog_record.h - what the catalog keeps of one record, and how it copies the parts that a watch only lends.
- * No I/O. Without memory the process ends (base/xalloc.h). */
+/* catalog_record.h - what the catalog keeps of one record. The functions copy the parts that a
+ * watch event only lends. No I/O. Without memory the process ends (base/xalloc.h). */
 #ifndef LBSTATE_TRAFFIC_CATALOG_RECORD_H
 #define LBSTATE_TRAFFIC_CATALOG_RECORD_H
 
@@ -7,7 +7,7 @@
 #include "traffic/net/single_target.h"
 
 struct catalog_backend {
-    const char *name; /* In the allocation of the array. */
+    const char *name; /* Points into the allocation of the backends' array. */
     enum target_state state;
     uint16_t weight;
     bool is_backup;
@@ -17,21 +17,21 @@ struct stored_target {
     struct service_check check; /* An invalid address has the family 0. */
     uint8_t status;             /* An enum check_status. */
     bool has_other_role;
-    bool is_too_slow;     /* As in struct health. The status is then CHECK_ONLINE. */
+    bool is_too_slow;     /* The target is diverted as slow. STATUS is then CHECK_ONLINE. */
     uint8_t cause;        /* An enum probe_cause. */
-    uint8_t first_choice; /* These two name its part of the choices of its health. */
+    uint8_t first_choice; /* The target's part of CHOICES in struct stored_health. */
     uint8_t n_choices;
     bool is_late;
     int64_t since;
     const char *reason;
 };
 
-/* A struct lbstate_health in a third of its size, in one allocation. */
+/* A compact copy of a struct lbstate_health, in one allocation. */
 struct stored_health {
     int64_t record_revision;
     struct stored_target *targets;
     size_t n_targets;
-    const char **drained; /* Names of backends. */
+    const char **drained; /* The names of the backends whose drain has ended. */
     size_t n_drained;
     struct single_target *choices;
     size_t n_choices;
@@ -42,48 +42,49 @@ struct catalog_record {
     const char *project;
     const char *network;
     int64_t revision;
-    int64_t version; /* Differs whenever SERVICE may differ; SQL keeps the revision. */
+    int64_t version; /* Changes whenever SERVICE may change, even if REVISION doesn't. */
 
-    const struct service *service; /* NULL: the address floats, or there is a FAULT. */
-    char *fault;                   /* Why the record can't be served. */
+    const struct service *service; /* NULL: the address is floating, or FAULT is set. */
+    char *fault;                   /* Why the record can't be served, or NULL. */
     bool is_floating;
-    bool needs_ports; /* It is a load balancer of a lan network. A forward may be just a gateway. */
-    bool has_bounded_targets; /* Its network has traffic.targets. */
-    bool has_self_test;       /* By its key or that of its network; it also takes a health check. */
-    struct check_settings *own_check;  /* Of a floating address, with its texts. NULL: none. */
-    struct client_ports *client_ports; /* Of a floating address. NULL: it names none. */
-    struct catalog_backend *backends;  /* A forward has none. */
+    bool needs_ports; /* A record without ports gets a warning: a load balancer of a lan network. */
+    bool has_bounded_targets; /* The record's network has traffic.targets. */
+    bool has_self_test;       /* traffic.self_test is on. A self-test also needs a health check. */
+    struct check_settings *own_check;  /* The health check of a floating address, or NULL. */
+    struct client_ports *client_ports; /* The service ports of a floating address, or NULL. */
+    struct catalog_backend *backends;  /* NULL for a forward. */
     size_t n_backends;
-    struct ip with; /* The key traffic.with. The family 0: none. */
+    struct ip with; /* The address in traffic.with; its family is 0 if the key is unset. */
 
-    uint64_t holder; /* A member's id; 0: none. */
+    uint64_t holder; /* The id of the member that holds the address; 0: there is no holder. */
     bool is_stranded;
     bool is_whole;                /* The network has traffic.announce=bgp-routes. */
     bool is_bgp;                  /* The network has traffic.announce=bgp-routes or bgp. */
     bool withdraws;               /* A load balancer or its network has traffic.withdraw=true. */
-    bool has_gateway_failover;    /* By the key of its network. */
-    uint16_t failover_ms;         /* Of its network. */
-    struct stored_health *health; /* NULL: none is stored. */
+    bool has_gateway_failover;    /* A lost gateway may move the address; a network's key. */
+    uint16_t failover_ms;         /* The network's traffic.failover_ms. */
+    struct stored_health *health; /* NULL: the store has no health for the record. */
     uint64_t n_reports;           /* Counts the changes of HEALTH. */
 };
 
 /* Frees SERVICE, FAULT, OWN_CHECK, CLIENT_PORTS and BACKENDS. HEALTH stays. */
 void catalog_record_clear_service(struct catalog_record *record);
 
-/* Sets BACKENDS, which must be NULL. */
+/* Copies the backends of LB to RECORD, whose BACKENDS must be NULL. */
 void catalog_record_read_backends(struct catalog_record *record,
                                   const struct lbstate_load_balancer *lb);
 
-/* Sets OWN_CHECK, which must be NULL, if ADDRESS has a health check. ERROR_INVALID: the check has no port. */
+/* Copies the health check of ADDRESS, if any, to OWN_CHECK of RECORD, which must be NULL.
+ * ERROR_INVALID: the check has no port. */
 MUST_CHECK int catalog_record_read_own_check(struct catalog_record *record,
                                              const struct lbstate_address *address,
                                              struct error *error);
 
-/* Sets CLIENT_PORTS, which must be NULL, if ADDRESS names any. An invalid value names none. */
+/* Sets CLIENT_PORTS of RECORD, which must be NULL, if ADDRESS has a valid list of client ports. */
 void catalog_record_read_client_ports(struct catalog_record *record,
                                       const struct lbstate_address *address);
 
-/* Sets HEALTH, which must be NULL. The owner of RECORD frees it with free(). */
+/* Copies HEALTH to RECORD, whose HEALTH must be NULL. The record's owner calls free() on it. */
 void catalog_record_read_health(struct catalog_record *record, const struct lbstate_health *health);
 
 #endif

@@ -43,7 +43,7 @@ const struct service_check *service_find_check(const struct service *service,
                                             service_compare_checks);
 }
 
-/* Copies SIZE bytes to *NEXT, which it advances. Returns the copy. */
+/* Copies SIZE bytes to *NEXT, and advances *NEXT. Returns the copy. */
 static void *append(char **next, const void *data, size_t size)
 {
     void *copy = *next;
@@ -55,7 +55,7 @@ static void *append(char **next, const void *data, size_t size)
     return copy;
 }
 
-/* Returns the index of the first settings that have the very text of those at INDEX. */
+/* Returns the index of the first settings whose texts[TEXT] is the same pointer as at INDEX. */
 static size_t find_first_user(const struct service *service, size_t index, size_t text)
 {
     size_t i = 0;
@@ -66,8 +66,8 @@ static size_t find_first_user(const struct service *service, size_t index, size_
     return i;
 }
 
-/* Copies the texts of the settings to NEXT, unless their COPY is NULL. Returns their size. That of
- * a general key counts once for all ports. */
+/* Returns the total size of the texts in the settings of SERVICE; a shared text counts once. Unless
+ * COPY is NULL, also copies the texts to NEXT, and points the settings in COPY at them. */
 static size_t copy_texts(const struct service *service, struct check_settings *copy, char *next)
 {
     size_t total_size = 0;
@@ -87,13 +87,13 @@ static size_t copy_texts(const struct service *service, struct check_settings *c
     return total_size;
 }
 
-/* A service is one allocation, which begins with this. */
+/* The head of a service's one allocation. The service's arrays follow. */
 struct block {
     unsigned n_references;
     struct service service;
 };
 
-/* Appends the targets of PORTS, which are those of SERVICE, and numbers both. */
+/* Copies the targets of the service's PORTS to *NEXT, and numbers the ports and the targets. */
 static void append_targets(char **next, struct service *service, struct service_port *ports)
 {
     service->n_targets = 0;
@@ -132,7 +132,7 @@ const struct service *service_new(const struct service *draft)
     *block = (struct block){1, *draft};
     service = &block->service;
     service->n_references = &block->n_references;
-    /* The parts are in the order of their alignment. */
+    /* The arrays are sorted by falling alignment, so they need no padding. */
     next = (char *)(block + 1);
     service->settings = settings = append(&next, draft->settings, settings_size);
     service->ports = ports = append(&next, draft->ports, ports_size);

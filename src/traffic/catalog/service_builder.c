@@ -21,24 +21,24 @@ struct port_list {
 
 /* A backend of one port specification. */
 struct destination {
-    struct target target; /* Without its port and check. */
+    struct target target; /* add_target() fills in the port and the check. */
     struct port_list ports;
-    size_t range;    /* The range of PORTS for the next listen port, */
-    unsigned offset; /* and the position in it. */
+    size_t range;    /* The index of the range in PORTS for the next listen port. */
+    unsigned offset; /* The position of the next target port within that range. */
 };
 
-/* A service while it is made. Its arrays still move, so the ports don't point to their targets. */
+/* A service under construction. The buffers may move, so only finish() points ports at targets. */
 struct builder {
     struct source_pool source_pool;
     struct service service;
-    struct check_settings *settings; /* Those of SERVICE. */
-    /* What the checks of the port entry that is added have in common. NULL: it has none. */
+    struct check_settings *settings; /* The writable view of service.settings. */
+    /* The template for the checks of the current port specification; NULL: no check. */
     const struct service_check *check;
-    enum balance balance; /* Of that port entry. */
+    enum balance balance; /* The method of the current port specification. */
     struct arena arena;
-    struct buffer ports;   /* Of struct service_port. */
-    struct buffer targets; /* Of struct target, port by port. */
-    struct buffer checks;  /* Of struct service_check: one for each checked target. */
+    struct buffer ports;   /* An array of struct service_port. */
+    struct buffer targets; /* An array of struct target, port by port. */
+    struct buffer checks;  /* An array of struct service_check: one for each checked target. */
     size_t n_targets;
 };
 
@@ -99,7 +99,7 @@ static int parse_ports(struct arena *arena, const char *text, struct port_list *
         *ret_list = list;
         return ERROR_NONE;
     }
-    /* Each range but the last takes a digit and a comma. */
+    /* Each range but the last takes at least two characters: a digit and a comma. */
     list.ranges = xalloc_check(arena_calloc(arena, strlen(text) / 2 + 1, sizeof *list.ranges));
     if (!text_list_init(&elements, text)) {
         xalloc_die();
@@ -128,7 +128,7 @@ static int parse_target(const struct builder *b, const char *text, struct ip *re
     return ERROR_NONE;
 }
 
-/* Returns for how many listen ports from PORT on, at most N, all targets stay the same. */
+/* Returns how many listen ports from PORT on, at most N, have the same targets. */
 static unsigned measure_run(const struct destination *destinations, size_t n_destinations,
                             unsigned port, unsigned n)
 {
@@ -144,7 +144,7 @@ static unsigned measure_run(const struct destination *destinations, size_t n_des
     return n;
 }
 
-/* Adds the target of D for RUN, which is a part of the range LISTEN, and advances D. */
+/* Adds the target of D for the ports RUN within the range LISTEN, and advances D past RUN. */
 static void add_target(struct builder *b, struct destination *d, const struct service_port *run,
                        const struct port_range *listen)
 {
@@ -182,8 +182,8 @@ static void add_target(struct builder *b, struct destination *d, const struct se
     b->n_targets++;
 }
 
-/* Adds a port specification. As in Incus, a backend without target ports gets the listen port, one
- * with a single port gets that, and otherwise the n-th listen port leads to the n-th target port. */
+/* Adds a port specification. As in Incus, a backend without target ports gets the listen port, and
+ * a single target port serves all listen ports. Otherwise the two lists are paired in order. */
 static int add_ports(struct builder *b, const char *protocol, const char *listen_port,
                      struct destination *destinations, size_t n_destinations, struct error *error)
 {
@@ -233,7 +233,7 @@ static int add_ports(struct builder *b, const char *protocol, const char *listen
     return ERROR_NONE;
 }
 
-/* Gives the service each check once, and each target the index of its check. */
+/* Sorts the checks, removes duplicates, and gives each target the new index of its check. */
 static void index_checks(struct builder *b, struct target *targets)
 {
     const struct service_check *of_target = (void *)b->checks.data;
@@ -258,8 +258,8 @@ static void index_checks(struct builder *b, struct target *targets)
     }
 }
 
-/* The connections of two backends with the same address and port can't be told apart. So they are
- * ended only if both are off. */
+/* The connections of two backends with the same address and port can't be told apart. So the
+ * connections are ended only if both backends are off. */
 static void order_targets(struct target *targets, size_t n_targets)
 {
     bool has_backup = false;
@@ -277,7 +277,7 @@ static void order_targets(struct target *targets, size_t n_targets)
     }
 }
 
-/* Only SQL can store a record that fails here. */
+/* The API refuses what direct return can't serve, but direct SQL can store such a record. */
 static int check_direct(const struct service_port *port, struct error *error)
 {
     if (port->protocol != IPPROTO_TCP) {
@@ -393,7 +393,7 @@ static void read_config(struct builder *b, const struct lbstate_load_balancer *r
         b->service.source = SOURCE_CLIENT;
         b->service.source_keys = (struct source_keys){.is_set = true, .source = SOURCE_CLIENT};
     }
-    /* A pool asks for SNAT, whatever the network's default is. */
+    /* A source pool implies SNAT, whatever the network's default is. */
     if (b->source_pool.n > 0 && b->service.source != SOURCE_CLIENT) {
         b->service.source_keys.hides_client = true;
         b->service.source_pool = (struct service_source_pool){.addresses = b->source_pool.addresses,
@@ -401,8 +401,8 @@ static void read_config(struct builder *b, const struct lbstate_load_balancer *r
     }
 }
 
-/* The service has room for the settings of the general keys, and for those of each port in CONFIG.
- * Makes those of PORT, and returns what its checks have in common in *CHECK. NULL: it has none. */
+/* Reads the health check of PORT into the builder's settings: index 0 for the general keys, or else
+ * the port's own index. Returns CHECK as the template for its targets; NULL: PORT has no check. */
 static const struct service_check *read_check(struct builder *b, const struct check_config *config,
                                               const struct lbstate_load_balancer_port *port,
                                               struct service_check *check)
@@ -452,7 +452,7 @@ static int read_backends(struct builder *b, const struct lbstate_load_balancer *
     return rv;
 }
 
-/* Copies the BACKENDS that PORT names to CHOSEN. One that is named twice counts once. */
+/* Copies the BACKENDS that PORT names to CHOSEN. A backend that is named twice is copied once. */
 static int choose_backends(const struct lbstate_load_balancer *record,
                            const struct lbstate_load_balancer_port *port,
                            const struct destination *backends, struct destination *chosen,
@@ -521,7 +521,7 @@ static int add_load_balancer(struct builder *b, const struct lbstate_load_balanc
     return rv;
 }
 
-/* A port's snat asks for the listen address as the source, which is the default here. */
+/* A port's "snat" is ignored: the listen address is already the default source. */
 static int add_forward(struct builder *b, const struct lbstate_forward *record, struct error *error)
 {
     const char *target = service_config_get(record->config, record->n_config, "target_address");

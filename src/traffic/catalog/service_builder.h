@@ -1,11 +1,11 @@
-/* service_builder.h - makes the service of a record. It does no I/O, and runs in any thread. */
+/* service_builder.h - converts a record to a service. No I/O; any thread may call the functions. */
 #ifndef LBSTATE_TRAFFIC_SERVICE_BUILDER_H
 #define LBSTATE_TRAFFIC_SERVICE_BUILDER_H
 
 #include "traffic/catalog/service.h"
 
-/* These return one block of memory, for free(). ERROR_INVALID: the record can't be served;
- * ERROR_TOO_LARGE. */
+/* The result has one reference, for service_unref(). ERROR_INVALID: the record can't be served.
+ * ERROR_TOO_LARGE: the record exceeds a limit, such as SERVICE_TARGETS_MAX. */
 MUST_CHECK int service_from_load_balancer(const struct lbstate_load_balancer *record,
                                           const struct service **ret_service, struct error *error);
 MUST_CHECK int service_from_forward(const struct lbstate_forward *record,

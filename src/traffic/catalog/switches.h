@@ -1,13 +1,13 @@
-/* switches.h - keeps a new behaviour off until the key that switches it off can be stored.
- *
- * Before the schema of rules/keys/additions.h, the catalog reads each network and frontend as if it had
- * these keys with their values for "off". So the code of a behaviour only reads its key. */
+/* switches.h - keeps a new behaviour off during an upgrade, until the cluster can store the key
+ * that turns the behaviour off. Such a key is a *switch*; rules/keys/additions.h lists them. Until
+ * then, the catalog reads each network and frontend as if all switches were set to "off". So the
+ * code of a behaviour only has to read its key. */
 #ifndef LBSTATE_TRAFFIC_SWITCHES_H
 #define LBSTATE_TRAFFIC_SWITCHES_H
 
 #include "lbstate/watch.h"
 
-/* A copy of a change. It borrows all texts and lists from the original. */
+/* A copy of a change, which borrows all texts and lists from the original. */
 struct switched_change {
     struct lbstate_change change;
 
@@ -21,8 +21,8 @@ struct switched_change {
     struct lbstate_pair *config;
 };
 
-/* Makes *RET_COPY a copy of CHANGE whose config has all switches off. A change of another kind, or
- * without a record, stays as it is. The copy must not move, and must be closed. */
+/* Makes *RET_COPY a copy of CHANGE with all switches off. Only networks and frontends have
+ * switches. The copy points into itself, so it must not move. The caller closes the copy. */
 void switches_turn_off(const struct lbstate_change *change, struct switched_change *ret_copy);
 
 void switched_change_close(struct switched_change *copy);
