@@ -1,27 +1,27 @@
-/* condition.h - what the health checks and the quick probes say about a target, as one value.
- * health/health.c derives the condition, and everything else only reads it. Pure functions. */
+/* condition.h - a target's *condition*: the results of its health check and its quick probes, as
+ * one value. Only health/health.c writes conditions. Pure functions. */
 #ifndef LBSTATE_TRAFFIC_CONDITION_H
 #define LBSTATE_TRAFFIC_CONDITION_H
 
 #include "traffic/catalog/service.h"
 
-/* From better to worse. The functions below rely on the order. */
+/* Sorted from better to worse. The functions below rely on the order. */
 enum target_condition {
     CONDITION_UNKNOWN, /* The target has no health check, or the check has no result yet. */
     CONDITION_ONLINE,
-    CONDITION_SLOW, /* The check misses the default timeout. */
+    CONDITION_SLOW, /* The target answers its check later than the default timeout. */
 
     /* The target fails its quick probes (health/second_try.h), but isn't offline yet. */
     CONDITION_SILENT,         /* The probes get no answer. */
-    CONDITION_STILL_SILENT,   /* The silence is too long for a pause of the server. */
+    CONDITION_STILL_SILENT,   /* The silence has lasted longer than a server's pause would. */
     CONDITION_IGNORES_LISTEN, /* Only probes with the listen address get no answer. */
     CONDITION_REFUSING,       /* The probes get a reset or an ICMP error. */
-    CONDITION_REFUSES_LISTEN, /* Only probes with the listen address get such an error. */
+    CONDITION_REFUSES_LISTEN, /* Only probes with the listen address are refused. */
 
-    /* The target isn't usable. */
-    CONDITION_AWAITED,    /* healthcheck.initial demands a first probe, which hasn't passed yet. */
-    CONDITION_OTHER_ROLE, /* Offline: the server answers, but hasn't the role of the port. */
-    /* Offline: the server answers with an error. A full one still serves its open connections. */
+    /* In the remaining conditions, the target isn't usable. */
+    CONDITION_AWAITED, /* healthcheck.initial demands a first passed probe, which is outstanding. */
+    CONDITION_OTHER_ROLE, /* Offline: the server answers, but in another role, such as replica. */
+    /* Offline: the server answers with an error, but may still serve its open connections. */
     CONDITION_ERROR,
     CONDITION_OFFLINE, /* Offline for any other cause. */
 };
@@ -42,7 +42,7 @@ static inline bool condition_is_refusing(enum target_condition condition)
     return condition >= CONDITION_REFUSING && condition < CONDITION_AWAITED;
 }
 
-/* True: the health check keeps new connections from the target. */
+/* True: the target gets no new connections because of its health check. */
 static inline bool condition_has_failed(enum target_condition condition)
 {
     return condition >= CONDITION_AWAITED;
@@ -53,7 +53,7 @@ static inline bool condition_is_offline(enum target_condition condition)
     return condition > CONDITION_AWAITED;
 }
 
-/* CONDITIONS has an enum target_condition for each check of the service of TARGET. */
+/* CONDITIONS holds one enum target_condition for each check of the target's service. */
 static inline enum target_condition target_condition(const uint8_t *conditions,
                                                      const struct target *target)
 {

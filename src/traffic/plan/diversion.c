@@ -3,7 +3,7 @@
 #include <netinet/in.h>
 #include <sys/param.h>
 
-/* Of the targets of a port that are in use and usable. */
+/* The number and the best condition of a port's targets that are in use and usable. */
 struct census {
     size_t n_usable;
     enum target_condition best;
@@ -28,7 +28,7 @@ static bool is_slow(enum target_condition condition)
     return condition == CONDITION_SLOW;
 }
 
-/* Diverts up to N_MAX targets whose condition MATCHES. Returns their number. */
+/* Diverts up to N_MAX targets of PORT whose condition MATCHES. Returns how many it has diverted. */
 static size_t divert(struct plan *plan, const struct service_port *port,
                      bool (*matches)(enum target_condition), size_t n_max)
 {
@@ -89,7 +89,7 @@ bool diversion_grows(const struct plan *before, const struct plan *after)
     return false;
 }
 
-/* Diverted targets count, because their refusals may still be on the way. */
+/* Diverted targets are counted, too, because their resets may still be on the way. */
 bool diversion_helps(const struct plan *plan, const struct service_port *port)
 {
     struct census census;

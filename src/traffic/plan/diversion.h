@@ -2,33 +2,33 @@
  * decides where a client gets a second try (doc/reference/health-checks.md). Pure functions.
  *
  * A diverted target is still usable: it keeps its connections, and no backup or other node takes
- * its place. Only the targets that are in use count. */
+ * its place. Only the targets that the plan has in use (struct plan_port) are considered. */
 #ifndef LBSTATE_TRAFFIC_DIVERSION_H
 #define LBSTATE_TRAFFIC_DIVERSION_H
 
 #include "traffic/plan/plan.h"
 
-/* A step of plan_make(). A target of PORT is diverted only while a better one stays that accepts
- * connections. An overload makes targets silent or slow, so at most half of the usable targets are
- * diverted for those conditions. */
+/* Marks the diverted targets of PORT, as a step of plan_make(). A target is diverted only while a
+ * better target accepts connections. Overload makes targets silent or slow, so at most half of the
+ * usable targets are diverted for those conditions. */
 void diversion_apply(struct plan *plan, const struct service_port *port);
 
-/* True: PLAN diverts a target. */
+/* True: PLAN diverts at least one target. */
 bool diversion_is_active(const struct plan *plan);
 
-/* True: AFTER diverts a target, and BEFORE doesn't divert the one at that position of that port.
- * False if a plan is NULL. */
+/* True: AFTER diverts a target that BEFORE doesn't. Targets are matched by their positions in the
+ * ports. False if either plan is NULL. */
 bool diversion_grows(const struct plan *before, const struct plan *after);
 
-/* True: if one target of PORT fails a client, another one may serve it. */
+/* True: a second try can help on PORT, because the port has another target that may accept. */
 bool diversion_helps(const struct plan *plan, const struct service_port *port);
 
-/* True: TARGET is silent, but isn't diverted, because half of the targets of PORT already are.
- * TARGET gets only the first SYN of a client. */
+/* True: TARGET is silent but not diverted, because half of the targets of PORT are diverted
+ * already. TARGET still gets a client's first SYN, but no repeated SYN. */
 bool diversion_leaves(const struct plan *plan, const struct service_port *port,
                       const struct target *target);
 
-/* True: diversion_leaves() holds for some target of PORT, or for any target of PLAN. */
+/* True: diversion_leaves() holds for some target of PORT, or of any port of PLAN, respectively. */
 bool diversion_leaves_some(const struct plan *plan, const struct service_port *port);
 bool diversion_leaves_any(const struct plan *plan);
 

@@ -8,13 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A plan is one allocation. The arrays follow in the order of their alignment. */
+/* The head of a plan's one allocation. The arrays follow, sorted by falling alignment. */
 struct block {
     unsigned n_references;
     struct plan plan;
 };
 
-/* The size of the arrays, from PORTS on. */
+/* Returns the size in bytes of all arrays of a plan for SERVICE. */
 static size_t get_arrays_size(const struct service *service)
 {
     return service->n_ports * (sizeof(struct plan_port) + sizeof(bool)) +
@@ -22,7 +22,7 @@ static size_t get_arrays_size(const struct service *service)
            service->n_checks * (sizeof(uint8_t) + sizeof(struct plan_check));
 }
 
-/* The arrays are zeroed, with their padding. */
+/* The arrays are zeroed, including their padding, because plan_compare() compares bytes. */
 static struct plan *new_plan(const struct service *service, int64_t version, struct node_facts node)
 {
     struct block *block = xcalloc(1, sizeof *block + get_arrays_size(service));
@@ -117,13 +117,13 @@ void plan_unref(const struct plan *plan)
     }
 }
 
-/* True: the bytes from A up to A_END differ from those at B. */
+/* True: the bytes from A up to A_END differ from the same number of bytes at B. */
 static bool differ(const void *a, const void *a_end, const void *b)
 {
     return memcmp(a, b, (size_t)((const char *)a_end - (const char *)a)) != 0;
 }
 
-/* The arrays are filled member by member, so their padding is still zero. */
+/* Comparing bytes is safe: plan_make() fills the arrays member by member, so padding stays 0. */
 enum plan_difference plan_compare(const struct plan *before, const struct plan *after)
 {
     if (before == NULL || before->service != after->service || before->version != after->version ||

@@ -1,71 +1,71 @@
-/* plan.h - what this node does now with the packets of one listen address. plan_make() derives the
- * plan from the service, the conditions of its targets and the balancing methods. The kernel's
- * elements and the sweeps follow from the plan alone, so the kernel needs a change exactly if a new
- * plan differs from the last one. Pure functions.
+/* plan.h - the *plan* says what this node does now with the packets of one listen address.
+ * plan_make() derives the plan from the service, its targets' conditions and the balancing methods.
+ * The elements of the kernel's sets and the sweeps of flows depend on the plan alone. So the kernel
+ * needs a change exactly if a new plan differs from the last. Pure functions.
  *
- * A plan is constant once it has a second reference. Any thread may read a plan, but only the loop
- * counts its references. Without memory the process ends (base/xalloc.h). */
+ * A plan must not change once it has a second reference. Any thread may read a plan, but only the
+ * loop may take or release references. Without memory the process ends (base/xalloc.h). */
 #ifndef LBSTATE_TRAFFIC_PLAN_H
 #define LBSTATE_TRAFFIC_PLAN_H
 
 #include "traffic/plan/condition.h"
 
-#define PLAN_PARENT_SIZE 16 /* The name of an interface, with the NUL. */
+#define PLAN_PARENT_SIZE 16 /* The size of an interface's name, with the NUL. */
 
-/* The kernel has this as the parent of an address behind BGP. No real parent has such a name. */
+/* The parent interface that the kernel has for an address behind BGP. No real parent matches. */
 #define PLAN_PARENT_BGP "(bgp)"
 
 /* How this node reaches a target of direct return. */
 struct target_place {
-    uint32_t interface; /* The index of the interface on the target's link; 0: there is none. */
+    uint32_t interface; /* The index of the interface on the target's link, or 0. */
     bool is_own;        /* The target is this node. */
 };
 
-/* The one target of a port whose balancing method is exclusive (balance/methods.h). */
+/* The one target that gets all clients of a port with an exclusive method (balance/methods.h). */
 struct port_choice {
-    const struct target *target; /* Of that port. NULL: none is chosen. */
-    uint32_t generation;         /* As in struct single_target. */
-    bool is_switching;           /* The port refuses clients until only TARGET has flows. */
+    const struct target *target; /* One of the port's targets. NULL: none is chosen. */
+    uint32_t generation;         /* Grows with each new choice (struct single_target). */
+    bool is_switching; /* The port refuses clients until the other targets' flows have ended. */
 };
 
-/* What this node does with the addresses of traffic.source_pool. Each address has a bit. */
+/* How this node uses the addresses of traffic.source_pool. The masks have one bit per address. */
 struct source_pool_use {
     uint16_t held;     /* Packets for these addresses come to this node. */
     uint16_t used;     /* New connections get these addresses as their source. */
-    bool is_elsewhere; /* This node translates the service, but another one has the addresses. */
-    bool was_unset;    /* An earlier version of the record had a pool, and this one has none. */
+    bool is_elsewhere; /* This node translates, but another node has the addresses. */
+    bool was_unset;    /* The record has no source pool, but an earlier version had one. */
 };
 
-/* What this node knows about an address, beyond the record and its targets. Plans are compared
- * byte by byte, so the struct must have no padding. */
+/* What this node knows about an address, beyond the record and its targets. Plans are compared byte
+ * by byte, so the struct must have no padding. */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic error "-Wpadded"
 struct node_facts {
-    struct ip lent_source;  /* As in struct service_routes. */
-    uint32_t switch_number; /* Differs for each switch of a port's choice; 0: no port switches. */
+    struct ip lent_source;  /* The IPv6 source for unnumbered links (struct service_routes). */
+    uint32_t switch_number; /* Identifies the running switch to another chosen target; 0: none. */
     struct source_pool_use source_pool;
-    bool has_own_target;      /* A target is this node. */
-    bool is_local;            /* The service has direct return, and this node has its address. */
-    bool allows_route;        /* traffic.allow has a part of the address' whole IPv4 route. */
-    bool closes_missed;       /* Ends offline targets' flows; see advertisement_closes_missed(). */
+    bool has_own_target; /* One of the targets is this node. */
+    bool is_local;       /* With direct return: this node has the listen address as a backend. */
+    bool allows_route;   /* traffic.allow overlaps the address' IPv4 route with bgp-routes. */
+    bool closes_missed;  /* Offline targets' flows are ended: advertisement_closes_missed(). */
     bool balances_after_move; /* The node has just given the address up, and still balances. */
-    bool is_over_flow_limit;  /* The tenant has more flows than it may (tenants/tenants.h). */
+    bool is_over_flow_limit;  /* The tenant has exceeded its quota of flows (tenants/tenants.h). */
 };
 #pragma GCC diagnostic pop
 
-/* All that a plan depends on. Only SERVICE is required. The plan keeps none of the arrays. */
+/* Everything that a plan depends on. Only SERVICE is required. The plan copies the arrays. */
 struct plan_inputs {
     const struct service *service;
-    int64_t version;                   /* Of the record. */
-    const uint8_t *conditions;         /* For each check. NULL: no check has a result. */
-    const struct port_choice *choices; /* For each port. */
-    const struct target_place *places; /* For each target. */
-    const char *parent;                /* Of the address' route. */
+    int64_t version;                   /* The version of the catalog's record. */
+    const uint8_t *conditions;         /* One for each check. NULL: no check has a result. */
+    const struct port_choice *choices; /* One for each port of the service, or NULL. */
+    const struct target_place *places; /* One for each target of the service, or NULL. */
+    const char *parent;                /* The interface of the address' route, or NULL. */
     struct node_facts node;
 };
 
 struct plan_port {
-    /* The targets that are in use. Usually these are either the backups or the others. */
+    /* The range of the port's targets that are *in use*: usually the backups, or all the others. */
     uint32_t first_in_use;
     uint32_t n_in_use;
     struct port_choice choice;
@@ -76,39 +76,39 @@ struct plan_target {
     bool is_diverted; /* The target is usable, but gets no new connections (diversion.h). */
 };
 
-/* What the plan does with the targets that have one check. */
+/* A summary of the targets that share one health check. */
 struct plan_check {
-    bool is_chosen;   /* One of the targets is a port's choice. */
-    bool is_diverted; /* One of the targets is diverted. */
+    bool is_chosen;   /* One of these targets is the choice of a port. */
+    bool is_diverted; /* One of these targets is diverted. */
 };
 
 struct plan {
     unsigned *n_references;
-    const struct service *service; /* The plan has a reference. */
+    const struct service *service; /* The plan holds a reference to the service. */
     int64_t version;
     struct node_facts node;
-    /* The interface on which the address is answered, padded with NULs. "": the subnet decides, also
-     * if nft couldn't list the name safely. */
+    /* The interface on which the node answers for the address, padded with NULs. "": the subnet
+     * selects the interface, or the name has characters that are unsafe in nft's output. */
     char parent[PLAN_PARENT_SIZE];
 
-    struct plan_port *ports;     /* By the index of a port. */
-    struct plan_target *targets; /* By the index of a target. */
-    struct plan_check *checks;   /* By the index of a check. */
-    uint8_t *conditions;         /* As for target_condition(). */
+    struct plan_port *ports;     /* Indexed like the service's ports. */
+    struct plan_target *targets; /* Indexed by target.index. */
+    struct plan_check *checks;   /* Indexed like the service's checks. */
+    uint8_t *conditions;         /* An enum target_condition for each check. */
 
-    /* plan_make() zeroes these two arrays, and shares_set_weights() may then fill them. An adapted
-     * weight of 1 to 1000 replaces that of the record. All targets of a port have one, or none has. */
+    /* plan_make() zeroes the next two arrays, and shares_set_weights() may fill them. An adapted
+     * weight (1 to 1000) replaces the record's. All targets of a port have one, or none has. */
     uint16_t *adapted_weights;
-    bool *is_long_lived; /* By the index of a port; see balance/shares.h. */
+    bool *is_long_lived; /* For each port: it is a long-lived port (balance/shares.h). */
 };
 
 enum plan_difference { PLAN_SAME, PLAN_OTHER_WEIGHTS, PLAN_OTHER };
 
-/* The results of these two have one reference. */
+/* Both functions return a new plan with one reference, for plan_unref(). */
 struct plan *plan_make(const struct plan_inputs *inputs);
 struct plan *plan_copy(const struct plan *plan);
 
-/* Both functions take NULL. The first one returns PLAN. */
+/* Both functions accept NULL. plan_ref() returns PLAN. */
 const struct plan *plan_ref(const struct plan *plan);
 void plan_unref(const struct plan *plan);
 
@@ -118,7 +118,7 @@ enum plan_difference plan_compare(const struct plan *before, const struct plan *
 /* Returns how many targets of PORT are in use and usable. */
 size_t plan_count_usable(const struct plan *plan, const struct service_port *port);
 
-/* Returns PORT with only the targets that are in use. */
+/* Returns a copy of PORT that has only the targets in use. */
 static inline struct service_port plan_port_in_use(const struct plan *plan,
                                                    const struct service_port *port)
 {
@@ -161,7 +161,7 @@ static inline bool plan_is_diverted(const struct plan *plan, const struct target
     return plan->targets[target->index].is_diverted;
 }
 
-/* True: TARGET gets new connections while it is in use. */
+/* True: TARGET is usable and not diverted, so it gets new connections while it is in use. */
 static inline bool plan_gets_clients(const struct plan *plan, const struct target *target)
 {
     return target_is_usable(plan->conditions, target) && !plan_is_diverted(plan, target);
