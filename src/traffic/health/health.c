@@ -10,22 +10,22 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* What update_condition() derives the condition from, and what the reports need. */
+/* The state of one target: the inputs of derive_condition(), and what the reports need. */
 struct health_target {
     struct probe_subscriber subscriber;
     int64_t since;
-    char *reason;             /* NULL: "", which most targets have. */
-    uint32_t n_diverted;      /* See health_count_diverted(). */
-    uint16_t refused_sources; /* A bit for each address of the source pool. */
+    char *reason;             /* Why the target is offline. NULL stands for "". */
+    uint32_t n_diverted;      /* Clients that have waited for the diverted target. */
+    uint16_t refused_sources; /* A bit for each failing address of the source pool. */
     uint8_t status;           /* An enum check_status. */
-    uint8_t stored;           /* The status in the store; see health_note_stored(). */
+    uint8_t stored;           /* The enum check_status in the store, as last noted. */
     uint8_t cause;            /* The enum probe_cause of REASON. */
-    uint8_t bar;              /* An enum probe_cause; see health_bar(). */
-    uint8_t verdict;  /* The enum target_condition by the quick probes; unknown while they pass. */
-    bool is_slow : 1; /* As the subscriber says. Before its first result, as it was until then. */
-    bool is_late : 1; /* As IS_SLOW. */
+    uint8_t bar;              /* The enum probe_cause that forces the target offline, if any. */
+    uint8_t verdict;  /* An enum target_condition from the quick probes; unknown while they pass. */
+    bool is_slow : 1; /* From the prober. The flag is inherited until the first result. */
+    bool is_late : 1; /* From the prober, and inherited like IS_SLOW. */
     bool was_quick : 1;  /* The stored health says that the target answers in time. */
-    bool is_paused : 1;  /* One of the target's backends isn't active. */
+    bool is_paused : 1;  /* A backend with this target is drained or off. */
     bool was_paused : 1; /* IS_PAUSED in the previous version of the record. */
 };
 
@@ -51,7 +51,7 @@ static enum target_condition derive_condition(const struct health *health, size_
                                             : CONDITION_UNKNOWN;
 }
 
-/* The only writer of a condition. It follows each change of what derive_condition() reads. */
+/* The only writer of a condition. Call it after each change of an input of derive_condition(). */
 static void update_condition(struct health *health, size_t index)
 {
     health->conditions[index] = (uint8_t)derive_condition(health, index);
@@ -79,7 +79,7 @@ static void set_reason(struct health_target *target, struct probe_reason reason)
     }
 }
 
-/* SAME is a check of BEFORE, or NULL. */
+/* Copies the state of the check SAME in BEFORE to the check at INDEX. SAME may be NULL. */
 static void inherit_check(struct health *health, size_t index, const struct health *before,
                           const struct service_check *same)
 {
@@ -100,8 +100,8 @@ static void inherit_check(struct health *health, size_t index, const struct heal
     }
 }
 
-/* A port that gets its first key of its own, or loses its last such key, has other checks than
- * before. The port's targets keep their state, as with any other change of a key. */
+/* A port's checks change their identity when the port gets its first per-port key, or loses its
+ * last. The port's targets still keep their state, as with any other change of a key. */
 static void inherit_by_ports(struct health *health, const struct health *before)
 {
     const struct service *service = health->service;
@@ -270,7 +270,7 @@ static void log_status(const struct health *health, size_t index, bool was_unkno
               LOG_INTEGER("port", check->first), LOG_TEXT(is_offline ? "reason" : NULL, reason));
 }
 
-/* The caller tells the owner. */
+/* The caller must call on_changed() afterwards. */
 static void set_status(struct health *health, struct health_target *target,
                        enum check_status status, struct probe_reason reason)
 {
@@ -448,13 +448,13 @@ void health_start_probes(struct health *health, struct prober *prober)
             .rechecks_status = health->trust == HEALTH_RECHECK_ALL ||
                                (health->trust == HEALTH_RECHECK_OFFLINE && is_offline),
             .was_quick = health->targets[i].was_quick,
-            /* Otherwise a new holder would let a dead host pass UDP by its silence. */
+            /* Silence passes a UDP check, so a new holder would take a dead host for online. */
             .expects_answer = is_offline && cause == CAUSE_DEAD_HOST,
             .on_change = on_probes_change,
         };
         prober_add(prober, subscriber, &service->checks[i], health->targets[i].status,
                    &service->settings[service->checks[i].settings]);
-        /* Its server may have been restarted, and `host enable --wait` waits for a new probe. */
+        /* An enabled backend may have restarted, and `host enable --wait` needs a new probe. */
         if (health->targets[i].was_paused && !health->targets[i].is_paused) {
             prober_repeat(subscriber);
         }
@@ -506,7 +506,7 @@ bool health_is_source_refused(const struct health *health, size_t check, size_t 
     return (health->targets[check].refused_sources & 1U << index) != 0;
 }
 
-/* Returns since when a target of PORT has been answering, or UINT64_MAX. Backups count, too. */
+/* Returns the earliest time since which any target of PORT has been answering, or UINT64_MAX. */
 static uint64_t find_answering_ms(const struct health *health, const struct service_port *port)
 {
     uint64_t since_ms = UINT64_MAX;
@@ -522,8 +522,8 @@ static uint64_t find_answering_ms(const struct health *health, const struct serv
     return since_ms;
 }
 
-/* If no target answers, the cause may be an overload, and the clients have no better place. After such
- * a time the targets return one by one, so the failures within it don't count. */
+/* While no target answers, the cause may be overload, and clients have no better target. Afterwards
+ * the targets return one by one. So only failures since another target began to answer count. */
 static void give_up_in_port(struct health *health, const struct service_port *port)
 {
     const uint64_t answering_ms = find_answering_ms(health, port);
@@ -555,7 +555,7 @@ void health_give_up_unresponsive(struct health *health)
     }
 }
 
-/* A target that is given up goes offline in a moment, so it needn't be reported as too slow first. */
+/* A target that the prober has given up is about to go offline, so it isn't reported as slow. */
 bool health_follow_plan(struct health *health, const struct plan *plan)
 {
     const struct service *service = health->service;
@@ -631,8 +631,8 @@ bool health_is_stored_as_drained(const struct catalog_record *record, size_t bac
     return false;
 }
 
-/* A backend gets no connection until its record changes, so what an earlier holder has found stays
- * true. */
+/* A drained backend gets no connection until the record changes, so an earlier holder's report
+ * stays true. */
 bool health_is_drained(const struct health *health, const struct catalog_record *record,
                        size_t backend, bool trusts_store)
 {

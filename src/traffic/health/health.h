@@ -1,5 +1,6 @@
-/* health.h - what this node knows of the targets and drained backends of one version of a record. A
- * node that doesn't probe knows what is stored. */
+/* health.h - the health of the targets, and the drained backends, for one version of a record. A
+ * node that doesn't probe copies the stored health. The functions run on the loop. A parameter
+ * CHECK is an index into the service's checks, and so stands for one target. */
 #ifndef LBSTATE_TRAFFIC_HEALTH_H
 #define LBSTATE_TRAFFIC_HEALTH_H
 
@@ -11,126 +12,126 @@
 #define HEALTH_SLOW_REASON "No answer within the default healthcheck.timeout"
 
 struct health {
-    /* Set by the owner. A condition, an outcome or a reason has changed. */
+    /* Set by the owner. ON_CHANGED is called when a condition, an outcome or a reason changes. */
     void *data;
     void (*on_changed)(void *data);
 
     /* Read-only. */
-    const struct service *service; /* HEALTH has a reference. */
+    const struct service *service; /* The health holds a reference to the service. */
     uint8_t *conditions;           /* The enum target_condition of each check. */
-    /* For each check: its target is slow and diverted, so operators see it as offline. */
+    /* For each check: the target is diverted as slow, so operators see it as offline. */
     bool *is_too_slow;
     int64_t version;
-    struct prober *prober; /* NULL: the node doesn't probe. */
-    /* The probes should have the listen address as their source, but the prober takes no more
-     * sources. */
+    struct prober *prober; /* NULL: this node doesn't probe the targets. */
+    /* The probes should have the listen address as their source, but the prober has reached its
+     * limit of source addresses. */
     bool lacks_listen_source;
 
     /* Private. */
     struct health_target *targets; /* One for each check. */
-    bool *is_drained;              /* One for each of the record's N_BACKENDS. */
-    bool *is_swept; /* As IS_DRAINED, for connection tracking, which lacks direct connections. */
+    bool *is_drained;              /* For each backend of the record: the drain has ended. */
+    bool *is_swept; /* For each backend: it has no conntrack flows. Direct return has others. */
     size_t n_backends;
-    /* Until the probes start. */
+    /* Whether the first probe overrides a known status, once the probes start. */
     enum { HEALTH_TRUSTED, HEALTH_RECHECK_OFFLINE, HEALTH_RECHECK_ALL } trust;
 };
 
-/* RECORD must have a service. The targets that BEFORE has, too,
- * keep their state; BEFORE may be NULL. */
+/* Returns the health for RECORD, which must have a service. Targets that are also in BEFORE keep
+ * their state; BEFORE may be NULL. The caller frees the result with health_free(). */
 struct health *health_new(const struct catalog_record *record, const struct health *before);
 
-/* Stops the probes. HEALTH may be NULL. */
+/* Stops the probes, and frees HEALTH, which may be NULL. */
 void health_free(struct health *health);
 
-/* Below, RECORD has the version that HEALTH was made of. */
+/* In the functions below, RECORD must have the version that HEALTH was made for. */
 
-/* Takes the stored state of the targets. */
+/* Replaces the state of the targets by the stored health of RECORD. HEALTH must not be probing. */
 void health_follow_store(struct health *health, const struct catalog_record *record);
 
-/* Only notes the stored statuses, for the next function. CHECK is an index of the service's checks. */
+/* health_note_stored() only remembers the stored statuses, for health_is_stored_offline(). */
 void health_note_stored(const struct health *health, const struct catalog_record *record);
 bool health_is_stored_offline(const struct health *health, size_t check);
 
-/* When the probes start, the first result decides for each offline target. */
+/* When the probes start, the first result sets the status of each offline target. */
 void health_recheck_offline(struct health *health);
 
-/* Probes at once each target whose last probe has failed. Does nothing unless HEALTH probes. */
+/* Probes at once each target whose last probe has failed. Does nothing unless HEALTH is probing. */
 void health_repeat_failed(struct health *health);
 
-/* Stops the probes. When they start again, the first result decides for each target. */
+/* Stops the probes. When they start again, the first result sets the status of each target. */
 void health_recheck_all(struct health *health);
 
-/* Returns a check that has STATUS here, but not in the store, or NULL. An online check counts only
- * if the store has it offline, because a report may leave out the targets that aren't offline. */
+/* Returns a check that has STATUS on this node but not in the store, or NULL. An online check
+ * counts only if it is stored as offline, because a report may omit the other targets. */
 const struct service_check *health_find_dissent(const struct health *health,
                                                 const struct catalog_record *record,
                                                 enum check_status status);
 
-/* The probes have the source of the service's traffic, or the node's for SOURCE_CLIENT. So this node
- * must answer for the address, except with direct return. */
+/* The probes use the same source address as the service's traffic, or the node's address for
+ * SOURCE_CLIENT. So this node must answer for the listen address, except with direct return. */
 void health_start_probes(struct health *health, struct prober *prober);
 void health_stop_probes(struct health *health);
 
-/* Returns what the regular probes or the store say, without the quick probes and the slowness. */
+/* Returns the status by the regular probes or the store, ignoring quick probes and slowness. */
 enum check_status health_get_status(const struct health *health, size_t check);
 
-/* CHECK is an index of the service's checks. The outcome is unknown unless HEALTH probes. */
+/* Returns the outcome of the target's last probe; PROBE_UNKNOWN unless HEALTH is probing. */
 enum probe_outcome health_get_outcome(const struct health *health, size_t check);
 
-/* HEALTH must probe, and owns the result. */
+/* Returns the target's subscription to the prober. HEALTH must be probing, and owns the result. */
 struct probe_subscriber *health_get_subscriber(const struct health *health, size_t check);
 
-/* True: HEALTH probes, and a target has no result yet. */
+/* True: HEALTH is probing, and some target has no result yet. */
 bool health_awaits_probes(const struct health *health);
 
-/* True: the target is offline, and only because of the listen address. */
+/* True: the target is offline only because it doesn't answer probes with the listen address. */
 bool health_lacks_way_back(const struct health *health, size_t check);
 
 /* True: the target is online, but answers late (probe_timing_is_late()). */
 bool health_is_late(const struct health *health, size_t check);
 
-/* Returns why the target is offline, until HEALTH changes. */
+/* Returns why the target is offline. The text is valid until HEALTH changes. */
 const char *health_get_reason(const struct health *health, size_t check);
 enum probe_cause health_get_cause(const struct health *health, size_t check);
 
-/* Returns when the target got its status, on the wall clock. */
+/* Returns when the target got its status, in seconds on the wall clock. */
 int64_t health_get_since_s(const struct health *health, size_t check);
 
-/* With CAUSE_ARP or CAUSE_LINK, the target is offline for that reason, whatever its probes say.
- * CAUSE_NONE lifts the bar. HEALTH must probe, and forgets the bar when the probes stop. */
+/* A BAR of CAUSE_ARP or CAUSE_LINK forces the target offline, whatever its probes say. CAUSE_NONE
+ * lifts the bar. HEALTH must be probing, and forgets the bar when the probes stop. */
 void health_bar(struct health *health, size_t check, enum probe_cause bar);
 
-/* Takes the verdict of the quick probes on a target (second_try.h). BLAMES_LISTEN: the target works
- * without the listen address. */
+/* Sets the VERDICT of the quick probes on a target (second_try.h). BLAMES_LISTEN: the target fails
+ * only probes with the listen address. */
 void health_set_verdict(struct health *health, size_t check, enum quick_probe_state verdict,
                         bool blames_listen);
 
-/* The same for whether the target fails only from the address with INDEX in the source pool. */
+/* Notes whether the target fails only the probes from the source pool's address with INDEX. */
 void health_set_source_refused(struct health *health, size_t check, size_t index, bool is_refused);
 bool health_is_source_refused(const struct health *health, size_t check, size_t index);
 
-/* An unresponsive target goes offline soon afterwards if it has failed a probe while another target of its
- * port was answering. To be called after ON_CHANGED. */
+/* Takes an unresponsive target offline early, if it has failed a probe while another target of its
+ * port was answering. Call this after each ON_CHANGED. */
 void health_give_up_unresponsive(struct health *health);
 
-/* Sets IS_TOO_SLOW by PLAN, which has the present conditions. True: that has changed. */
+/* Updates IS_TOO_SLOW from PLAN, which must have the current conditions. True: a flag changed. */
 bool health_follow_plan(struct health *health, const struct plan *plan);
 
-/* As prober_hurry_one() and prober_get_connect_ms(). HEALTH must probe. */
+/* Call prober_hurry_one() and prober_get_connect_ms() for a target. HEALTH must be probing. */
 void health_hurry(struct health *health, size_t check);
 uint32_t health_get_connect_ms(const struct health *health, size_t check);
 
-/* As prober_get_history(). It is all zeros unless HEALTH probes. */
+/* Returns prober_get_history() for a target, or all zeros unless HEALTH is probing. */
 struct probe_history health_get_history(const struct health *health, size_t check);
 
-/* Counts a client that has waited for the diverted target. It does nothing for SERVICE_NO_CHECK. */
+/* Counts a client that has waited for a diverted target. Does nothing for SERVICE_NO_CHECK. */
 void health_count_diverted(struct health *health, uint32_t check);
 uint32_t health_get_n_diverted(const struct health *health, size_t check);
 
 void health_set_drained(struct health *health, size_t backend);
 
-/* BACKEND isn't active. True: this node has found no connection of it; with NAT it sees only its own.
- * With TRUSTS_STORE, the finding of a holder counts, too. */
+/* True: this node has found no connection to the inactive BACKEND. With NAT a node sees only its
+ * own connections. With TRUSTS_STORE, the stored report of a holder counts, too. */
 bool health_is_drained(const struct health *health, const struct catalog_record *record,
                        size_t backend, bool trusts_store);
 

@@ -29,8 +29,8 @@ static bool is_closed(const struct plan *plan, const struct service_port *port,
     return true;
 }
 
-/* Port FIRST of SERVICE is CLOSED. An address has one finding of a topic, so that names the later
- * closed ports, too. */
+/* Reports that the port with the index FIRST is CLOSED. An address has only one finding of a topic,
+ * so the finding lists the later closed ports, too. */
 static void report_closed(struct findings *findings, const struct plan *plan, size_t first,
                           const struct closed_port *closed)
 {
@@ -50,15 +50,15 @@ static void report_closed(struct findings *findings, const struct plan *plan, si
                           protocol_of(port), port->first);
         }
     }
-    /* A count would change the finding with each further port. */
+    /* No number is given, because each further closed port would then change the finding. */
     buffer_append_string(&cause, n_others > OTHER_PORTS_MAX ? " and more" : "");
     snprintf(text.cause, sizeof text.cause, "%s", xalloc_string(&cause));
     buffer_close(&cause);
     findings_put(findings, OWNER_OPEN_PORTS, &text);
 }
 
-/* PORT has a usable target. True: only backups are usable, and PORT has another target
- * that isn't merely in another role. */
+/* True: only the backups of PORT are usable, and some other target is unusable for another reason
+ * than its role. PORT must have a usable target. */
 static bool has_fallen_back(const struct plan *plan, const struct service_port *port)
 {
     bool has_fault = false;
@@ -72,7 +72,7 @@ static bool has_fallen_back(const struct plan *plan, const struct service_port *
     return has_fault;
 }
 
-/* Returns a target that has the role of PORT beside the chosen one, or NULL. */
+/* Returns a target of PORT that passes the role check but isn't the chosen one, or NULL. */
 static const struct target *find_second_primary(const struct plan *plan,
                                                 const struct health *health,
                                                 const struct service_port *port)
@@ -96,7 +96,7 @@ static const struct target *find_second_primary(const struct plan *plan,
     return NULL;
 }
 
-/* False: no port of SERVICE has a second primary. */
+/* Sets the finding if two targets of a port claim to be the primary. False: no port has two. */
 static bool warn_of_primaries(struct findings *findings, const struct plan *plan,
                               const struct health *health)
 {
@@ -116,7 +116,8 @@ static bool warn_of_primaries(struct findings *findings, const struct plan *plan
     return false;
 }
 
-/* NULL: PORT has no single target of its own, or is about to leave it. */
+/* Returns the host of the port's chosen target. NULL: the target is missing or unusable, or PORT
+ * only continues a range. */
 static const struct ip *find_single_host(const struct plan *plan, const struct service_port *port)
 {
     const struct target *chosen = port->continues ? NULL : plan_choice(plan, port)->target;
@@ -124,7 +125,7 @@ static const struct ip *find_single_host(const struct plan *plan, const struct s
     return chosen != NULL && target_is_usable(plan->conditions, chosen) ? &chosen->address : NULL;
 }
 
-/* False: the single ports of SERVICE that belong together have one host. */
+/* Sets the finding if single ports that belong together lead to different hosts. False: none do. */
 static bool warn_of_hosts(struct findings *findings, const struct plan *plan)
 {
     const struct service_port *const end = plan->service->ports + plan->service->n_ports;

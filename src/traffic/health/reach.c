@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* After this time the leader knows what the other nodes have made of the stored health, or of a
- * fault that all nodes have. */
+/* A holder waits this long before it becomes unfit. By then the leader knows whether the other
+ * nodes reach the backends, or have the same fault. */
 #define NOTICE_US (FAILOVER_NOTICE_MS * UINT64_C(1000))
 
 /* How long a node stays unfit after its second loss of the address in a row. Each further loss
@@ -19,41 +19,41 @@
 
 #define NAME_SIZE 32
 
-/* What is known of the active targets of one port. Each pointer is the first such target. */
+/* Counts of the active targets of one port. Each address is the first target of its kind. */
 struct port_state {
     const struct service_port *port; /* NULL: the default target of a forward. */
     size_t n_active;
-    size_t n_cut;         /* The kernel has no working route. */
-    size_t n_down;        /* Offline here for another reason than the source. */
-    size_t n_holder_down; /* The same in the store, if another node is the holder. */
-    size_t n_stored_down; /* Offline in the store, and not online here. */
-    size_t n_stored_up;   /* Not offline in the store. */
-    size_t n_failing;     /* Cut, or down with a last probe of this holder that has failed. */
-    size_t n_answering;   /* With another role or an error. These count as down and failing, too. */
-    size_t n_usable;      /* Not offline. */
-    size_t n_passing;     /* Usable, with a last probe of this holder that has passed. */
-    size_t n_reached;     /* By the standby probe. */
+    size_t n_cut;         /* Targets to which the kernel has no working route. */
+    size_t n_down;        /* Targets that are offline here, not counting a missing way back. */
+    size_t n_holder_down; /* Like N_DOWN, but in the stored health of another holder. */
+    size_t n_stored_down; /* Targets that are offline in the store, and not online here. */
+    size_t n_stored_up;   /* Targets that aren't offline in the store. */
+    size_t n_failing;     /* Targets without a route, or offline with a failed last probe. */
+    size_t n_answering;   /* Targets with another role or an error reply; also in N_DOWN. */
+    size_t n_usable;      /* Targets that aren't offline. */
+    size_t n_passing;     /* Usable targets whose last probe from this node has passed. */
+    size_t n_reached;     /* Targets that pass the standby probe. */
     const struct ip *cut;
     enum way cut_way;
     const struct ip *without_way_back;
-    const char *reason;        /* Why WITHOUT_WAY_BACK is offline. */
-    const struct ip *unproven; /* On another link, and no probe has shown its way back. */
+    const char *reason;        /* Why the target WITHOUT_WAY_BACK is offline. */
+    const struct ip *unproven; /* A target on another link whose way back no probe has shown. */
 };
 
-/* The first port of each kind. N_ACTIVE is 0 if no port is of that kind. */
+/* The first port with each kind of fault. N_ACTIVE is 0 if no port has that fault. */
 struct summary {
-    struct port_state cut;  /* All its targets are cut, or a target that no check takes out is. */
-    struct port_state down; /* All its targets are down. */
-    struct port_state failing;     /* All its targets are failing. */
-    struct port_state stored_down; /* All its targets are down in the store. */
-    /* The port has a usable target, and the standby probe reaches none. */
+    struct port_state cut;     /* A port without a route to all targets, or to an unchecked one. */
+    struct port_state down;    /* A port whose targets are all down. */
+    struct port_state failing; /* A port whose targets are all failing. */
+    struct port_state stored_down; /* A port whose targets are all down in the store. */
+    /* A port that has a usable target, although the standby probe reaches none of its targets. */
     struct port_state missed;
     size_t n_down_ports;
-    bool has_way;            /* To some target. */
+    bool has_way;            /* The kernel has a working route to some target. */
     bool is_better;          /* The standby probe reaches a port that is down at the holder. */
     bool has_unpassed_port;  /* A checked port has no passing target. */
     bool has_unreached_port; /* The standby probe reaches no target of a checked port. */
-    bool has_hope; /* A port is down, but the holder's last probes of it haven't all failed. */
+    bool has_hope; /* A port is down, but some of its targets may pass their next probe. */
     struct port_state without_way_back;
     struct port_state unproven;
 };
@@ -71,8 +71,8 @@ static void add_way(struct port_state *state, const struct ip *target, enum way 
     }
 }
 
-/* Behind BGP each node probes. A node that isn't the holder must still see the holder's
- * failures. */
+/* Behind BGP each node probes for itself. A node that isn't the holder must still count the
+ * holder's failures, so the stored status is used, too. */
 static void add_checked(struct port_state *state, const struct reach *reach,
                         const struct health *health, const struct target *target, enum way way)
 {
@@ -114,7 +114,7 @@ static void note(struct port_state *first, const struct port_state *state, bool 
 
 static void add_port(struct summary *summary, const struct port_state *state, bool is_checked)
 {
-    /* If all targets answer with another role or an error, no node could reach a better one. */
+    /* If all targets answer with another role or an error, another node wouldn't do better. */
     bool has_fault = state->n_answering < state->n_active;
     bool is_down = has_fault && MAX(state->n_down, state->n_holder_down) == state->n_active;
 
@@ -238,7 +238,7 @@ static void say_setup(struct finding_text *finding, const struct port_state *sta
     }
 }
 
-/* True: the store has just learnt of this holder that a first or a further port is down. */
+/* True: a first or a further port is down, and the store already has this holder's report of it. */
 static bool has_stored_news(const struct reach *reach, const struct reach_facts *facts,
                             const struct summary *summary)
 {
@@ -251,7 +251,7 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
                          const struct summary *summary, struct finding_text *finding)
 {
     bool is_cut = summary->cut.n_active > 0;
-    /* Other nodes would seem better for a port that is about to come up here. */
+    /* Wait while a port may be about to come up here, or other nodes would wrongly seem better. */
     bool is_failing = summary->failing.n_active > 0 && !summary->has_hope;
     bool is_unfit;
 
@@ -262,21 +262,21 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
     } else if (is_cut ? reach->unfit_us == 0 : has_stored_news(reach, facts, summary)) {
         reach->unfit_us = facts->now_us + NOTICE_US;
         reach->n_down_ports = summary->n_down_ports;
-        /* The other nodes probe now. They must not be the first to see a recovery. */
+        /* The other nodes start probing now. The holder must see a recovery before they do. */
         health_repeat_failed(facts->health);
     }
     reach->n_down_ports = MIN(reach->n_down_ports, summary->n_down_ports);
     is_unfit = reach->unfit_us != 0 && facts->now_us >= reach->unfit_us;
     reach->is_waiting = reach->unfit_us != 0 && !is_unfit;
-    /* The leader may be moving the address already when a further port begins a new wait. */
+    /* HAS_FAILED stays during a wait for a further port: the leader may be moving the address. */
     reach->has_failed = !is_cut && (is_unfit || (reach->has_failed && reach->is_waiting));
     if (is_cut) {
         say_cut(finding, &summary->cut, is_unfit ? FINDING_UNFIT : FINDING_UNSERVED);
     } else if (is_unfit) {
         say_unreached(finding, &summary->failing);
     } else if (facts->stands_in && summary->stored_down.n_active > 0) {
-        /* Otherwise the leader would take this stand-in for better than a holder that has the same
-         * port down. */
+        /* Without a finding, the leader would prefer this stand-in to a holder with the same
+         * fault. */
         say_unreached(finding, &summary->stored_down);
     } else if (facts->health->service->source == SOURCE_LISTEN) {
         say_way_back(finding, summary);
@@ -285,7 +285,8 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
     }
 }
 
-/* Where a port is down, the node is fit if it would serve more ports than the holder, and no fewer. */
+/* Judges a node that isn't the holder. If a port is down at the holder, this node is fit only if it
+ * would serve that port, and all ports that the holder serves. */
 static void judge_other(struct reach *reach, const struct reach_facts *facts,
                         const struct summary *summary, struct finding_text *finding)
 {
@@ -341,8 +342,8 @@ static enum standby_occasion find_occasion(const struct reach *reach,
     return reach->were_ports_up && facts->is_confirmed ? STANDBY_REPORTED : STANDBY_STORED;
 }
 
-/* The earlier standby probe ends last, so that the prober keeps the targets that the new probe has,
- * too. */
+/* An outdated standby probe is freed last, so that the prober keeps the targets that the new probe
+ * has, too. */
 static void update_standby_probe(struct reach *reach, const struct reach_facts *facts,
                                  bool is_outdated, struct summary *summary)
 {
@@ -350,7 +351,7 @@ static void update_standby_probe(struct reach *reach, const struct reach_facts *
     enum standby_occasion occasion = find_occasion(reach, facts);
     struct standby_probe *before;
 
-    /* Passes from before a request may also be from before the failure. */
+    /* Start anew after a hand-over request or a failure: earlier passes may predate the fault. */
     if (occasion == STANDBY_ASKED ||
         (reach->standby_probe != NULL && !is_outdated &&
          !standby_probe_follow_store(reach->standby_probe, facts->health))) {
@@ -402,7 +403,7 @@ void reach_update(struct reach *reach, const struct reach_facts *facts, struct f
     reach->lacks_port = false;
     reach->reaches_all = reach->was_asked && !reach->is_cut && !summary.has_unreached_port;
     if (is_taken && summary.down.n_active > 0) {
-        health_recheck_offline(facts->health); /* The fault may have been the earlier holder's. */
+        health_recheck_offline(facts->health); /* The previous holder may have been at fault. */
     }
     (facts->is_held ? judge_holder : judge_other)(reach, facts, &summary, &finding);
     if (!needs_standby_probe(reach, facts, &summary)) {

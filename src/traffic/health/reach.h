@@ -1,5 +1,6 @@
-/* reach.h - whether this node reaches the backends of an address: the findings of the topic
- * `backends`. doc/development/traffic-protocol.md says why addresses don't move in circles. */
+/* reach.h - judges whether this node reaches the backends of an address, and sets the findings of
+ * the topic `backends`, which can move the address. Runs on the loop.
+ * doc/development/traffic-protocol.md explains why addresses don't move in circles. */
 #ifndef LBSTATE_TRAFFIC_REACH_H
 #define LBSTATE_TRAFFIC_REACH_H
 
@@ -9,59 +10,58 @@
 #include "traffic/health/standby_probe.h"
 #include "traffic/health/target_routes.h"
 
-/* Embedded in its owner, who zeroes it and sets the callback of SERVICE_ROUTES. The probes use that
- * callback, too: the finding may have changed. */
+/* Embedded in its owner, who zeroes it and sets the callback in SERVICE_ROUTES. The standby probe
+ * calls that callback, too. The owner should then call reach_update(). */
 struct reach {
     struct service_routes service_routes;
 
     struct ip
-        arp_backend; /* Set by the owner: a backend that takes the address on the link, or zero. */
+        arp_backend; /* Set by the owner: a backend that answers ARP for the address, or zero. */
 
     /* Read-only. */
-    bool is_waiting;      /* Time alone will change the finding. */
+    bool is_waiting;      /* The finding will change when a deadline passes. */
     bool is_cut;          /* The kernel has no working route to the backends of some port. */
-    bool is_cut_from_all; /* The same for each target. */
-    /* The node has the address, and reaches no backend of some port. Unlike the finding, this
-     * doesn't wait for the store. */
+    bool is_cut_from_all; /* The kernel has no working route to any target. */
+    /* The node has the address, and reaches no backend of some port. Unlike the finding, this flag
+     * doesn't wait until the health is stored. */
     bool lacks_port;
-    bool reaches_all; /* The node is asked for a hand-over, and reaches a backend of each port. */
-    /* The node's probes have made it unfit as the holder or cost it the address, and haven't passed
-     * since. */
+    bool reaches_all; /* The node was asked to take over, and reaches a backend of each port. */
+    /* Failed probes have made this node unfit or cost it the address, and haven't passed since. */
     bool has_failed;
 
     /* Private. */
     bool was_held;
     bool was_asked;
-    bool were_ports_up; /* At the last update, as are the two above. */
-    int64_t version;    /* Of the record that SERVICE_ROUTES and STANDBY_PROBE have. */
+    bool were_ports_up; /* This flag and the two above describe the last update. */
+    int64_t version;    /* The record's version in SERVICE_ROUTES and STANDBY_PROBE. */
     struct standby_probe *standby_probe;
-    uint64_t unfit_us;   /* From then on a closed port makes this holder unfit. 0: no port does. */
-    size_t n_down_ports; /* That UNFIT_US has waited for, and that are still down. */
-    /* Losses of the address by HAS_FAILED, since the node last served all ports. */
+    uint64_t unfit_us;   /* When a port that is down makes this holder unfit. 0: no port is down. */
+    size_t n_down_ports; /* The ports that were down when UNFIT_US was set, and still are. */
+    /* How often HAS_FAILED has cost the node the address since the node last served all ports. */
     unsigned n_losses;
-    uint64_t barred_us; /* Until then the node stays unfit after such a loss. */
+    uint64_t barred_us; /* After repeated losses, the node stays unfit until this time. */
 };
 
 struct reach_facts {
     const struct catalog_record *record;
-    struct health *health; /* Of RECORD's version. Borrowed until the next update. */
+    struct health *health; /* For the version of RECORD. Borrowed until the next update. */
     const struct plan *plan;
     const char *parent;
     bool is_held;
-    bool is_confirmed; /* RECORD is up to date. */
-    bool stands_in;    /* Only with IS_HELD. */
+    bool is_confirmed; /* The store confirms that RECORD is up to date. */
+    bool stands_in;    /* The node is a stand-in. Implies IS_HELD. */
     enum handover_state handover;
-    uint64_t now_us; /* Monotonic. */
+    uint64_t now_us; /* On the monotonic clock. */
 
     struct target_routes *target_routes;
     struct prober *prober;
 };
 
-/* Starts or stops the probes of a node that isn't the holder, and sets or clears its finding in FINDINGS.
- * FACTS is NULL while this node can't serve the address for another reason. */
+/* Sets or clears the finding of OWNER_REACH, and starts or stops the standby probe. FACTS is NULL
+ * while this node can't serve the address for another reason. */
 void reach_update(struct reach *reach, const struct reach_facts *facts, struct findings *findings);
 
-/* Stops all work. REACH may be updated again. */
+/* Stops the standby probe and the route lookups. reach_update() starts them again. */
 void reach_stop(struct reach *reach);
 
 #endif

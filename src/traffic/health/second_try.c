@@ -17,54 +17,55 @@
 #include <sys/param.h>
 
 #define TICK_MS 100
-#define REST_MS 500 /* After a verdict or a pass, before the target's next probe. */
+#define REST_MS 500 /* The pause before a target's next probe, after a verdict or a pass. */
 
-/* Each lane has its own limits, so that neither starves the other. */
-#define ASKED_STARTS_MAX  48 /* Probes in a tick. */
+/* Targets with and without a verdict have separate limits, so neither starves the other. */
+#define ASKED_STARTS_MAX  48 /* The most probes that start in one tick. */
 #define JUDGED_STARTS_MAX 16
 #define RUNNING_MAX       160
 
-/* An address has a quota of so many suspected targets, and so has a tenant. Further ones let those
- * of others go first, and leave them as many of the running probes. */
+/* The quota of suspected targets for each address or tenant. Targets beyond the quota are probed
+ * last, and leave this many of the running probes to other addresses. */
 #define SHARE 16
 
-/* After a verdict, up to so many other targets of the port are probed. A lone client's next SYN then
- * meets no further dead target, or gets its refusal if all targets are dead. */
+/* After a verdict, up to this many other targets of the port are probed. A lone client's next SYN
+ * then meets no further dead target, or gets a reset if all targets are dead. */
 #define SIBLINGS_MAX 8
 
-/* A control (probe_attempt.h) finds out whether a target fails only with the listen address. It would delay a
- * verdict, and it delays the next probe of a silent host. So only one of so many probes after a verdict has one,
- * unless the last control has blamed the listen address. */
+/* A control probe (probe_attempt.h) shows whether a target fails only with the listen address, but
+ * takes time. So it runs only after a verdict, and only with one in this many probes, unless the
+ * last control has blamed the listen address. */
 #define PROBES_PER_CONTROL 8
 
-/* A target that recovers between a probe and its control seems to fail in that way, too. */
+/* This many controls in a row must blame the listen address. A single one would also do so if the
+ * target recovered between the probe and its control. */
 #define BLAMING_CONTROLS 2
 
-/* Suspected targets that wait for their probes. */
+/* Suspected targets that wait for their probes, with the counts for the limits. */
 struct lane {
     struct queue waiting;
-    struct queue surplus; /* Those beyond the quota of their address, or from its source pool. */
-    unsigned n_started;   /* In this tick. */
+    struct queue surplus; /* Targets beyond the quota, and probes from a source pool. */
+    unsigned n_started;   /* The probes that have started in this tick. */
     unsigned n_running;
 };
 
 struct suspected_target {
     struct vip *vip;
-    struct suspected_target *next; /* Of the same VIP. */
+    struct suspected_target *next; /* The next suspected target of the same VIP. */
     struct service_check key;
-    size_t check;         /* The index of KEY in the service. */
-    uint16_t listen_port; /* At which clients wait, */
-    bool is_sibling;      /* for another target. */
-    struct ip source;     /* Of the source pool. All zeros: the usual source. */
+    size_t check;         /* The index of KEY in the service's checks. */
+    uint16_t listen_port; /* The port at which clients wait. */
+    bool is_sibling;      /* The clients wait for another target of that port. */
+    struct ip source;     /* An address of the source pool, or zeros for the usual source. */
     uint64_t tenant;
     bool is_surplus;
-    bool was_spared; /* See judge_target(). */
+    bool was_spared; /* The verdict was put off once, as the port's last; see judge_target(). */
 
-    unsigned n_judged_probes;    /* That have ended since the verdict. */
-    unsigned n_blaming_controls; /* In a row, up to BLAMING_CONTROLS. */
+    unsigned n_judged_probes;    /* The probes that have ended since the verdict. */
+    unsigned n_blaming_controls; /* Controls in a row that blame the listen address. */
 
     enum quick_probe_state state;
-    struct probe_once *probe; /* NULL: it is in one of the queues. */
+    struct probe_once *probe; /* The running probe. NULL: the target is in one of the queues. */
     struct queue link;
     uint64_t rested_ms;
 };
@@ -75,10 +76,10 @@ struct second_try {
     uv_timer_t timer;
     bool has_failed;
 
-    struct lane asked;           /* Without a verdict, */
-    struct lane judged;          /* and with one. */
-    struct queue resting;        /* In the order of RESTED_MS. */
-    struct usage_counts tenants; /* Their suspected targets. */
+    struct lane asked;           /* The targets without a verdict. */
+    struct lane judged;          /* The targets with a verdict. */
+    struct queue resting;        /* Targets between two probes, sorted by RESTED_MS. */
+    struct usage_counts tenants; /* The number of suspected targets of each tenant. */
 };
 
 static const struct ip usual_source = {.family = 0};
@@ -114,7 +115,7 @@ static void enqueue(struct suspected_target *suspected)
     queue_push(suspected->is_surplus ? &lane->surplus : &lane->waiting, &suspected->link);
 }
 
-/* Takes SUSPECTED out of its queue, or ends its probe. */
+/* Takes SUSPECTED out of its queue, or cancels its probe. */
 static void interrupt(struct suspected_target *suspected)
 {
     if (suspected->probe != NULL) {
@@ -170,7 +171,7 @@ static void drop(struct suspected_target *suspected)
     free(suspected);
 }
 
-/* False: VIP has no such checked port. */
+/* Finds the targets in use for a TCP LISTEN_PORT. False: VIP has no such checked port. */
 static bool find_port(const struct vip *vip, uint16_t listen_port, struct service_port *ret_in_use)
 {
     const struct service *service = vip->health->service;
@@ -325,8 +326,8 @@ static void judge_target(struct suspected_target *suspected, enum probe_outcome 
     const enum target_condition before = quick_probe_condition(suspected->state);
     const enum target_condition after = quick_probe_condition(next);
 
-    /* The verdict on a port's last target lets all refusals pass. But in a rolling restart, another
-     * target has come back since its last probe. So the others are probed anew first. */
+    /* A verdict on a port's last target lets all resets through to the clients. But in a rolling
+     * restart, another target may be back by now. So the other targets are probed again first. */
     if (before == CONDITION_UNKNOWN && after != CONDITION_UNKNOWN && !suspected->was_spared &&
         is_last(suspected)) {
         suspected->was_spared = true;
@@ -342,7 +343,7 @@ static void judge_target(struct suspected_target *suspected, enum probe_outcome 
     if (before == CONDITION_UNKNOWN && after != CONDITION_UNKNOWN) {
         suspect_siblings(suspected);
     } else if (condition_is_silent(before) && after == CONDITION_UNKNOWN) {
-        health_hurry(health, suspected->check); /* It may just have become slower than usual. */
+        health_hurry(health, suspected->check); /* The target may just have become slower. */
     }
     plan_probe(suspected);
 }
@@ -370,7 +371,7 @@ static void on_probed(void *data, enum probe_outcome outcome, struct probe_reaso
     start_waiting(second_try);
 }
 
-/* Of a range, only the checked port is known to be open. */
+/* In a range of ports, only the checked port is known to be open. */
 static uint16_t choose_port(const struct service *service, const struct service_check *check)
 {
     uint16_t checked = service->settings[check->settings].port;
@@ -413,7 +414,7 @@ static void start_probe(struct lane *lane, struct suspected_target *suspected)
     if (probe_once_start(health->prober, &options, &suspected->probe, &error) == ERROR_NONE) {
         lane->n_running++;
     } else {
-        /* The check's own probes log a lack of memory. */
+        /* The error is a lack of memory, which the regular probes log. */
         take_result(suspected, PROBE_UNKNOWN, CAUSE_NONE);
     }
 }
@@ -456,7 +457,7 @@ static void end_rests(struct second_try *second_try)
     }
 }
 
-/* A table may be missing for a moment, or for a reason that is reported elsewhere. */
+/* A missing table is no failure here: it is being replaced, or the reason is reported elsewhere. */
 static void read_waiting_targets(struct second_try *second_try)
 {
     struct error error;

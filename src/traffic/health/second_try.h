@@ -1,8 +1,10 @@
-/* second_try.h - probes at once the targets whose clients wait, and gives their checks a symptom until
- * a probe passes. diversion.h says what follows from that. A part of vips.h.
+/* second_try.h - sends *quick probes* to targets whose clients wait for a SYN-ACK. A target that
+ * fails them gets a *verdict*, which sets its condition until a probe passes. plan/diversion.h says
+ * what follows from the condition. A part of vips.h; it runs on the loop.
  *
- * If those clients have an address of a source pool, the target is also probed from there. A failure from
- * that address alone takes it out of use (source_probes.h), and the target keeps its clients.
+ * If the clients got their source from a source pool, the target is also probed from that address.
+ * If only that address fails, it goes out of use (source_probes.h), and the target keeps its
+ * clients.
  *
  * Clients' packets may be forged, so they only start probes, and the probes have a limited rate. */
 #ifndef LBSTATE_TRAFFIC_SECOND_TRY_H
@@ -10,27 +12,27 @@
 
 #include "base/error.h"
 
-/* Targets of one address that are probed at a time. Further ones are left to their checks. As many
- * are probed from its source pool. */
+/* The most targets of one address that get quick probes at a time; further targets have only their
+ * health checks. The probes from the source pool have a separate limit of the same size. */
 #define SECOND_TRY_SUSPECTS_MAX 256
 
 struct second_try;
 struct vip;
 struct vips;
 
-/* VIPS must have its prober. ERROR_IO. */
+/* VIPS must already have its prober. ERROR_IO: the netlink socket can't be opened. */
 MUST_CHECK int second_try_open(struct vips *vips, struct second_try **ret_second_try,
                                struct error *error);
 
-/* All VIPs must be forgotten. SECOND_TRY may be NULL. The loop must run afterwards, to free the
- * memory. */
+/* Call second_try_forget() for all VIPs first. SECOND_TRY may be NULL. The loop must run
+ * afterwards, to free the memory. */
 void second_try_close(struct second_try *second_try);
 
-/* To be called after each update of the health of VIP, which must have one. The verdicts on
- * targets outlive an edit of the record. They end when their target goes offline, or when the node stops its checks. */
+/* Call it after each update of the health of VIP, which must not be NULL. A verdict outlives an
+ * edit of the record, and ends when the target goes offline or the node stops probing. */
 void second_try_follow(struct vip *vip);
 
-/* To be called when VIP loses its health. */
+/* Ends the quick probes of VIP. Call it before the health of VIP is freed for good. */
 void second_try_forget(struct vip *vip);
 
 #endif

@@ -6,18 +6,18 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* A probe that passed after a repeated SYN might only have met the target's recovery. */
+/* Allows for no repeated SYN, which might pass only because the target has just recovered. */
 #define CONNECT_MS 1000
 
-/* A result that is shared with another address must be renewed before the next request. */
+/* Addresses may share a probe, whose result must be renewed before the next hand-over request. */
 #define ASKED_CONNECT_MS (FAILOVER_HANDOVER_GAP_MS * 4 / 5)
 
-/* The gap between the SYNs of a probe that the holder began before a recovery. */
+/* How late the holder may see a recovery: the gap between the SYNs of a probe that is running. */
 #define HOLDER_DELAY_MS 4000
 
 struct standby_target {
     struct probe_subscriber subscriber;
-    bool was_stored_offline; /* At the last standby_probe_follow_store(). */
+    bool was_stored_offline; /* As seen by the last standby_probe_follow_store(). */
 };
 
 struct standby_probe {
@@ -36,8 +36,8 @@ static void on_probes_change(struct probe_subscriber *subscriber, const char *re
     standby_probe->on_changed(standby_probe->data);
 }
 
-/* The holder withdraws its finding at its first probe that passes. A standby probe needs several
- * passes, which span more time. The holder may have stretched a default interval to its maximum. */
+/* The holder withdraws its finding at its first passed probe. A standby probe must be slower, so it
+ * needs several passes. The holder may have stretched a default interval to its maximum. */
 static struct check_settings settings_of(const struct service *service,
                                          const struct service_check *check, bool is_asked)
 {
@@ -49,7 +49,7 @@ static struct check_settings settings_of(const struct service *service,
     }
     settings.n_successes = 3 + (MIN(connect_ms, HOLDER_DELAY_MS) - 1) / settings.interval_ms;
     settings.n_failures = 1;
-    settings.prompt_ms = 0; /* It would shorten the gaps between the passes. */
+    settings.prompt_ms = 0; /* Prompt repeats would shorten the gaps between the passes. */
     settings.connect_ms = MIN(connect_ms, is_asked ? ASKED_CONNECT_MS : CONNECT_MS);
     return settings;
 }

@@ -1,5 +1,5 @@
 /* standby_probe.h - probes the targets of an address that another node holds, to learn whether this
- * node would do better. The probes have the node's own address, and change no rule. */
+ * node would do better. The probes come from the node's own address, and change no rule. */
 #ifndef LBSTATE_TRAFFIC_STANDBY_PROBE_H
 #define LBSTATE_TRAFFIC_STANDBY_PROBE_H
 
@@ -7,17 +7,17 @@
 
 struct standby_probe;
 
-/* Why the probes begin. If the holder probes again at the same time, the first result decides.
+/* Why the standby probe begins. If the holder probes at the same time, the first result counts.
  * Otherwise a target that may be offline must pass several times. */
 enum standby_occasion {
-    STANDBY_STORED,      /* The store has had the failures for a while. */
-    STANDBY_REPORTED,    /* The holder has just reported them, and probes again now. */
-    STANDBY_ASKED,       /* It has just asked for a hand-over, and probes again now. */
-    STANDBY_STILL_ASKED, /* It has asked for a while. Any target may be offline there. */
+    STANDBY_STORED,      /* The store has had the holder's failures for a while. */
+    STANDBY_REPORTED,    /* The holder has just reported failures, and probes again now. */
+    STANDBY_ASKED,       /* The holder has just asked for a hand-over, and probes again now. */
+    STANDBY_STILL_ASKED, /* The holder's request is older, so any target may be offline there. */
 };
 
-/* HEALTH has noted the stored statuses, and isn't kept. ON_CHANGED is called when a result of
- * standby_probe_reaches() changes. */
+/* Call health_note_stored() for HEALTH first; HEALTH isn't kept. ON_CHANGED is called when a result
+ * of standby_probe_reaches() changes. The caller frees the result with standby_probe_free(). */
 struct standby_probe *standby_probe_new(struct prober *prober, const struct health *health,
                                         enum standby_occasion occasion,
                                         void (*on_changed)(void *data), void *data);
@@ -25,12 +25,12 @@ struct standby_probe *standby_probe_new(struct prober *prober, const struct heal
 /* STANDBY_PROBE may be NULL. */
 void standby_probe_free(struct standby_probe *standby_probe);
 
-/* Call it after each change of the stored health. False: a target that has passed is newly offline in the
- * store. Those passes may be from before the failure, so the caller needs a new standby probe. */
+/* Call it after each change of the stored health. False: a target that has passed is newly offline
+ * in the store. The passes may predate the failure, so the caller needs a new standby probe. */
 bool standby_probe_follow_store(struct standby_probe *standby_probe, const struct health *health);
 
-/* True: the target of the service's check with the index CHECK passes its probes. The holder sees
- * the recovery of a target first, so a recovery doesn't move the address. */
+/* True: the target of the check with the index CHECK passes the standby probe. The holder sees a
+ * target's recovery earlier, so a recovery doesn't move the address. */
 bool standby_probe_reaches(const struct standby_probe *standby_probe, size_t check);
 
 #endif

@@ -2,12 +2,12 @@
 
 #include "traffic/plan/diversion.h"
 
-/* How much the condition of a target matters. */
+/* How much a target's condition affects clients, from least to most. */
 enum weight { WEIGHT_NONE, WEIGHT_SLOW, WEIGHT_DIVERTED, WEIGHT_DELAYING, WEIGHT_FAILING };
 
-/* A target that is listed as offline has no weight. Unless the checks can be trusted, a target may
- * serve clients that fails its probes; the traces name one that doesn't. IS_SPARED: repeated SYNs
- * avoid the port's silent targets. */
+/* A target that operators see as offline doesn't count. Without service_trusts_checks(), a target
+ * may fail its probes and still serve clients. IS_SPARED: repeated SYNs avoid the silent
+ * targets. */
 static enum weight weigh(const struct plan *plan, const bool *is_too_slow,
                          const struct target *target, bool is_spared)
 {

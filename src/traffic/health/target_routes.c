@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The lookups take about a twentieth of a CPU while they run. */
+/* With these limits, the lookups take about a twentieth of a CPU while they run. */
 #define START_DELAY_MS 50
 #define SLICE_LOOKUPS  128
 #define SLICE_PAUSE_MS 10
@@ -18,14 +18,14 @@
 
 #define MEMO_SIZE 256
 
-/* The kernel's route to one address. */
+/* A cached lookup of the kernel's route to one address. */
 struct memo {
-    struct ip address; /* Without a family: the entry is empty. */
-    uint32_t front;    /* The interface on which the packets arrive. 0: they are this node's own. */
-    struct ip next_hop; /* The address itself, or its gateway. */
-    enum way way;       /* Not WAY_OTHER_LINK. */
-    uint32_t interface; /* 0: unknown, or the route doesn't leave this node. */
-    bool is_checked;    /* The link was asked whether that interface is cut off. */
+    struct ip address;  /* The family is 0 in an empty entry. */
+    uint32_t front;     /* The packets' incoming interface. 0: they are this node's own. */
+    struct ip next_hop; /* ADDRESS itself, or the router that leads to it. */
+    enum way way;       /* Never WAY_OTHER_LINK, which depends on the service. */
+    uint32_t interface; /* The outgoing interface. 0: unknown, or the address is local. */
+    bool is_checked;    /* IS_CUT_OFF has the link's answer for INTERFACE. */
     bool is_cut_off;
     struct ip lent_source; /* See struct service_routes. */
 };
@@ -40,13 +40,13 @@ struct target_routes {
 
     struct queue due;
     struct queue done;
-    bool is_outdated; /* DONE is due again, once DUE is empty. */
+    bool is_outdated; /* The services in DONE need a new lookup, once DUE is empty. */
 
-    struct memo memos[MEMO_SIZE]; /* Many ports and services have the same targets. */
-    unsigned n_lookups;           /* In this slice. */
+    struct memo memos[MEMO_SIZE]; /* A cache: many ports and services have the same targets. */
+    unsigned n_lookups;           /* The lookups in the current run of the timer. */
 };
 
-/* Without a global address on an interface, interfaces_find_own() gives that of the loopback. */
+/* True: the interface of HOP has no global IPv6 address, so interfaces_find_own() returns ::1. */
 static bool is_unnumbered(const struct target_routes *target_routes, const struct hop *hop)
 {
     static const struct ip loopback = {6, {[15] = 1}};
@@ -91,7 +91,7 @@ static struct memo *look_up(struct target_routes *target_routes, const struct ip
     return memo;
 }
 
-/* 0: unknown. */
+/* Returns the index of the listen address' interface; 0: unknown. */
 static uint32_t find_listen_interface(struct target_routes *target_routes,
                                       const struct service_routes *service_routes)
 {
@@ -110,8 +110,8 @@ void target_routes_expect_gateway(struct target_routes *target_routes, int famil
     }
 }
 
-/* Health checks find a dead link by themselves, and need a route for the node's own packets. False:
- * out of memory. */
+/* For a target that IS_CHECKED, the route of the node's own packets counts, because the probes need
+ * it; the probes also find a dead link. False: out of memory. */
 static bool find_way(struct target_routes *target_routes, const struct service *service,
                      const struct ip *target, bool is_checked, uint32_t listen_interface,
                      uint8_t *ret_way)
@@ -169,7 +169,7 @@ static struct ip find_lent_source(struct target_routes *target_routes,
     return source;
 }
 
-/* True: it has changed. */
+/* Updates LENT_SOURCE of SERVICE_ROUTES. True: the source has changed. */
 static bool note_lent_source(struct target_routes *target_routes,
                              struct service_routes *service_routes)
 {
@@ -198,7 +198,7 @@ static uint64_t hash_odd_links(struct target_routes *target_routes, const struct
     return hash - FNV_START;
 }
 
-/* False: out of memory. */
+/* Looks up the ways to all targets of a service. False: out of memory. */
 static bool find_ways(struct target_routes *target_routes, struct service_routes *service_routes,
                       bool *ret_has_changed)
 {
@@ -228,8 +228,8 @@ static bool find_ways(struct target_routes *target_routes, struct service_routes
         has_memory &= find_way(target_routes, service, &service->default_target, false, interface,
                                &ways[n - 1]);
     }
-    target_routes_expect_gateway(target_routes, service->address.family,
-                                 interface); /* Last, so that it is kept. */
+    /* The gateway comes last, so that it stays among the link's expected neighbours. */
+    target_routes_expect_gateway(target_routes, service->address.family, interface);
     if (!has_memory) {
         free(ways);
         return false;
@@ -300,7 +300,7 @@ static void on_notified(uv_poll_t *poll, int status, int events)
 
     (void)events;
     if (status < 0) {
-        uv_poll_start(poll, UV_READABLE, on_notified); /* libuv stops after an overflow. */
+        uv_poll_start(poll, UV_READABLE, on_notified); /* libuv stops polling after an overflow. */
     }
     if (changes != 0) {
         target_routes_repeat(target_routes);
@@ -328,7 +328,7 @@ void target_routes_set(struct target_routes *target_routes, struct service_route
         want_slice(target_routes);
         return;
     }
-    /* Otherwise a finding would end for a moment, in which the leader might act. */
+    /* Look the ways up at once, or a finding would vanish briefly and the leader might act. */
     queue_push(&target_routes->done, &service_routes->link);
     if (!find_ways(target_routes, service_routes, &has_changed)) {
         xalloc_die();

@@ -1,6 +1,6 @@
-/* target_routes.h - what the kernel's routes say about the way to the targets of services. The
- * module follows the changes of routes and interfaces by itself. It looks up a few targets at a
- * time, so that nothing waits for the lookups. All functions and callbacks run on the loop. */
+/* target_routes.h - what the kernel's routing table says about the way to each target of a service.
+ * The module follows changes of routes and interfaces by itself. It looks up a few targets at a
+ * time, so that the loop isn't held up. All functions and callbacks run on the loop. */
 #ifndef LBSTATE_TRAFFIC_TARGET_ROUTES_H
 #define LBSTATE_TRAFFIC_TARGET_ROUTES_H
 
@@ -10,13 +10,13 @@
 #include <uv.h>
 
 enum way {
-    WAY_USUAL,      /* Through the interface of the listen address, to this node, or unknown. */
-    WAY_OTHER_LINK, /* Through another interface. */
+    WAY_USUAL,      /* Through the listen address' interface, or to this node, or unknown. */
+    WAY_OTHER_LINK, /* Through another interface than that of the listen address. */
     WAY_BROADCAST,
-    WAY_ROUTED, /* Only with direct return: through a gateway, or in no subnet of the node. */
+    WAY_ROUTED, /* Direct return only: the target is behind a router, or in no local subnet. */
     WAY_NO_ROUTE,
     WAY_NO_CARRIER,
-    WAY_CUT_OFF, /* Through another interface, whose link is dead. Only without health checks. */
+    WAY_CUT_OFF, /* Through another interface with a dead link. Only for unchecked targets. */
 };
 
 struct link;
@@ -24,25 +24,25 @@ struct mac;
 struct prober;
 struct target_routes;
 
-/* Embedded in its owner, who zeroes it. */
+/* The ways to the targets of one service. Embedded in its owner, who zeroes it. */
 struct service_routes {
     void *data;
-    /* The ways have changed. Must call no function of this header. */
+    /* Called when the results below change. The callback must call no function of this header. */
     void (*on_changed)(void *data);
 
-    /* Read-only. NULL: all are WAY_USUAL. Otherwise an enum way for each target, port by port, and
-     * then one for the default target. */
+    /* Read-only. An enum way for each target, port by port, and then one for the default target.
+     * NULL: all ways are WAY_USUAL. */
     uint8_t *ways;
-    char parent[ROUTE_PARENT_SIZE]; /* Read-only. */
+    char parent[ROUTE_PARENT_SIZE]; /* Read-only. The interface of the service's route. */
 
-    /* Read-only. 0: with direct return, each target on a link is in a subnet of that link's
-     * interface. Otherwise a hash of the other targets' interfaces, which only
-     * target_routes_find_link() tells. */
+    /* Read-only; for direct return. A hash of the targets that are on a link, but outside the
+     * subnets of its interface; 0: there are none. target_routes_find_link() finds their
+     * interfaces. */
     uint64_t odd_links;
 
-    /* Read-only. For IPv6 with the source node: the source of this node's own packets to a target behind
-     * an interface without a global address. Masquerading ignores the source that a route names, and
-     * would take that of any interface. The family 0: there is no such target. */
+    /* Read-only; for IPv6 with SOURCE_NODE. The source address that the route names for a target
+     * behind an interface without a global address. Masquerading would ignore that source, and take
+     * any interface's address. The family is 0 if there is no such target. */
     struct ip lent_source;
 
     /* Private. */
@@ -50,42 +50,41 @@ struct service_routes {
     struct queue link;
 };
 
-/* LINK and PROBER are borrowed. The link is told which machines should answer on it. The prober is
- * told when a rule or a setting has changed. ERROR_IO, ERROR_NO_MEMORY. */
+/* Borrows LINK and PROBER. The module tells LINK which neighbours should answer, and hurries PROBER
+ * when a routing rule or setting has changed. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int target_routes_open(uv_loop_t *loop, struct link *link, struct prober *prober,
                                   struct target_routes **ret_target_routes, struct error *error);
 
 /* All services must have been removed. The loop frees the memory. TARGET_ROUTES may be NULL. */
 void target_routes_close(struct target_routes *target_routes);
 
-/* Follows the routes of SERVICE, which is borrowed, instead of those of an earlier service. PARENT
- * is that of the service's route. If a way was unusual, the ways are those of SERVICE when this
- * returns. Otherwise they follow soon. The lent source is known at once, because a connection that
- * begins with another source never gets an answer. */
+/* Follows the routes of SERVICE, which is borrowed, in place of an earlier service. PARENT is the
+ * interface of the service's route. If an earlier way was unusual, the ways are looked up at once,
+ * and otherwise soon. LENT_SOURCE is always set at once: a wrong source would get no answer. */
 void target_routes_set(struct target_routes *target_routes, struct service_routes *service_routes,
                        const struct service *service, const char *parent);
 
-/* Tells the link that the default gateway of FAMILY should answer, if the gateway is behind the
- * interface with INDEX. target_routes_set() does so by itself. */
+/* Tells the link to expect answers from the default gateway of FAMILY, if the gateway is behind the
+ * interface with INDEX. Not needed for a service that was given to target_routes_set(). */
 void target_routes_expect_gateway(struct target_routes *target_routes, int family, uint32_t index);
 
-/* The link's interfaces or their faults have changed. */
+/* Schedules a new lookup of all ways. Call it when interfaces or their faults have changed. */
 void target_routes_repeat(struct target_routes *target_routes);
 
-/* Returns the index of the interface through which TARGET is reached without a gateway; 0: none. */
+/* Returns the index of the interface on which TARGET is reached without a router, or 0. */
 uint32_t target_routes_find_link(struct target_routes *target_routes, const struct ip *target);
 
-/* True: the route to an active target leaves through an interface on which nobody answers; see
- * segments_is_isolated(). False if SERVICE_ROUTES isn't set. */
+/* True: the route to an active target leaves through an interface on which no neighbour answers
+ * (segments_is_isolated()). False before target_routes_set(). */
 bool target_routes_cross_dead_link(struct target_routes *target_routes,
                                    const struct service_routes *service_routes);
 
-/* True: TARGET is on a link of this node, and has one of the N MACS. The kernel asks for a MAC
- * address that it doesn't know. */
+/* True: TARGET is on a link of this node, and has one of the N MACS. If the kernel doesn't know the
+ * target's MAC address, it begins to ask for it. */
 bool target_routes_has_mac(struct target_routes *target_routes, const struct ip *target,
                            const struct mac *macs, size_t n);
 
-/* Does nothing unless SERVICE_ROUTES was set. */
+/* Stops following the service's routes. Does nothing before target_routes_set(). */
 void target_routes_remove(struct service_routes *service_routes);
 
 #endif

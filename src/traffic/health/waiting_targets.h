@@ -1,13 +1,13 @@
-/* waiting_targets.h - the kernel's part of the second try: it notes the targets whose clients wait, and hides
- * their refusals. The clients then repeat their SYN.
+/* waiting_targets.h - reads the kernel's part of the second try. The rules note the targets whose
+ * clients wait, and hide their resets, so that the clients repeat their SYNs.
  *
- * A target that has just accepted a connection is *proven* for a tenth of a second. Its next
- * connections skip these rules and the traces, which that one has passed. Any other SYN makes its
- * target *waiting* until a connection is accepted. So a reading costs little while all is well.
- * A target may drop one address of a source pool, so it is proven or waiting for each of those apart.
+ * A target that has just accepted a connection is *proven* for 0.1 s, and its connections skip
+ * these rules and the traces meanwhile. Any other SYN makes its target *waiting* until a connection
+ * is accepted. So there is little to read while all is well. A target may drop one address of a
+ * source pool, so it is proven or waiting separately for each such address.
  *
- * The sets doubted_* have the waiting targets. They and the chains doubts_* keep their released names,
- * because a new lbtrafficd adopts the rules of an old one. */
+ * The sets doubted_* list the waiting targets. Those sets and the chains doubts_* keep their
+ * released names, because a new lbtrafficd adopts the rules of an old one. */
 #ifndef LBSTATE_TRAFFIC_WAITING_TARGETS_H
 #define LBSTATE_TRAFFIC_WAITING_TARGETS_H
 
@@ -20,26 +20,25 @@ struct mnl_socket;
 #define WAITING_TARGETS_MEMORY_MS 2000
 
 struct waiting_target {
-    struct ip
-        address; /* The listen address, or the one of its source pool that the clients have. */
+    struct ip address; /* The listen address, or the source pool's address that the clients got. */
     uint16_t port;
     bool is_direct;
-    uint32_t target_id; /* Under direct return; see direct_target_id(). Otherwise the next two. */
+    uint32_t target_id; /* direct_target_id() if IS_DIRECT; otherwise TARGET is set. */
     struct ip target;
     uint16_t target_port;
-    uint32_t waited_ms; /* Since the first client that wasn't accepted; at most 2 s. */
+    uint32_t waited_ms; /* The time since the first unanswered SYN; at most 2 s. */
 };
 
-/* Calls VISIT for each waiting target of the table inet, or of that for direct return. This waits for
- * no transaction, and takes some milliseconds at worst, so it may run on the loop. It has the errors
- * of nfnetlink.h. */
+/* Calls VISIT for each waiting target of NAT, or with IS_DIRECT of direct return. The call waits
+ * for no transaction, and takes a few milliseconds at worst, so it may run on the loop. It has the
+ * errors of nfnetlink.h. */
 MUST_CHECK int waiting_targets_read(struct mnl_socket *socket, bool is_direct,
                                     void (*visit)(void *data, const struct waiting_target *waiting),
                                     void *data, struct error *error);
 
-/* Appends a struct flow to OUT for each SYN of the last 5 s whose target wasn't proven. It has only the
- * protocol, the client and the destination, and may have got an answer since. This blocks, and has the
- * errors of nfnetlink.h. */
+/* Appends a struct flow to OUT for each SYN of the last 5 s whose target wasn't proven. A flow has
+ * only the protocol, the client and the destination, and may have been answered since. The call
+ * blocks, and has the errors of nfnetlink.h. */
 MUST_CHECK int waiting_targets_list_unanswered(struct buffer *out, struct error *error);
 
 #endif
