@@ -1,6 +1,6 @@
-/* The kernel scales a client's hash to the number of slots, so doubling that number splits each slot
- * into two neighbours. Targets therefore compete for a fixed number of cells, by rendezvous hashing,
- * and a cell has one or more slots. Chance leaves some targets with too many or too few. Only those
+/* The kernel scales a client's hash to the number of slots, so doubling that number splits each
+ * slot into two neighbours. Targets therefore compete for a fixed number of *cells*, by rendezvous
+ * hashing, and a cell has one or more slots. Only the targets that win too many or too few slots
  * then give up or take single slots. */
 #include "traffic/balance/affinity.h"
 
@@ -9,13 +9,13 @@
 
 #define CELLS 1024
 
-/* How far a share may be off, in percent. Less would move more clients needlessly. */
+/* How far a target's share may be off, in percent. A tighter limit would move more clients. */
 #define TOLERANCE 17
 
-/* The limits of a share are whole slots. With few, all targets would give up much at one step. */
+/* A share is counted in whole slots. With fewer slots, one step would move too many clients. */
 #define SLOTS_PER_TARGET 32
 
-/* One slot must be within the tolerance of the lightest target. */
+/* Enough slots that an error of one slot is within the tolerance of the lightest target. */
 #define SLOTS_OF_LIGHTEST 8
 
 #define NOBODY UINT32_MAX
@@ -37,7 +37,7 @@ struct table {
 
 enum candidates { ALL, NOT_FULL, USABLE };
 
-/* Nodes of different versions must agree on this hash. */
+/* Don't change this hash: nodes of different releases must agree on it. */
 static uint64_t mix(uint64_t x)
 {
     x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9U;
@@ -45,7 +45,7 @@ static uint64_t mix(uint64_t x)
     return x ^ (x >> 31);
 }
 
-/* Returns -log2(X / 2^32) in units of 2^-24. Integers give each machine the same result. */
+/* Returns -log2(X / 2^32) in units of 2^-24. With integers, all machines get the same result. */
 static uint32_t negative_log(uint32_t x)
 {
     unsigned n_zeros = (unsigned)__builtin_clz(x);
@@ -83,7 +83,8 @@ size_t affinity_count_slots(const struct service_port *port)
                SLOTS_OF_LIGHTEST * sum_weights(port) / lightest);
 }
 
-/* The target port is left out, so that ports agree. RANK tells apart the targets of one host. */
+/* The target port is left out, so that all ports choose the same host. RANK distinguishes several
+ * targets on one host. */
 static uint64_t hash_target(const struct target *target, uint64_t rank)
 {
     uint64_t hash = rank;
@@ -94,8 +95,8 @@ static uint64_t hash_target(const struct target *target, uint64_t rank)
     return hash;
 }
 
-/* A light target, whose share is below a slot, gets one. The least shares of the others leave room
- * for that. */
+/* Sets the least and the most slots of each target. A target whose share is below one slot gets one
+ * slot, and the other targets' lower limits leave room for that. */
 static void set_shares(struct table *table)
 {
     const struct target *targets = table->port->targets;
@@ -108,7 +109,7 @@ static void set_shares(struct table *table)
         n_left -= (uint64_t)targets[i].weight * table->n_slots < sum;
     }
     for (size_t i = 0; i < table->port->n_targets; i++) {
-        uint64_t low = targets[i].weight * n_left; /* Both are in slots, times SUM. */
+        uint64_t low = targets[i].weight * n_left; /* LOW and HIGH are slots, times SUM. */
         uint64_t high = (uint64_t)targets[i].weight * table->n_slots;
 
         rank =
@@ -127,13 +128,13 @@ static uint32_t cell_of(const struct table *table, uint32_t slot)
     return slot * CELLS / table->n_slots;
 }
 
-/* Each candidate draws an exponentially distributed number, and divides it by its weight. The lowest
- * wins. */
+/* Weighted rendezvous hashing: each candidate draws an exponentially distributed number, and
+ * divides it by its weight. The lowest result wins the cell. */
 static uint32_t find_winner(const struct table *table, uint32_t cell, enum candidates candidates)
 {
     uint32_t best = NOBODY;
     uint64_t best_draw = 1;
-    uint64_t best_weight = 0; /* It loses to every target. */
+    uint64_t best_weight = 0; /* With the weight 0, this start value loses to every target. */
 
     for (uint32_t i = 0; i < table->port->n_targets; i++) {
         const struct target *target = &table->port->targets[i];
@@ -142,7 +143,7 @@ static uint32_t find_winner(const struct table *table, uint32_t cell, enum candi
         uint64_t limit = best_draw * target->weight;
         uint32_t draw;
 
-        /* 1 - x is below the logarithm, which most losers therefore don't need. */
+        /* 1 - x is a lower bound of -log(x), so most losers are rejected without the logarithm. */
         if ((~x >> 8) * best_weight >= limit ||
             (candidates == NOT_FULL && share->n_slots == share->most) ||
             (candidates == USABLE && !spread_takes(table->spread, i))) {
@@ -173,7 +174,7 @@ static bool starts_cell(const struct table *table, uint32_t slot)
     return slot == 0 || cell_of(table, slot) != cell_of(table, slot - 1);
 }
 
-/* A slot whose winner has enough stays free. */
+/* Gives each slot to the winner of its cell. The slot stays free if the winner is at its limit. */
 static void give_to_winners(struct table *table)
 {
     uint32_t winner = 0;
@@ -189,8 +190,8 @@ static void give_to_winners(struct table *table)
     }
 }
 
-/* TARGET walks through the cells in an order of its own, and takes slots that are free or whose
- * owner can spare them. */
+/* Brings TARGET up to its least number of slots. The target walks through the cells in its own
+ * pseudo-random order, and takes slots that are free or that their owners can spare. */
 static void top_up(struct table *table, uint32_t target)
 {
     const struct share *share = &table->shares[target];
@@ -208,8 +209,8 @@ static void top_up(struct table *table, uint32_t target)
     }
 }
 
-/* These slots go by chance alone. Any regard for shares would let one failure move the clients that
- * an earlier one has moved. */
+/* Reassigns the slots of unusable targets by the hash alone. If shares counted here, a second
+ * failure could move the clients that the first failure has moved. */
 static void replace_unusable(struct table *table)
 {
     uint32_t winner = NOBODY;
@@ -230,7 +231,7 @@ static void replace_unusable(struct table *table)
 void affinity_fill(const struct spread *spread, uint32_t n_slots, uint32_t *out_targets)
 {
     const struct service_port *port = &spread->port;
-    struct table table; /* Not zeroed: few of its shares are used. */
+    struct table table; /* Not zeroed, because the array of shares is large and mostly unused. */
 
     assert(port->n_targets > 0 && port->n_targets <= n_slots && n_slots <= SLOTS_MAX);
     table.spread = spread;

@@ -8,7 +8,7 @@
 
 #define INTERVAL_SIZE 256
 
-/* The rest of an id's 24 bits is room for targets with equal hashes. */
+/* Hashes use only a part of an id's 24 bits. The rest is room for targets whose hashes collide. */
 #define N_HASHES ((1U << AFFINITY_GROUP_SHIFT) - SERVICE_TARGETS_MAX)
 
 uint32_t affinity_translation_size(const struct service_port *port, const struct target *target,
@@ -19,7 +19,7 @@ uint32_t affinity_translation_size(const struct service_port *port, const struct
     return is_interval && target->port == 0 ? INTERVAL_SIZE : 1;
 }
 
-/* Stops counting soon after the limit. */
+/* Returns how many translations PORT needs. Counting stops soon after AFFINITY_TRANSLATIONS_MAX. */
 static size_t count_translations(const struct service_port *port)
 {
     size_t n = 0;
@@ -50,12 +50,11 @@ static int compare_numbers(const void *left, const void *right)
     return (*a > *b) - (*a < *b);
 }
 
-/* PORT is the first of its GROUP. A target whose hash is taken gets the next free number. The entries
- * outlast the daemon, so a later release must give the same ids. False: out of memory. */
+/* Gives ids to the targets of PORT, the first port of GROUP; after a collision, the next free one.
+ * Entries outlast the daemon, so a later release must give the same ids. False: out of memory. */
 static bool assign_ids(const struct service_port *port, uint32_t group, struct affinity_target *out)
 {
-    uint64_t *order =
-        calloc(port->n_targets, sizeof *order); /* The hash, and below it the index. */
+    uint64_t *order = calloc(port->n_targets, sizeof *order); /* Each item is hash << 32 | index. */
     uint32_t next = 0;
 
     if (order == NULL) {
@@ -146,8 +145,9 @@ void affinity_groups_close(struct affinity_groups *groups)
     *groups = (struct affinity_groups){0};
 }
 
-/* A target that is slow, or has just fallen silent, may only pause. One that refuses has lost its server.
- * But another port's refusal says nothing about a range: FTP's sessions outlive their listener. */
+/* True: TARGET has lost its server, so its clients may move. A slow or briefly silent target may
+ * only be pausing. A refusal on another port says nothing of a range: FTP sessions outlive their
+ * listener. */
 static bool has_stopped(const struct plan *plan, const struct service_port *port,
                         const struct target *target)
 {
@@ -175,7 +175,8 @@ bool affinity_groups_keep_clients(const struct affinity_groups *groups, const st
         return false;
     }
     if (target->state == TARGET_DRAIN || has_error) {
-        /* New clients would otherwise come through another port, and the drain would never end. */
+        /* If the target is active in another port of the group, new clients would get entries
+         * there, and the drain would never end. */
         return !of_port[index].is_active;
     }
     return of_port[index].is_active || !plan->service->closes_offline;

@@ -11,13 +11,13 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The shares are enforced so often. */
+/* The longest time between two sweeps, which also enforce the quotas. */
 #define PERIOD_MAX_MS 10000U
 
-/* An entry is renewed in the second half of its time, which has two sweeps. */
+/* An entry is renewed in the second half of its timeout, so two sweeps fall into that half. */
 #define SWEEPS_PER_TIMEOUT 4
 
-/* A part of an array. */
+/* A slice of an array of entries. */
 struct entries {
     struct affinity_entry *all;
     size_t n;
@@ -30,20 +30,20 @@ struct address {
     struct affinity_groups groups;
     bool *busy_backends;
     bool is_skipped;
-    struct entries entries; /* These two are set by the decision. */
+    struct entries entries; /* affinity_sweep_decide() sets this slice and the next. */
     struct entries flows;
 };
 
-/* What the entries of one family take. */
+/* How full the affinity table of one family is. An *owner* is a tenant, or else an address. */
 struct usage {
     size_t n_entries;
-    size_t n_of_largest; /* Of the owner that has the most. */
+    size_t n_of_largest; /* The number of entries of the owner that has the most. */
     struct usage_counts by_owner;
 };
 
-/* A target that isn't active. */
+/* A target that isn't active, so its entries should end. */
 struct leaving {
-    uint32_t id; /* First, for compare_ids(). */
+    uint32_t id; /* Must be the first member, for compare_ids(). */
     bool has_entry;
 };
 
@@ -96,8 +96,8 @@ void affinity_sweep_add_address(struct affinity_sweep *sweep, const struct ip *a
     }
 }
 
-/* Returns the target at which FLOW keeps its client, or NULL. Flows of UDP overlap for as long as their
- * client works, so they would never let a drain end. */
+/* Returns the target to which FLOW binds its client, or NULL. UDP flows bind only to active
+ * targets: they overlap for as long as the client works, so a drain would never end. */
 static const struct affinity_target *find_target(const struct address *address,
                                                  const struct flow *flow)
 {
@@ -116,7 +116,7 @@ static const struct affinity_target *find_target(const struct address *address,
     return NULL;
 }
 
-/* A flow is noted as the entry that it needs. One that isn't assured may be forged, and adds none. */
+/* A flow is stored as the entry that it needs. An unassured flow may be forged, and adds none. */
 void affinity_sweep_add_flow(struct affinity_sweep *sweep, size_t number, const struct flow *flow)
 {
     const struct affinity_target *target =
@@ -222,7 +222,7 @@ static struct entries select_address(struct entries sorted, const struct address
     return (struct entries){high == low ? NULL : sorted.all + low, high - low};
 }
 
-/* Leaves AFFINITY_ADD to one flow of each client without an entry. */
+/* Marks the entries that have a flow. Of a client without an entry, one flow keeps AFFINITY_ADD. */
 static void match_flows(const struct address *address)
 {
     const struct entries entries = address->entries;
@@ -262,7 +262,7 @@ static void mark_busy(const struct address *address, const struct leaving *leavi
     }
 }
 
-/* False: out of memory. */
+/* Decides which entries of ADDRESS are deleted or renewed. False: out of memory. */
 static bool judge_entries(const struct address *address)
 {
     const uint32_t timeout_ms = get_timeout_ms(address->plan);
@@ -287,7 +287,7 @@ static bool judge_entries(const struct address *address)
         }
         if (address->plan == NULL || (found != NULL && !entry->has_flow)) {
             entry->action = AFFINITY_DELETE;
-        } else if (entry->left_ms > timeout_ms || /* The timeout was lowered. */
+        } else if (entry->left_ms > timeout_ms || /* The record's timeout was lowered. */
                    (entry->has_flow && entry->left_ms < timeout_ms / 2)) {
             entry->action = AFFINITY_RENEW;
             entry->left_ms = timeout_ms;
@@ -305,7 +305,7 @@ static uint64_t get_owner(const struct address *address)
     return address->plan->service->tenant != 0 ? address->plan->service->tenant : address->key;
 }
 
-/* The owner has filled the table between two sweeps. Its newest entries are those beyond its share. */
+/* For an owner that has filled the table between sweeps: its newest entries exceed the quota. */
 static void delete_newest_half(struct entries entries)
 {
     if (entries.n > 0) {
@@ -316,7 +316,7 @@ static void delete_newest_half(struct entries entries)
     }
 }
 
-/* Appends the missing entries that fit the share of ADDRESS to ADDED. */
+/* Enforces the quota of ADDRESS, and appends the missing entries that fit the quota to ADDED. */
 static void apply_share(struct affinity_sweep *sweep, const struct address *address,
                         struct usage *usage, struct buffer *added)
 {

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A transaction holds up changes of the rules, and fails as a whole. */
+/* The entries in one transaction, which holds up changes of the rules, and fails as a whole. */
 #define PART_ENTRIES 512
 
 struct writer {

@@ -1,16 +1,16 @@
-/* affinity_table.h - reads and changes the kernel's affinity table (affinity_rules.h). The functions block,
- * may run on any thread, and have the errors of nfnetlink.h. */
+/* affinity_table.h - reads and changes the kernel's affinity table (affinity_rules.h). The
+ * functions block, may run on any thread, and have the errors of nfnetlink.h. */
 #ifndef LBSTATE_TRAFFIC_AFFINITY_TABLE_H
 #define LBSTATE_TRAFFIC_AFFINITY_TABLE_H
 
 #include "traffic/balance/affinity_sweep.h"
 #include "traffic/kernel/loader.h"
 
-/* Adds the entries to SWEEP. A table that doesn't exist is empty. */
+/* Adds the kernel's entries to SWEEP. A table that doesn't exist counts as empty. */
 MUST_CHECK int affinity_table_read(struct affinity_sweep *sweep, struct error *error);
 
-/* Does what SWEEP has decided. If packets have changed an entry since the reading, some changes are left to
- * the next sweep, without an error. */
+/* Carries out the decisions of SWEEP. If packets have changed an entry since the reading, some
+ * changes are left to the next sweep, without an error. */
 MUST_CHECK int affinity_table_write(const struct affinity_sweep *sweep, struct loader *loader,
                                     struct error *error);
 

@@ -2,42 +2,44 @@
 
 #include <math.h>
 
-/* Each target keeps this part of the share that its weight asks for, so that its recovery shows. */
+/* Each target keeps at least this fraction of its share by weight, so that its recovery shows. */
 #define LEAST_PART 0.02
 
-/* The horizon has the arrivals of so many periods, within these multiples of the open connections. */
+/* The horizon is the number of new connections in HORIZON_PERIODS, but is kept between these two
+ * multiples of the open connections. */
 #define HORIZON_PERIODS  1.5
 #define HORIZON_OPEN_MIN 0.1
 #define HORIZON_OPEN_MAX 4.0
 
-/* Added to the upper bound for each target. A rare reading of a few short connections is mostly chance. */
+/* Raises the horizon's upper bound per target: a count of few short connections is mostly noise. */
 #define HORIZON_MAX_PER_TARGET 250.0
 
-/* So many connections of a target come and go by chance. */
+/* The number of a target's connections that come and go by chance. */
 #define NOISE 2.0
 
-/* The base shares follow while the open connections are replaced so many times. One reading moves them
- * by at most LEARNING_MAX of the way. */
+/* The base shares adapt in the time in which the open connections are replaced this many times. One
+ * reading moves a base share by at most the fraction LEARNING_MAX of its error. */
 #define LEARNING_TURNOVERS 12.0
 #define LEARNING_MAX       0.5
 
-/* A target is empty if it has at most this part of the open connections that its weight asks for. It may be
- * failing its clients if it stays so during this many new ones. */
+/* A target is *empty* if it has at most EMPTY_PART of the open connections that its weight asks
+ * for. If it stays empty through EMPTY_ARRIVALS new connections, it may be failing clients. */
 #define EMPTY_PART     0.01
 #define EMPTY_ARRIVALS 10
 
-/* A port with so many open connections is long-lived until it gets so many new ones between two readings. */
+/* A port is long-lived if it has at least LONG_LIVED_MIN open connections, and gets fewer than
+ * BURST_ARRIVALS new ones between two readings. */
 #define LONG_LIVED_MIN 20
 #define BURST_ARRIVALS 3
 
-/* A long-lived port needs a reading when this part of it has opened or closed. Less would hardly change its shares. */
+/* A long-lived port needs a reading when this fraction of its connections has opened or closed. */
 #define BURST_PART 0.05
 
-/* The time constants with which arrivals are forgotten. */
+/* The time constants with which the rate of new connections and the largest burst decay. */
 #define RATE_MEMORY_MS  1000.0
 #define BURST_MEMORY_MS 120000.0
 
-/* What has happened at the targets of a port between two readings. */
+/* The connections of all targets of a port between two readings. */
 struct turnover {
     double n_targets;
     double n_open_before;
@@ -45,7 +47,7 @@ struct turnover {
     double n_opened;
 };
 
-/* Only connections that are replaced tell how fast a target is. While a connection pool fills, the base shares stay. */
+/* Only replaced connections show how fast a target is. While the total grows, base shares stay. */
 static void learn_speeds(struct port_shares *state, const struct turnover *seen)
 {
     const double n_replaced = seen->n_opened - fmax(seen->n_open - seen->n_open_before, 0);
@@ -61,7 +63,7 @@ static void learn_speeds(struct port_shares *state, const struct turnover *seen)
     }
 }
 
-/* A burst counts only up to the connections that it has met, whose differences it could magnify. */
+/* A burst counts only up to the connections already open, whose imbalance it could magnify. */
 static void learn_arrivals(struct port_load *load, const struct turnover *seen, double elapsed_ms)
 {
     const double rate = seen->n_opened / elapsed_ms;
@@ -79,7 +81,7 @@ static void follow_long_lived(struct port_load *load, const struct turnover *see
 
     load->n_missing = fmax(load->n_missing - n_gained, 0);
     load->is_long_lived = seen->n_open >= LONG_LIVED_MIN && seen->n_opened < BURST_ARRIVALS;
-    /* A short connection causes two events. */
+    /* A short connection causes two events: it opens and closes. */
     load->n_events_left = fmax(BURST_PART * seen->n_open, 2 * BURST_ARRIVALS);
 }
 
@@ -114,7 +116,7 @@ void least_connections_observe(struct port_shares *state, uint64_t time_ms, uint
             target->n_while_empty = 0;
         }
     }
-    /* One reading doesn't tell the arrivals, without which a correction could be far too large. */
+    /* The arrival rate takes two readings. Without it, a correction could be far too large. */
     if (load->has_reading && time_ms > load->read_ms && seen.n_targets > 0) {
         learn_speeds(state, &seen);
         learn_arrivals(load, &seen, (double)(time_ms - load->read_ms));
@@ -127,9 +129,10 @@ void least_connections_observe(struct port_shares *state, uint64_t time_ms, uint
     load->period_ms = period_ms;
 }
 
-/* Connections that are much shorter than the period don't add up, so the horizon has an upper bound. The
- * lower one keeps a small difference from sending a whole burst to one target. A connection pool that
- * replaces its connections stops when it is full, whatever its rate. */
+/* The upper bound exists because connections much shorter than the period don't add up. The lower
+ * bound keeps a small imbalance from sending a whole burst to one target. A client's connection
+ * pool replaces only the connections that it has lost, so N_MISSING limits the expected
+ * arrivals. */
 static double get_horizon(const struct port_load *load, double n_open, double n_targets)
 {
     const double n_by_rate =
@@ -141,8 +144,8 @@ static double get_horizon(const struct port_load *load, double n_open, double n_
                         HORIZON_OPEN_MAX * n_open + HORIZON_MAX_PER_TARGET * n_targets);
 }
 
-/* A server that refuses its clients, or closes at once, never catches up. Returns the only such target among
- * three or more, or NULL. Of two, the other one may as well be hanging. */
+/* A server that refuses its clients or closes at once always looks empty. Returns the only such
+ * target among three or more, or NULL. With two targets, the other one might be hanging instead. */
 static struct target_share *find_outlier(const struct port_shares *state)
 {
     struct target_share *outlier = NULL;
@@ -162,7 +165,7 @@ static struct target_share *find_outlier(const struct port_shares *state)
     return n_others >= 2 ? outlier : NULL;
 }
 
-/* An outlier is left out of the comparison. For its weight, it gets as much as the best other target. */
+/* An outlier is left out of the comparison, and gets the best other target's share per weight. */
 static void correct_shares(struct port_shares *state)
 {
     struct target_share *const end = state->targets + state->n_targets;

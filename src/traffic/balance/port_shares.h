@@ -1,4 +1,4 @@
-/* port_shares.h - what shares.c keeps of one port, and passes to the port's balancing method. */
+/* port_shares.h - the state that shares.c keeps for a port, and passes to its balancing method. */
 #ifndef LBSTATE_TRAFFIC_PORT_SHARES_H
 #define LBSTATE_TRAFFIC_PORT_SHARES_H
 
@@ -6,40 +6,41 @@
 
 enum phase {
     PHASE_FULL,   /* The target has its whole weight. */
-    PHASE_OUT,    /* It is down or new. A slow start begins when it gets clients. */
-    PHASE_RISING, /* Its slow start runs. */
+    PHASE_OUT,    /* The target is down or new. Its slow start begins when it gets clients. */
+    PHASE_RISING, /* The target is in its slow start. */
 };
 
 struct target_share {
-    struct ip address; /* These three find the target in the next version of the service. */
+    struct ip address; /* ADDRESS, PORT and IS_BACKUP identify the target across edits. */
     uint16_t port;
     bool is_backup;
     enum phase phase;
-    uint64_t start_ms;            /* Of PHASE_RISING. */
-    struct target_count count;    /* At the last reading. */
-    struct target_count previous; /* At the reading before that. */
-    double speed;                 /* Its base share, divided by FAIR. */
-    double n_while_empty; /* Its new connections since a reading at which it wasn't empty. */
+    uint64_t start_ms;            /* When PHASE_RISING began. */
+    struct target_count count;    /* The connections at the last reading. */
+    struct target_count previous; /* The connections at the reading before the last. */
+    double speed;                 /* The base share (least_connections.h), divided by FAIR. */
+    double n_while_empty; /* New connections since the last reading at which it wasn't empty. */
 
-    /* The results of shares_set_weights(). Each adds up to 1, and is 0 for a target without new clients. */
-    double fair; /* By the weights and the slow starts. */
+    /* The results of shares_set_weights(). Each sums to 1 over the port, and is 0 for a target that
+     * gets no new clients. */
+    double fair; /* The share by weights and slow starts alone. */
     double share;
 };
 
 struct port_load {
     bool has_reading;
-    bool is_corrected; /* It has had open connections. */
+    bool is_corrected; /* The port has had open connections, so its shares are corrected. */
     bool is_long_lived;
     uint64_t read_ms;
     uint64_t period_ms;
     double arrivals_per_ms;
-    double burst;     /* The most arrivals between two recent readings. */
-    double n_missing; /* The connections that a long-lived port has lost, and not replaced yet. */
-    double n_events_left; /* Until it needs a reading. */
+    double burst;         /* The most new connections between two recent readings. */
+    double n_missing;     /* Connections that a long-lived port has lost and not yet regained. */
+    double n_events_left; /* Opened or closed connections until the next reading is due. */
 };
 
 struct port_shares {
-    uint32_t key; /* Its protocol and first port, in the order of the service's ports. */
+    uint32_t key; /* The protocol and the first port. Keys ascend like the service's ports. */
     struct port_load load;
     struct target_share *targets;
     size_t n_targets;

@@ -5,10 +5,10 @@
 #define READING_REST_FACTOR 19
 #define LOAD_REST_FACTOR    30
 
-/* The CPU time for making and comparing the elements of a slot, and for replacing some of them. */
+/* The CPU time to make and compare the elements of one slot, and to replace some of them. */
 #define SLOT_COST_US 2
 
-/* A reading comes at most so much too early. The next one makes up for that. */
+/* A burst may advance a reading by at most this time. The next reading is later by as much. */
 #define EARLY_MAX_MS 500
 
 static uint64_t get_busy_ms(const struct share_schedule *schedule, uint64_t now_ms)
@@ -43,7 +43,7 @@ uint64_t share_schedule_end_round(struct share_schedule *schedule, size_t n_slot
     return get_rest_ms(schedule, now_ms);
 }
 
-/* A burst may interrupt a pause, which then begins anew. Bursts can't put it off for long. */
+/* A burst may interrupt a pause, which then begins anew. Bursts delay a pause by a bounded time. */
 bool share_schedule_allows_burst(const struct share_schedule *schedule, uint64_t now_ms)
 {
     return schedule->load_rest_ms <= SHARE_PERIOD_MS &&

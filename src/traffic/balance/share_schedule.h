@@ -1,10 +1,10 @@
-/* share_schedule.h - when the connections are read, and when the weights change. Pure functions.
+/* share_schedule.h - when the open connections are read, and when the adapted weights change. Pure
+ * functions. Times are monotonic.
  *
- * A round may read the connections, and then loads the changed weights. Readings take at most a twentieth of
- * a core, and loads about a thirtieth.
- *
- * A connection pool can replace its connections between two rounds. So a *burst* of opened or closed connections
- * begins the next round early. Times are monotonic. */
+ * A *round* may read the connections, and then loads the changed weights into the kernel. Readings
+ * take at most a twentieth of a core, and loads about a thirtieth. A client's connection pool can
+ * reconnect between two rounds, so a *burst* of opened or closed connections starts a round
+ * early. */
 #ifndef LBSTATE_TRAFFIC_SHARE_SCHEDULE_H
 #define LBSTATE_TRAFFIC_SHARE_SCHEDULE_H
 
@@ -14,27 +14,26 @@
 
 #define SHARE_PERIOD_MS 250 /* The shortest time between two rounds, without a burst. */
 
-/* nft and iptables begin to read the rules anew after each change of any table. So the changes pause after
+/* nft and iptables restart a listing after each change of any table. So the changes pause after
  * SHARE_BUSY_MS, or a long listing would never end. */
 #define SHARE_BUSY_MS  30000
 #define SHARE_PAUSE_MS 3000
 
-/* Zeroed at first. */
+/* The owner zeroes the struct at first. */
 struct share_schedule {
-    uint64_t
-        next_reading_ms; /* Read-only. An earlier round has no reading, unless a burst begins it. */
+    uint64_t next_reading_ms; /* Read-only. Before this time, only a burst causes a reading. */
 
     /* Private. */
-    uint64_t load_rest_ms;  /* For the last round's load. */
-    uint64_t busy_since_ms; /* The first change after a pause, */
-    uint64_t idle_from_ms;  /* and when the time since the last change will count as one. */
+    uint64_t load_rest_ms;  /* The rest that makes up for the CPU time of the last load. */
+    uint64_t busy_since_ms; /* When the first change after a pause was made. */
+    uint64_t idle_from_ms;  /* From this time on, the gap since the last change is a pause. */
 };
 
-/* A reading has taken COST_MS of CPU time. Returns the expected time until the next one, in ms. */
+/* Notes that a reading took COST_MS of CPU time. Returns the expected ms until the next reading. */
 uint64_t share_schedule_note_reading(struct share_schedule *schedule, uint64_t cost_ms,
                                      uint64_t now_ms);
 
-/* A round has changed services that have N_SLOTS in all. Returns the time until the next one, in ms. */
+/* Notes that a round has changed services with N_SLOTS in all. Returns the ms until the next. */
 uint64_t share_schedule_end_round(struct share_schedule *schedule, size_t n_slots, uint64_t now_ms);
 
 /* Call it after share_schedule_end_round(). True: a burst may begin the next round. */

@@ -45,7 +45,7 @@ static void await_burst(struct share_watch *watch, bool awaits)
     }
 }
 
-/* READING may be NULL. */
+/* Updates the weights, and schedules the next round. READING is NULL if this round has none. */
 static void end_round(struct share_watch *watch, const struct shares_reading *reading)
 {
     const uint64_t now_ms = clock_monotonic_us() / 1000;
@@ -69,7 +69,7 @@ static void end_round(struct share_watch *watch, const struct shares_reading *re
     await_burst(watch, share_schedule_allows_burst(&watch->schedule, loop_ms));
 }
 
-/* The counters log a failure. The weights then stay until a reading succeeds. */
+/* The counters log a FAILURE themselves. The corrections then stay until a reading succeeds. */
 static void on_counts(void *data, const struct counts *counts, const char *failure)
 {
     struct share_watch *watch = data;
@@ -86,7 +86,7 @@ static void on_counts(void *data, const struct counts *counts, const char *failu
     end_round(watch, failure == NULL ? &reading : NULL);
 }
 
-/* False: no address needs a reading. */
+/* Limits the next reading to the addresses that need it. False: there are none. */
 static bool choose_scope(struct share_watch *watch)
 {
     const struct queue *adapted = &watch->vips->adapted;
@@ -125,7 +125,7 @@ static void open_listener(struct share_watch *watch)
     watch->has_listened = true;
 }
 
-/* The reading may miss what happens meanwhile. Those events wait in the socket, and count for the next one. */
+/* A reading may miss concurrent changes. Their events wait in the socket for the next reading. */
 static void begin_reading(struct share_watch *watch)
 {
     if (!watch->has_listened) {
@@ -161,7 +161,7 @@ static void on_events(uv_poll_t *poll, int status, int events)
     if (watch->has_burst && choose_scope(watch)) {
         begin_reading(watch);
     } else if (status < 0) {
-        await_burst(watch, true); /* libuv stops the handle after an overflow. */
+        await_burst(watch, true); /* libuv stops polling after an overflow. */
     }
 }
 
@@ -185,7 +185,7 @@ void share_watch_start(struct share_watch *watch, uv_loop_t *loop, struct vips *
     counters_init(&watch->counters, loop);
     watch->counters.scope = &watch->scope;
     watch->counters.skips_half_closed =
-        true; /* A connection pool may notice that only at the next use. */
+        true; /* A connection pool may notice a server's close only at the next use. */
     uv_timer_init(loop, &watch->timer);
     watch->timer.data = watch;
 }

@@ -11,8 +11,8 @@
 
 #define ADAPTED_WEIGHT_MAX 1000
 
-/* A slow start begins with this part of the weight. So targets that return a moment apart get about
- * the same share. */
+/* A slow start begins at this fraction of the weight. So targets that return a moment apart get
+ * about the same share. */
 #define FIRST_PART 0.05
 
 struct shares {
@@ -21,7 +21,7 @@ struct shares {
     bool needs_readings;
     size_t n_rising;
     size_t n_ports;
-    struct port_shares ports[]; /* As those of SERVICE. Their targets follow. */
+    struct port_shares ports[]; /* One for each port of SERVICE. Their targets follow. */
 };
 
 static uint32_t make_key(uint8_t protocol, uint16_t first_port)
@@ -57,7 +57,7 @@ static struct shares *new_shares(const struct service *service, bool is_held)
     return shares;
 }
 
-/* The order is that of a port's targets. */
+/* Must match the order of the targets in struct service_port. */
 static int compare_targets(const struct target_share *a, const struct target_share *b)
 {
     int order = a->is_backup - b->is_backup;
@@ -81,7 +81,7 @@ static void inherit_port(struct port_shares *state, const struct port_shares *be
             *target = before->targets[old++];
         } else {
             target->phase = PHASE_OUT;
-            state->load.has_reading = false; /* Its total may be that of another port. */
+            state->load.has_reading = false; /* A new target has no earlier count. */
         }
     }
 }
@@ -100,8 +100,8 @@ static void inherit(struct shares *shares, const struct shares *before)
     }
 }
 
-/* A server that restarts between two checks only refuses its clients. An unknown status doesn't count,
- * because a move or a restart of lbtrafficd can cause it. */
+/* True: TARGET needs a slow start when it returns. A refusal counts, because a server may restart
+ * between two checks. An unknown status doesn't: a move or a restart of lbtrafficd can cause it. */
 static bool is_down(const struct plan *plan, const bool *is_too_slow, const struct target *target)
 {
     const enum target_condition condition = plan_condition(plan, target);
@@ -206,7 +206,7 @@ bool shares_note_event(struct shares *shares, uint16_t listen_port)
     return false;
 }
 
-/* Returns the part of its weight that TARGET has, and ends its slow start in time. */
+/* Returns the fraction of its weight that TARGET has at NOW_MS. Ends a slow start that is over. */
 static double advance_slow_start(struct shares *shares, struct target_share *target,
                                  uint64_t now_ms)
 {
@@ -223,7 +223,7 @@ static double advance_slow_start(struct shares *shares, struct target_share *tar
     return fmax((double)(now_ms - target->start_ms) / (double)length_ms, FIRST_PART);
 }
 
-/* Sets the fair shares, and the shares to the same. True: a slow start lowers one. */
+/* Sets FAIR and SHARE of a port's targets by their weights. True: a slow start lowers one. */
 static bool divide_by_weight(struct shares *shares, const struct plan *plan, size_t index,
                              uint64_t now_ms)
 {

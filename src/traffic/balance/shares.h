@@ -1,6 +1,6 @@
-/* shares.h - adapts the weights of one service's targets: a slow start lowers a weight, and the port's
- * balancing method may correct it (methods.h). A target's *share* is its part of the new connections.
- * Pure functions. Times are monotonic. */
+/* shares.h - adapts the weights of one service's targets: a slow start lowers a weight, and the
+ * port's balancing method may correct it (methods.h). A target's *share* is its part of the new
+ * connections. Pure functions. Times are monotonic. */
 #ifndef LBSTATE_TRAFFIC_SHARES_H
 #define LBSTATE_TRAFFIC_SHARES_H
 
@@ -10,22 +10,22 @@ struct shares;
 
 struct target_count {
     uint64_t n_open;
-    uint64_t n_total; /* Opened so far. It may begin anew. */
+    uint64_t n_total; /* All connections opened so far. The counter may restart at 0. */
 };
 
 struct shares_reading {
     uint64_t time_ms;
-    uint64_t period_ms; /* The expected time until the next one. */
+    uint64_t period_ms; /* The expected time until the next reading. */
     const void *data;
     struct target_count (*count)(const void *data, const struct service *service,
                                  const struct service_port *port, const struct target *target);
 };
 
-/* Call it for each new PLAN, and after each change of IS_HELD or IS_TOO_SLOW (struct health). It frees
- * BEFORE, and returns the new state; NULL if the service needs none. If BEFORE is NULL, no slow start
- * begins. The result borrows the plan's service until the next call.
+/* Call it for each new PLAN, and after each change of IS_HELD or IS_TOO_SLOW (struct health). Frees
+ * BEFORE, and returns the new state, or NULL if the service needs none. If BEFORE is NULL, no slow
+ * start begins. The result borrows the plan's service until the next call.
  *
- * A node that doesn't hold the address notes the slow starts, too, so that they go on after a move. */
+ * Nodes that don't hold the address follow the slow starts, too, so that these survive a move. */
 struct shares *shares_follow(struct shares *before, const struct plan *plan,
                              const bool *is_too_slow, bool is_held, uint64_t now_ms);
 
@@ -35,18 +35,18 @@ void shares_free(struct shares *shares);
 /* True: the address is held, and a port's method needs the open connections. */
 bool shares_need_readings(const struct shares *shares);
 
-/* True: a slow start runs, so the weights change with time. */
+/* True: a target is in its slow start, so the weights change with time. */
 bool shares_are_rising(const struct shares *shares);
 
-/* Takes the connections of a held service. */
+/* Passes a READING of the open connections to the ports' methods. The address must be held. */
 void shares_observe(struct shares *shares, const struct shares_reading *reading);
 
-/* A *long-lived port* is a port that had many open connections and hardly any new ones at the last reading.
- * Notes that a TCP connection of one has opened or closed. True: so many have that a reading is due. */
+/* A *long-lived port* had many open connections and hardly any new ones at the last reading. Notes
+ * that a TCP connection of such a port has opened or closed. True: a new reading is due. */
 bool shares_note_event(struct shares *shares, uint16_t listen_port);
 
-/* Sets the adapted weights and the long-lived ports in PLAN, which has one reference. The weights are 0
- * if the address isn't held, and for a port without a slow start that has needed no correction yet. */
+/* Sets the adapted weights and the long-lived ports in PLAN, which must have only one reference.
+ * The weights are 0 if the address isn't held, and for a port with no slow start or correction. */
 void shares_set_weights(struct shares *shares, struct plan *plan, uint64_t now_ms);
 
 #endif

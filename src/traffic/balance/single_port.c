@@ -47,7 +47,7 @@ static int compare_targets(const struct single_target *a, const struct single_ta
     return order != 0 ? order : a->target_port - b->target_port;
 }
 
-/* The two sides of a split link may use the same generation. */
+/* Both sides of a split link may use the same generation, so the lower target breaks a tie. */
 static bool is_newer(const struct single_target *a, const struct single_target *b)
 {
     if (a->generation == 0 || b->generation == 0) {
@@ -57,7 +57,7 @@ static bool is_newer(const struct single_target *a, const struct single_target *
                                           : a->generation - b->generation <= INT32_MAX;
 }
 
-/* Several backends may have the same target. The one that allows most counts. */
+/* Several backends may have the same target. An active one is preferred, and then a drained one. */
 const struct target *single_port_find_target(const struct single_port *single,
                                              const struct service *service,
                                              const struct service_port *port)
@@ -76,7 +76,7 @@ const struct target *single_port_find_target(const struct single_port *single,
     return found;
 }
 
-/* The lowest rank comes first. */
+/* The lowest rank wins: first the PREFERRED host, then non-backups, then the record's order. */
 static uint64_t rank_of(const struct target *target, const struct ip *preferred)
 {
     const bool is_other = preferred == NULL || ip_compare(&target->address, preferred) != 0;
@@ -84,8 +84,8 @@ static uint64_t rank_of(const struct target *target, const struct ip *preferred)
     return (uint64_t)is_other << 33 | (uint64_t)target->is_backup << 32 | target->backend;
 }
 
-/* NULL: there is none, or the probe of the first candidate is pending. Without that wait, the fastest
- * answer would decide instead of the order. */
+/* Returns the best target that hasn't failed. NULL: there is none, or its probe is pending. Without
+ * that wait, the fastest answer would decide instead of the rank. */
 static const struct target *find_successor(const struct single_facts *facts,
                                            const struct ip *preferred)
 {
@@ -104,7 +104,7 @@ static const struct target *find_successor(const struct single_facts *facts,
                                                                                         : NULL;
 }
 
-/* True: no active target passes its probe, has another role, or is a candidate whose probe is pending. */
+/* True: no active target passes its probe, answers with another role, or may still pass. */
 static bool have_all_failed(const struct single_facts *facts)
 {
     for (size_t i = 0; i < facts->port->n_targets; i++) {
@@ -144,8 +144,8 @@ static enum single_state judge(enum single_state state, const struct target *cho
     if ((probe == SINGLE_PROBE_FAILED || state == SINGLE_WAITING) && have_all_failed(facts)) {
         return SINGLE_WAITING;
     }
-    /* After a fault of the network, the order in which the targets return is chance. But a former primary
-     * that returns must not hold up its successor. */
+    /* After a network fault the targets return in random order, so the chosen one gets a new probe.
+     * But with a role check, a former primary that returns must not hold up its successor. */
     if (state == SINGLE_WAITING ||
         (probe == SINGLE_PROBE_PASSED && !asks_role(facts->service, facts->port))) {
         return SINGLE_VERIFYING;
@@ -154,7 +154,7 @@ static enum single_state judge(enum single_state state, const struct target *cho
                                                                      : SINGLE_VERIFYING;
 }
 
-/* True: an edit has changed the ports, but PORT still leads to the host of CHOICE. */
+/* True: PORT has a target on the host of CHOICE. An edit may have changed the target's port. */
 static bool has_host(const struct service_port *port, const struct single_target *choice)
 {
     for (size_t i = 0; i < port->n_targets; i++) {

@@ -43,7 +43,7 @@ static bool parse_choice(json_t *item, struct saved_single_target *saved)
            saved->choice.generation == generation;
 }
 
-/* False: ROOT is invalid, and nothing is restored. */
+/* Restores the choices in the JSON array ROOT. False: ROOT is invalid, and nothing is restored. */
 static bool restore(struct single_target_sync *choices, const json_t *root)
 {
     const size_t n = json_array_size(root);
@@ -115,7 +115,7 @@ static void make_next_text(struct single_target_file *file)
     file->choices->must_save = false;
 }
 
-/* This and the next return 0 or an errno. */
+/* Writes TEXT to a temporary file, and syncs it. Returns 0 or an errno. */
 static int write_new(int folder_fd, const struct buffer *text)
 {
     const int fd = openat(folder_fd, NAME ".new", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -133,7 +133,7 @@ static int write_new(int folder_fd, const struct buffer *text)
     return number;
 }
 
-/* A power cut leaves the former file or the new one. */
+/* Replaces the file atomically, even across a power cut. Returns 0 or an errno. */
 static int replace(const char *folder, const struct buffer *text)
 {
     const int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

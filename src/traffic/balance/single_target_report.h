@@ -1,4 +1,4 @@
-/* single_target_report.h - the choices of a service in its report of health. Pure functions. */
+/* single_target_report.h - the chosen targets of single ports in a health report. No I/O. */
 #ifndef LBSTATE_TRAFFIC_SINGLE_TARGET_REPORT_H
 #define LBSTATE_TRAFFIC_SINGLE_TARGET_REPORT_H
 
@@ -6,11 +6,11 @@
 #include "traffic/catalog/catalog_record.h"
 #include "traffic/plan/plan.h"
 
-/* Writes the member "choices" of the target of CHECK, if a port has chosen it. */
+/* Writes the member "choices" for the target of CHECK, if a port has chosen that target. */
 void single_target_report_write(const struct plan *plan, const struct service_check *check,
                                 struct json_writer *w);
 
-/* True: that member differs from that of STORED, which is a target of HEALTH. */
+/* True: the "choices" for CHECK differ from those of STORED, which is a target in HEALTH. */
 bool single_target_report_differs(const struct plan *plan, const struct service_check *check,
                                   const struct stored_health *health,
                                   const struct stored_target *stored);

@@ -10,27 +10,27 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 
-/* By then a node that has got an address has heard the choices that it has missed. */
+/* Within this time, a new holder has heard any choice that it has missed. */
 #define ESTABLISHED_US UINT64_C(3000000)
 
 #define BURST_FRAMES 128
 #define BURST_US     UINT64_C(100000)
-#define REPEAT_US    UINT64_C(200000) /* Between repeated frames, which make up for lost ones. */
+#define REPEAT_US    UINT64_C(200000) /* The gap between repeated frames, in case of loss. */
 
 struct chosen_port {
     struct single_port single;
-    size_t index; /* In the service's ports. Those that continue its range share the choice. */
+    size_t index; /* The position in the service's ports. */
 };
 
 struct vip_single_ports {
     struct vip *vip;
     struct queue in_all;
     struct queue in_news;
-    int64_t version;             /* Of the record. */
-    int interface;               /* The index of that for the frames. 0: none. */
-    uint32_t switch_number;      /* Of the switch that awaits the kernel. 0: none does. */
-    uint64_t established_us;     /* CLOCK_NEVER_US: this node doesn't choose. */
-    struct port_choice *choices; /* For each port of the service. They follow PORTS. */
+    int64_t version;         /* The version of the record. */
+    int interface;           /* The index of the interface for the frames. 0: none. */
+    uint32_t switch_number;  /* The switch that waits for the kernel. 0: there is none. */
+    uint64_t established_us; /* When this holder's choices prevail. CLOCK_NEVER_US: no holder. */
+    struct port_choice *choices; /* One for each port of the service; stored behind PORTS. */
     size_t n_ports;
     struct chosen_port ports[];
 };
@@ -98,7 +98,7 @@ static size_t count_ports(const struct service *service)
     return n;
 }
 
-/* OWN may be NULL. */
+/* Returns the port of OWN with the protocol and listen port of KEY, or NULL. OWN may be NULL. */
 static struct chosen_port *find_port(struct vip_single_ports *own, const struct single_target *key)
 {
     for (size_t i = 0; own != NULL && i < own->n_ports; i++) {
@@ -127,7 +127,7 @@ static void tell_soon(struct vip_single_ports *own)
     }
 }
 
-/* Returns what the former version of the record, or else the last run, had for PORT. */
+/* Returns the state of PORT from the record's previous version, or else from the saved file. */
 static struct single_port recall(const struct vip *vip, const struct service_port *port)
 {
     const struct saved_single_target key = {
@@ -146,7 +146,7 @@ static struct single_port recall(const struct vip *vip, const struct service_por
     return (struct single_port){.choice = saved != NULL ? saved->choice : key.choice};
 }
 
-/* A port that an edit puts in the place of another one prefers the host of that. */
+/* If an edit replaces one port by another, the new port prefers the old port's host. */
 static void inherit_hosts(struct vip_single_ports *own, struct vip_single_ports *former)
 {
     size_t k = 0;
@@ -226,7 +226,7 @@ static void act(struct vip_single_ports *own, const struct chosen_port *port,
     }
 }
 
-/* Acts if the result is LEAST or more. True: the choice has changed. */
+/* Merges the choice OTHER, and acts if the action is LEAST or higher. True: the choice changed. */
 static bool learn(struct vip_single_ports *own, const struct single_target *other,
                   enum single_action least)
 {
@@ -269,7 +269,7 @@ void single_target_sync_note_switched(struct vip *vip, uint32_t number)
     }
 }
 
-/* Nobody waits for the result of a target that has missed the default timeout, or can't be probed. */
+/* A target that has missed the default timeout, or can't be probed, never counts as pending. */
 static enum single_probe get_probe(const void *data, const struct target *target)
 {
     const struct health *health = data;
@@ -287,7 +287,7 @@ static enum single_probe get_probe(const void *data, const struct target *target
                                                                               : SINGLE_PROBE_FAILED;
 }
 
-/* A target that is offline must pass further probes in any case. */
+/* A search doesn't probe offline targets anew: those must pass further probes in any case. */
 static void probe_anew(const struct single_port *single, const struct single_facts *facts)
 {
     const struct target *chosen = single_port_find_target(single, facts->service, facts->port);
@@ -352,7 +352,7 @@ static void advance(struct vip_single_ports *own, struct chosen_port *port)
     }
 }
 
-/* Returns the first host that one of the N PORTS has chosen, and that can serve them all; or NULL. */
+/* Returns the first host that one of the N PORTS has chosen and that serves them all, or NULL. */
 static const struct ip *find_common_host(const struct vip_single_ports *own,
                                          struct chosen_port *const *ports, size_t n)
 {
@@ -372,7 +372,7 @@ static const struct ip *find_common_host(const struct vip_single_ports *own,
     return NULL;
 }
 
-/* If FIRST is the first of several ports that belong together, moves them to one host. */
+/* If FIRST is the first of several ports that belong together, moves all of them to one host. */
 static void join_ports(struct vip_single_ports *own, const struct chosen_port *first)
 {
     const struct service *service = own->vip->health->service;
@@ -398,7 +398,7 @@ static void join_ports(struct vip_single_ports *own, const struct chosen_port *f
     }
 }
 
-/* Notes the choice of CHOSEN for its port, and for the ports that continue its range. */
+/* Sets the plan's input for the port CHOSEN, and for the ports that continue its range. */
 static void note_choices(struct vip_single_ports *own, const struct chosen_port *chosen)
 {
     const struct service *service = own->vip->health->service;
@@ -419,7 +419,7 @@ static void note_choices(struct vip_single_ports *own, const struct chosen_port 
     } while (++port < service->ports + service->n_ports && port->continues);
 }
 
-/* A node that joins the link tells its choices, so that the others correct the outdated ones. */
+/* A node that joins the link sends its choices, so that the other nodes correct outdated ones. */
 static void follow_address(struct vip_single_ports *own, const char *parent)
 {
     const struct vip *vip = own->vip;
@@ -457,7 +457,7 @@ void single_target_sync_update(struct vip *vip, const struct catalog_record *rec
         learn(own, &record->health->choices[i], SINGLE_SAVE);
     }
     if (is_new && !vip->vips->has_committed) {
-        end_switch(own); /* A restart refuses no client. */
+        end_switch(own); /* A restart of the daemon must not refuse clients. */
     }
     for (size_t i = 0; i < own->n_ports; i++) {
         advance(own, &own->ports[i]);
@@ -472,7 +472,7 @@ void single_target_sync_update(struct vip *vip, const struct catalog_record *rec
     inputs->node.switch_number = own->switch_number;
 }
 
-/* Returns the number of frames. */
+/* Sends the choices of OWN to the other nodes. Returns the number of frames. */
 static size_t tell(const struct vip_single_ports *own)
 {
     for (size_t i = 0; i < own->n_ports; i++) {
@@ -487,7 +487,7 @@ void single_target_sync_settle(struct vips *vips)
     struct single_target_sync *choices = &vips->single_targets;
     uint64_t now_us;
 
-    /* The file may have choices of records that are gone. */
+    /* Save the file anew, because it may have choices of deleted records. */
     choices->must_save |= choices->restored.size > 0;
     buffer_close(&choices->restored);
     if (queue_empty(&choices->all)) {

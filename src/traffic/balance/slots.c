@@ -5,25 +5,25 @@
 #include <assert.h>
 #include <sys/param.h>
 
-/* Random pickers have 1 to 32 slots, or a power of two from 64. Those by client have a power of two
- * from 8. */
+/* Random pickers have 1 to 32 slots, or a power of two from 64. Pickers by client have a power of
+ * two from 8. */
 enum { EXACT_MAX = 32, FIRST_BY_CLIENT = 42 };
 
-/* A weight that doesn't fit exactly is off by less than a slot. So many slots for a target of
- * average weight keep that error at about 3%. */
+/* A weight that doesn't fit exactly is off by less than one slot. With this many slots for a target
+ * of average weight, the error is about 3%. */
 #define SLOTS_PER_TARGET 32
 
-/* The controller of adapted weights makes up for that error, and each slot costs it time. */
+/* Adapted weights need fewer slots: the controller corrects the rounding, and slots cost time. */
 #define SLOTS_PER_ADAPTED_TARGET 16
 
-/* The slots of one service, without those for repeated SYNs. Beyond this, weights become less exact. */
+/* The most slots of one service, without those for repeated SYNs. Weights get coarser to fit. */
 #define SERVICE_SLOTS_MAX (4 * SERVICE_TARGETS_MAX)
 
 struct usable {
     uint32_t n_targets;
-    uint32_t weight;     /* The sum of the present weights, */
-    uint32_t configured; /* and that of the record's. */
-    uint32_t divisor;    /* The greatest that the latter have in common. */
+    uint32_t weight;     /* The sum of the weights in effect. */
+    uint32_t configured; /* The sum of the record's weights. */
+    uint32_t divisor;    /* The greatest common divisor of the record's weights. */
 };
 
 struct picker picker_get(unsigned number)
@@ -65,8 +65,8 @@ static struct usable sum_usable(const struct spread *spread)
     return usable;
 }
 
-/* Returns the smallest picker from FIRST to LAST with N_WANTED slots, or else the largest that is
- * allowed. */
+/* Returns the smallest picker from FIRST to LAST with at least N_WANTED slots, or else the largest
+ * within MAX_SLOTS. */
 static unsigned find_picker(unsigned first, unsigned last, size_t n_wanted, size_t max_slots)
 {
     unsigned number = first;
@@ -108,15 +108,15 @@ unsigned slots_choose_picker(const struct spread *spread)
         n_wanted < (size_t)usable.n_targets * SLOTS_PER_TARGET) {
         n_wanted = (size_t)usable.n_targets * SLOTS_PER_TARGET;
     }
-    /* The picker doesn't depend on the adapted weights, so their changes replace only a few slots. */
+    /* The picker doesn't depend on the adapted weights, so their changes replace few slots. */
     if (spread->plan->adapted_weights[port->targets[0].index] != 0) {
         n_wanted = MAX(n_wanted, (size_t)usable.n_targets * SLOTS_PER_ADAPTED_TARGET);
     }
     return find_picker(1, FIRST_BY_CLIENT - 1, n_wanted, max_slots);
 }
 
-/* A light target, whose share is below a slot, gets one. Each other target takes its share of the
- * remaining slots, and leaves one for each later target. */
+/* A target whose share is below one slot gets one slot. Each other target takes its share of the
+ * remaining slots, but leaves one slot for each later target. */
 static void fill_by_share(const struct spread *spread, uint32_t n_slots, uint32_t *out_targets)
 {
     const struct service_port *port = &spread->port;

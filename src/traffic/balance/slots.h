@@ -1,7 +1,8 @@
-/* slots.h - spreads the usable targets of a port over slots, by their weights. Pure functions.
+/* slots.h - fills the *slot table* of a port: each target gets slots in proportion to its weight,
+ * and the kernel picks one slot for each new connection. Pure functions.
  *
- * The kernel picks a slot for each connection. A rule has a constant modulus, so there is a fixed
- * list of pickers, and all ports share their chains. */
+ * A *picker* is the chain that picks the slot. An nftables rule has a constant modulus, so there is
+ * a fixed list of pickers for different numbers of slots, which all ports share. */
 #ifndef LBSTATE_TRAFFIC_SLOTS_H
 #define LBSTATE_TRAFFIC_SLOTS_H
 
@@ -11,33 +12,33 @@
 
 /* Pickers are numbered from 1. */
 #define PICKER_NONE   0
-#define PICKER_SINGLE 1 /* It has one slot. */
+#define PICKER_SINGLE 1 /* The picker for a table with one slot. */
 #define PICKER_LAST   53
 
 struct picker {
     uint32_t n_slots;
-    bool is_by_client; /* A hash of the client's address picks the slot; else a random number. */
+    bool is_by_client; /* A hash of the client's address picks the slot, not a random number. */
 };
 
 struct picker picker_get(unsigned number);
 
-/* The targets of a port that take part in a table of slots. */
+/* Which targets of a port get slots in a slot table. */
 enum takers {
-    TAKERS_PLANNED,    /* Those for which plan_gets_clients() holds. */
-    TAKERS_NOT_SILENT, /* Those of them that answer; for repeated SYNs. */
-    TAKERS_ALL,        /* All that are in use, whatever their states and conditions are. */
+    TAKERS_PLANNED,    /* The targets for which plan_gets_clients() holds. */
+    TAKERS_NOT_SILENT, /* As TAKERS_PLANNED, without silent targets; for repeated SYNs. */
+    TAKERS_ALL,        /* All targets in use, whatever their states and conditions. */
 };
 
-/* How the connections of one port are spread over slots. */
+/* The inputs for one slot table of a port. */
 struct spread {
     const struct plan *plan;
-    struct service_port port; /* With only the targets that are in use. */
+    struct service_port port; /* A copy of the port with only the targets in use. */
     enum takers takers;
-    bool is_by_client; /* As in struct picker. */
-    size_t max_slots;  /* At least four for each target. */
+    bool is_by_client; /* A hash of the client's address picks the slot. */
+    size_t max_slots;  /* The limit for the table; at least four slots for each target. */
 };
 
-/* Returns the usual spread of PORT. It borrows PLAN. */
+/* Returns the spread for the usual slot table of PORT. The result borrows PLAN. */
 struct spread slots_spread(const struct plan *plan, const struct service_port *port);
 
 /* True: the target with INDEX in the port of SPREAD gets slots. */
@@ -51,13 +52,13 @@ static inline bool spread_takes(const struct spread *spread, size_t index)
              !condition_is_silent(plan_condition(spread->plan, target))));
 }
 
-/* Returns the number of the picker for SPREAD. PICKER_NONE: no target takes slots. */
+/* Returns the number of the picker for SPREAD. PICKER_NONE: no target gets slots. */
 unsigned slots_choose_picker(const struct spread *spread);
 
-/* Writes a target for each slot of the chosen PICKER, as its index in the port of SPREAD.
+/* Writes a target for each slot of PICKER, as an index into the port of SPREAD.
  *
- * With a random picker, each taker gets one slot, and its share of the others. affinity.h says what
- * holds for a picker by client. */
+ * With a random picker, each target gets at least one slot, and otherwise slots by its weight.
+ * affinity.h has the guarantees for a picker by client. */
 void slots_fill(const struct spread *spread, struct picker picker, uint32_t *out_targets);
 
 #endif
