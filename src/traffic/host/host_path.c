@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/xalloc.h"
 #include "traffic/core/vips.h"
-#include "traffic/health/symptoms.h"
+#include "traffic/health/impaired_targets.h"
 #include "traffic/host/host_path_vip.h"
 #include "traffic/host/host_readings.h"
 #include "traffic/host/obstacles.h"
@@ -183,24 +183,24 @@ static bool name_suspect(struct host_path_vip *entry, const struct obstacle_scen
 }
 
 /* A probe that works only without the listen address says more than traces of failing backends. */
-static bool supersedes(const struct obstacle *with_symptom, const struct obstacle *other)
+static bool supersedes(const struct obstacle *impaired, const struct obstacle *other)
 {
-    return with_symptom->finding.severity > other->finding.severity ||
-           (with_symptom->finding.severity == other->finding.severity &&
-            with_symptom->blames_listen && other->is_at_backends);
+    return impaired->finding.severity > other->finding.severity ||
+           (impaired->finding.severity == other->finding.severity && impaired->blames_listen &&
+            other->is_at_backends);
 }
 
-/* Sets OBSTACLE to the worst target's symptom, unless IS_FOUND says that it has a better cause
+/* Sets OBSTACLE to the finding about the worst impaired target, unless IS_FOUND says that it has a better cause
  * already. Returns true if OBSTACLE is set now. */
-static bool name_symptom(const struct host_path_vip *entry, bool is_found,
-                         struct obstacle *obstacle)
+static bool name_impaired_target(const struct host_path_vip *entry, bool is_found,
+                                 struct obstacle *obstacle)
 {
-    struct obstacle with_symptom;
+    struct obstacle impaired;
 
     if (entry->vip->health != NULL &&
-        symptoms_name_worst(entry->vip->plan, entry->vip->health->is_too_slow, &with_symptom) &&
-        (!is_found || supersedes(&with_symptom, obstacle))) {
-        *obstacle = with_symptom;
+        impaired_targets_name_worst(entry->vip->plan, entry->vip->health->is_too_slow, &impaired) &&
+        (!is_found || supersedes(&impaired, obstacle))) {
+        *obstacle = impaired;
         return true;
     }
     return is_found;
@@ -224,7 +224,7 @@ static bool routes_answers(const struct host_path *host_path, const struct servi
                                          guesses_marks);
 }
 
-/* As name_symptom(), for unrouted clients. Skipped with a default route: they are then intended. */
+/* As name_impaired_target(), for unrouted clients. Skipped with a default route: they are then intended. */
 static bool name_unrouted_clients(const struct host_path *host_path,
                                   const struct host_path_vip *entry, uint64_t now_us, bool is_found,
                                   struct obstacle *obstacle)
@@ -318,7 +318,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
         }
         is_found = name_unrouted_clients(host_path, entry, now_us, is_found, &obstacle);
         waits = is_found;
-        is_found = name_symptom(entry, is_found, &obstacle);
+        is_found = name_impaired_target(entry, is_found, &obstacle);
     }
     if (is_found) {
         findings_put(findings, OWNER_HOST_PATH, &obstacle.finding);

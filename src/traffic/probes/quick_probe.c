@@ -10,7 +10,7 @@
 #define TIMEOUT_MS     200
 #define TIMEOUT_FACTOR 4
 
-/* The timeout for a target of unknown distance, and for one that has a symptom. It ends before the
+/* The timeout for a target of unknown distance, and for one that has failed. It ends before the
  * kernel repeats the probe's SYN, after a second. */
 #define LONG_TIMEOUT_MS 900
 

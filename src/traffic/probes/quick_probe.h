@@ -46,7 +46,7 @@ bool quick_probe_is_needed(uint32_t waited_ms, uint32_t usual_ms, bool is_direct
 /* Returns the time that the next probe has to connect. HAS_CONTROL: a control follows its failure. */
 uint32_t quick_probe_timeout_ms(enum quick_probe_state state, uint32_t usual_ms, bool has_control);
 
-/* Returns the state after a probe's result. PROBE_UNKNOWN keeps a state with a symptom, and ends
+/* Returns the state after a probe's result. PROBE_UNKNOWN keeps a state of failure, and ends
  * any other. A cause with advice hides how the probe has failed, so it keeps such a state, too. */
 enum quick_probe_state quick_probe_next_state(enum quick_probe_state state,
                                               enum probe_outcome outcome, enum probe_cause cause);

@@ -2,7 +2,7 @@
 #include "test/lib/cmocka_all.h"
 #include "test/unit/traffic/plan_fixture.h"
 #include "traffic/plan/diversion.h"
-#include "traffic/health/symptoms.h"
+#include "traffic/health/impaired_targets.h"
 #include "traffic/kernel/service_elements.h"
 #include "traffic/probes/quick_probe.h"
 
@@ -148,9 +148,9 @@ static void a_slow_target_is_named_unless_it_is_listed_as_offline(void **state)
     (void)state;
     make_service("Lh");
     is_too_slow[0] = true;
-    assert_false(symptoms_name_worst(plan(), is_too_slow, &obstacle));
+    assert_false(impaired_targets_name_worst(plan(), is_too_slow, &obstacle));
     is_too_slow[0] = false;
-    assert_true(symptoms_name_worst(plan(), is_too_slow, &obstacle));
+    assert_true(impaired_targets_name_worst(plan(), is_too_slow, &obstacle));
     assert_int_equal(obstacle.finding.severity, FINDING_WARNING);
     assert_non_null(
         strstr(obstacle.finding.cause, "10.0.0.0 port 0 doesn't answer its checks in time"));
@@ -166,7 +166,7 @@ static void a_failing_target_is_not_named_as_the_only_one(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         make_service(cases[i][0]);
-        assert_true(symptoms_name_worst(plan(), is_too_slow, &obstacle));
+        assert_true(impaired_targets_name_worst(plan(), is_too_slow, &obstacle));
         assert_non_null(strstr(obstacle.finding.cause, cases[i][1]));
     }
 }

@@ -1,4 +1,4 @@
-#include "traffic/health/symptoms.h"
+#include "traffic/health/impaired_targets.h"
 
 #include "traffic/plan/diversion.h"
 
@@ -78,8 +78,8 @@ static void blame(const struct plan *plan, const struct service_port *port,
     obstacle->is_at_backends = true;
 }
 
-bool symptoms_name_worst(const struct plan *plan, const bool *is_too_slow,
-                         struct obstacle *ret_obstacle)
+bool impaired_targets_name_worst(const struct plan *plan, const bool *is_too_slow,
+                                 struct obstacle *ret_obstacle)
 {
     const struct service *service = plan->service;
     const struct service_port *worst_port = NULL;
