@@ -5,7 +5,7 @@
 #include "traffic/plan/plan.h"
 
 struct address_state {
-    const struct plan *plan; /* NULL: the address has none. */
+    const struct plan *plan; /* NULL: the address has no rules. */
     bool is_held;
 };
 
@@ -14,7 +14,7 @@ static inline bool address_state_is_floating(const struct address_state *state)
     return state->plan != NULL && state->plan->service->is_floating;
 }
 
-/* NULL for a floating address. */
+/* Returns the plan by which packets are translated. NULL: there is none, or the address floats. */
 static inline const struct plan *address_state_get_translated(const struct address_state *state)
 {
     return address_state_is_floating(state) ? NULL : state->plan;

@@ -1,7 +1,8 @@
-/* element.h - the sets and maps of the nftables tables, and their elements as values.
+/* element.h - the sets and maps of the nftables tables, and their elements as C values.
  *
- * sets.nft declares each set once for each family. The key of every element has a listen address, or
- * one of its source pool. So the elements of a service don't depend on other services. */
+ * sets.nft declares each set once for each family. The key of every element has a listen address,
+ * or an address of its source pool. So the elements of a service don't depend on other services. In
+ * the comments below, "A -> B" is a map from A to B. */
 #ifndef LBSTATE_TRAFFIC_ELEMENT_H
 #define LBSTATE_TRAFFIC_ELEMENT_H
 
@@ -10,57 +11,57 @@
 
 enum set_id {
     SET_HELD,
-    SET_FORWARDED,   /* All services and their source pools, held or not. */
-    SET_CONNECTIONS, /* These two have all services, and exist for their counters. */
+    SET_FORWARDED,   /* The addresses of all services and their source pools, held or not. */
+    SET_CONNECTIONS, /* Counts each service's connections; the next set counts the refused ones. */
     SET_REFUSED,
-    SET_PORTS,       /* A listen port, to its slot table. */
-    SET_INTERVALS,   /* The same for the 256 ports that have the same high byte as PORT. */
-    SET_TCP_TARGETS, /* A slot of a table, to an address and a port. */
+    SET_PORTS,       /* A listen port -> its slot table. */
+    SET_INTERVALS,   /* The 256 listen ports with the high byte of PORT -> their slot table. */
+    SET_TCP_TARGETS, /* A slot of a slot table -> the target's address and port. */
     SET_UDP_TARGETS,
-    SET_HOSTS, /* The same for targets that get the client's destination port. */
+    SET_HOSTS, /* A slot -> the address of a target that gets the client's destination port. */
     SET_DEFAULTS,
-    SET_GUARDED_DEFAULTS, /* Instead of that for a service with allowed subnets, to a slot table. */
-    SET_ALLOWED,  /* The first address of a subnet in TARGET, and its prefix length in SLOT. */
-    SET_DENIED,   /* Services with allowed subnets. It exists for its counters. */
-    SET_VISITORS, /* Addresses of other holders that have a target on this node. */
+    SET_GUARDED_DEFAULTS, /* With traffic.allow: an address -> its default's slot table. */
+    SET_ALLOWED,  /* The allowed subnets: the address in TARGET, the prefix length in SLOT. */
+    SET_DENIED,   /* Counts the denied clients of each service with traffic.allow. */
+    SET_VISITORS, /* Addresses that another node holds, and that have a target on this node. */
     SET_NODE_SOURCE,
-    SET_LENT_SOURCES,     /* To the LENT_SOURCE of a service. */
-    SET_SOURCE_POOLS,     /* For source_slots.h: the services that have slots, */
-    SET_SOURCE_SLOTS,     /* a slot, to a source, */
-    SET_SOURCE_ADDRESSES, /* and the held addresses of the source pools, in ADDRESS. */
+    SET_LENT_SOURCES,     /* A listen address -> node_facts.lent_source. */
+    SET_SOURCE_POOLS,     /* The services that use a source pool (source_slots.h). */
+    SET_SOURCE_SLOTS,     /* A slot of a source pool -> a source address. */
+    SET_SOURCE_ADDRESSES, /* The source pools' addresses that this node holds, in ADDRESS. */
     SET_KEEPS_SOURCE,
-    SET_HAIRPINS,   /* Clients that are their own target, and so can't keep their address. */
-    SET_SENT_PORTS, /* These two have all targets, and exist for their counters (nat_counter()). */
+    SET_HAIRPINS,   /* Clients that are their own target, and so can't keep their source address. */
+    SET_SENT_PORTS, /* This set and the next count each target's connections (nat_counter()). */
     SET_SENT_HOSTS,
     SET_UNCHECKED,      /* Held addresses without service_trusts_checks(), for trace.h. */
-    SET_RETRIED,        /* For waiting_targets.h: the single TCP ports with a second try, */
-    SET_RETRIED_RANGES, /* the addresses whose ranges have one, */
-    SET_SECOND_TRIES,   /* and the counters of hidden resets. */
-    SET_RESET_PORTS,    /* These two count them for each target (nat_reset_counter()). */
+    SET_RETRIED,        /* The individual TCP ports with a second try (waiting_targets.h). */
+    SET_RETRIED_RANGES, /* The addresses whose port ranges have a second try. */
+    SET_SECOND_TRIES,   /* Counts the resets that the second try hides, for each address. */
+    SET_RESET_PORTS,    /* This set and the next count hidden resets for each target. */
     SET_RESET_HOSTS,
-    SET_SPARES,        /* A slot table with silent targets, to the one for repeated SYNs, */
-    SET_SPARED,        /* and the addresses that have such a slot table. */
-    SET_PARENTS,       /* No rule uses it. It tells the next run on which interface to answer. */
+    SET_SPARES,        /* A slot table with silent targets -> the slot table for repeated SYNs. */
+    SET_SPARED,        /* The addresses that have an element in SET_SPARES. */
+    SET_PARENTS,       /* Tells the next daemon on which interface to answer. No rule uses it. */
     SET_FLOATING,      /* Floating addresses, for trace.h. */
-    SET_TRIAL_PORTS,   /* The checked UDP ports, whose answers may be for a trial. */
-    SET_PASSED,        /* Addresses with direct return. */
-    SET_IDLE_TIMEOUTS, /* For timeouts.h: to the rounded seconds, in CLASSID. */
+    SET_TRIAL_PORTS,   /* The checked UDP ports, whose answers may belong to a trial. */
+    SET_PASSED,        /* The addresses with direct return. */
+    SET_IDLE_TIMEOUTS, /* An address -> its rounded idle timeout in seconds (timeouts.h). */
     SET_LONG_DNS,      /* The addresses whose UDP on port 53 keeps the host's timeouts. */
-    SET_LONG_LIVED,    /* For connection_events.h. */
-    SET_USABLE_PORTS, /* For reconnects.h: the targets of single TCP ports, with the listen port in SLOT, */
-    SET_USABLE_HOSTS, /* and the hosts of ranges and default targets. */
+    SET_LONG_LIVED,    /* The long-lived ports, for connection_events.h. */
+    SET_USABLE_PORTS,  /* Usable TCP targets, with the listen port in SLOT (reconnects.h). */
+    SET_USABLE_HOSTS,  /* The usable hosts of port ranges and default targets (reconnects.h). */
 
-    /* For affinity_rules.h. */
-    SET_AFFINITY_SLOT_TABLES, /* A slot table without its highest byte, to its affinity slot table. */
-    SET_AFFINITY_SLOTS,       /* A slot of that, to the id of a target. */
-    SET_AFFINITY_TCP, /* A listen port in SLOT and an id in CLASSID, to an address and a port. */
+    /* The sets of affinity_rules.h. */
+    SET_AFFINITY_SLOT_TABLES, /* A slot table's lower three bytes -> its affinity slot table. */
+    SET_AFFINITY_SLOTS,       /* A slot of an affinity slot table -> a target's id. */
+    SET_AFFINITY_TCP, /* A listen port in SLOT and an id in CLASSID -> an address and port. */
     SET_AFFINITY_UDP,
-    SET_AFFINITY_INTERVALS, /* The same as SET_INTERVALS and an id, to an address. */
-    SET_AFFINITY_TIMEOUTS,  /* The rounded seconds, in SLOT. */
+    SET_AFFINITY_INTERVALS, /* 256 listen ports and an id -> the target's address. */
+    SET_AFFINITY_TIMEOUTS,  /* The rounded affinity timeout in seconds, in SLOT. */
 
-    /* The table for direct return has the others. Those that have a namesake above are like it. A
-     * target is named by its id, in CLASSID. */
-    SET_DIRECT_HELD, /* To the flags of direct.h. */
+    /* The next sets are in the table for direct return, and work like their namesakes above.
+     * CLASSID has the id of a target. */
+    SET_DIRECT_HELD, /* A held address -> the flags of direct.h. */
     SET_DIRECT_CONNECTIONS,
     SET_DIRECT_REFUSED,
     SET_DIRECT_DENIED,
@@ -69,21 +70,21 @@ enum set_id {
     SET_DIRECT_ALLOWED,
     SET_DIRECT_PORTS,
     SET_DIRECT_INTERVALS,
-    SET_DIRECT_SLOTS,   /* A slot of a table, to a target. */
-    SET_DIRECT_SPARES,  /* A slot table, to the one for the flows of its empty slots. */
-    SET_DIRECT_HOSTS,   /* A target, to its address, */
-    SET_DIRECT_DEVICES, /* and to the index of its interface, in SLOT. */
-    SET_DIRECT_RETRIED, /* Of a range, only the first port. */
+    SET_DIRECT_SLOTS,   /* A slot of a slot table -> a target's id. */
+    SET_DIRECT_SPARES,  /* A slot table -> the slot table for the flows of its empty slots. */
+    SET_DIRECT_HOSTS,   /* A target's id -> its address. */
+    SET_DIRECT_DEVICES, /* A target's id -> the index of its interface, in SLOT. */
+    SET_DIRECT_RETRIED, /* The ports with a second try; of a range, only the first port. */
     SET_DIRECT_OWN,     /* Targets on this node. */
     SET_DIRECT_AWAY,    /* Targets on no link of this node. */
-    SET_DIRECT_STANDBY, /* Addresses of other holders that this node has as a backend. */
+    SET_DIRECT_STANDBY, /* Other holders' addresses that this node has as a backend. */
 
-    /* What three of those have lost. No service has these elements: they expire. */
+    /* The hosts, devices and own targets that an edit has removed. These elements expire. */
     SET_FORMER_HOSTS,
     SET_FORMER_DEVICES,
     SET_FORMER_OWN,
 
-    /* This one expires, too, but is in the table inet: addresses that have just diverted a target. */
+    /* In the table inet: addresses that have just diverted a target. These elements expire, too. */
     SET_EXCUSED,
     SET_ID_MAX
 };
@@ -98,7 +99,7 @@ static inline bool set_is_former(enum set_id set)
     return set >= SET_FORMER_HOSTS;
 }
 
-/* The members of struct element. */
+/* Names the members of struct element, for the layouts of keys and values. */
 enum element_field {
     FIELD_NONE,
     FIELD_ADDRESS,
@@ -107,32 +108,32 @@ enum element_field {
     FIELD_CLASSID,
     FIELD_SLOT,
     FIELD_TARGET,
-    FIELD_PARENT, /* The name of an interface, in the bytes of TARGET. */
-    FIELD_NUMBER, /* 32 bits in the bytes of TARGET. */
+    FIELD_PARENT, /* The name of an interface, stored in the bytes of TARGET. */
+    FIELD_NUMBER, /* A 32-bit number, stored in the bytes of TARGET. */
 };
 
 #define SET_FIELDS_MAX 4
 
 struct set_layout {
     const char *name;
-    enum element_field key[SET_FIELDS_MAX + 1]; /* Both end with FIELD_NONE. */
+    enum element_field key[SET_FIELDS_MAX + 1]; /* KEY and VALUE both end with FIELD_NONE. */
     enum element_field value[SET_FIELDS_MAX + 1];
 };
 
 extern const struct set_layout set_layouts[SET_ID_MAX];
 
-/* Members that the set doesn't have are zero. There is no padding. */
+/* Members that the element's set doesn't use are zero. The struct has no padding. */
 struct element {
     struct ip address;
     struct ip target;
-    uint32_t classid; /* A number that the rules keep in the packet's priority. */
+    uint32_t classid; /* A number that the rules keep in the packet's `meta priority`. */
     uint32_t slot;
     uint16_t port;
     uint8_t protocol;
-    uint8_t set; /* enum set_id */
+    uint8_t set; /* An enum set_id. */
 };
 
-/* An array. A zeroed one is empty. As a buffer does, it stays failed after a lack of memory. */
+/* A growing array; zeroed, it is empty. After a lack of memory, elements_failed() stays true. */
 struct elements {
     struct buffer buffer;
 };
@@ -153,17 +154,17 @@ void elements_close(struct elements *elements);
 void elements_fail(struct elements *elements);
 bool elements_failed(const struct elements *elements);
 
-/* Orders by listen address first, and removes duplicates. */
+/* Sorts ELEMENTS, by listen address first, and removes duplicates. */
 void elements_sort(struct elements *elements);
 
-/* Appends those of A that B lacks to OUT. A and B are sorted. */
+/* Appends the elements of A that B lacks to OUT. A and B must be sorted. */
 void elements_subtract(const struct elements *a, const struct elements *b, struct elements *out);
 
-/* Appends those with the listen ADDRESS to OUT. ELEMENTS are sorted. */
+/* Appends the elements with the listen ADDRESS to OUT. ELEMENTS must be sorted. */
 void elements_select(const struct elements *elements, const struct ip *address,
                      struct elements *out);
 
-/* ELEMENTS are sorted. */
+/* ELEMENTS must be sorted. */
 bool elements_have_address(const struct elements *elements, const struct ip *address);
 
 #endif

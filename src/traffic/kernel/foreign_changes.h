@@ -1,31 +1,31 @@
-/* foreign_changes.h - counts the seconds in which other programs have changed lbstate's rules, and decides
- * whether this node keeps losing them. It does no I/O. */
+/* foreign_changes.h - counts the seconds in which other programs have changed lbstate's rules, and
+ * decides whether this node keeps losing its rules. No I/O. */
 #ifndef LBSTATE_TRAFFIC_FOREIGN_CHANGES_H
 #define LBSTATE_TRAFFIC_FOREIGN_CHANGES_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A zeroed one has seen no change. */
+/* A zeroed struct has seen no change. */
 struct foreign_changes {
     bool are_frequent; /* Read-only: the node keeps losing its rules. */
 
     /* Private. */
-    uint32_t ticks;          /* A bit for each tick with a change. The lowest is the present one. */
-    bool has_event;          /* Since the last rebuild began. */
-    bool had_event_at_start; /* Of that rebuild. */
+    uint32_t ticks;          /* A bit for each second with a change; bit 0 is the current one. */
+    bool has_event;          /* An event has come since the last rebuild began. */
+    bool had_event_at_start; /* The value of HAS_EVENT when that rebuild began. */
 };
 
-/* To be called once a second. */
+/* Call it once a second. */
 void foreign_changes_tick(struct foreign_changes *changes);
 
 /* Counts a change that an event of nftables has reported. */
 void foreign_changes_note_event(struct foreign_changes *changes);
 
-/* To be called when a rebuild of the rules begins. */
+/* Call it when a rebuild of the rules begins. */
 void foreign_changes_note_rebuild(struct foreign_changes *changes);
 
-/* That rebuild has found the table deleted. This counts unless an event has reported a change. */
+/* Counts a change if a rebuild has found the table deleted, and no event has reported that. */
 void foreign_changes_note_missing_table(struct foreign_changes *changes);
 
 #endif

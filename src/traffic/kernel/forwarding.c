@@ -24,16 +24,16 @@
 
 #define TICK_MS 1000
 
-/* Refused services are tried again as often as the timeouts are restarted. */
+/* The ticks between renewals of RULESET_ALIVE_SET, and between retries of refused services. */
 #define ALIVE_TICKS (RULESET_ALIVE_S / 3)
 
-/* A restart of a firewall deletes the rules twice. So many further rebuilds in a tick don't wait for the
- * next one. */
+/* Rebuilds are limited to one in each tick, plus this many: a restart of a firewall deletes the
+ * rules twice. */
 #define SPARE_REBUILDS 3
 
 struct forwarding {
     struct forwarding_options options;
-    struct forwarding_observer observer; /* Zeroed: there is none. */
+    struct forwarding_observer observer; /* Zeroed if there is no observer. */
     struct loader *loader;
     struct sweeper *sweepers[N_SWEEPER_JOBS];
     uv_timer_t timer;
@@ -41,28 +41,28 @@ struct forwarding {
     unsigned n_ticks;
 
     struct ruleset_queue queue;
-    uint64_t last_number;     /* Of the last commit. */
-    uint64_t reported_number; /* Of the last job. */
+    uint64_t last_number;     /* The number of the last commit. */
+    uint64_t reported_number; /* The last number that on_committed() has got. */
 
     struct bridges bridges;
     bool lacks_bridges;
-    bool has_br_netfilter; /* The module is loaded. */
+    bool has_br_netfilter; /* The kernel module br_netfilter is loaded. */
     struct own_forwarding own_forwarding;
     bool must_configure_interfaces;
     bool must_check_filter;
-    bool has_filter; /* The result of that check. While it runs, the thread owns this. */
+    bool has_filter; /* The kernel has own_forwarding's filter. The checking thread writes this. */
     struct entrances entrances;
     bool has_new_entrances;
     struct timeouts timeouts;
     bool clamps;
-    struct ruleset_extras needed; /* Without its pointers. */
-    size_t n_floating;            /* Of the noted services. */
+    struct ruleset_extras needed; /* The optional rules in use. The pointers stay NULL. */
+    size_t n_floating;            /* The floating addresses among the noted plans. */
     struct mute mute;
-    bool has_mute; /* The last rebuild has loaded its rules. */
+    bool has_mute; /* The last rebuild has loaded the rules of mute.h. */
     bool needs_rebuild;
-    bool may_rebuild; /* Once a tick, so that two programs can't fight at full speed. */
+    bool may_rebuild; /* Set once a tick, so that two programs can't fight at full speed. */
     unsigned n_spare_rebuilds;
-    unsigned n_failed_rebuilds; /* In a row. */
+    unsigned n_failed_rebuilds; /* The rebuilds that have failed in a row. */
     struct foreign_changes foreign_changes;
     bool needs_keep_alive;
     bool trusts_adopted;
@@ -70,12 +70,12 @@ struct forwarding {
     unsigned n_flushes;
     bool is_running;
     struct ruleset_job job;
-    struct barriers barriers;       /* While a job runs, the thread owns them. */
-    enum barriers_gap barriers_gap; /* After the last job, as is the next. */
+    struct barriers barriers;       /* While a job runs, its thread owns the barriers. */
+    enum barriers_gap barriers_gap; /* A copy from after the last job, like NEEDS_PLAIN_MARKS. */
     bool needs_plain_marks;
 
     bool is_closing;
-    unsigned n_open; /* Handles, the sweepers, and requests that the close waits for. */
+    unsigned n_open; /* The handles, sweepers and requests that must end before the close. */
     void (*closed)(void *data);
     void *closed_data;
 };
@@ -110,8 +110,8 @@ static void on_handle_closed(uv_handle_t *handle)
     release(handle->data);
 }
 
-/* Only br_netfilter needs the rules for bridges. Their hooks name interfaces, so older kernels refuse a
- * saved ruleset with them at boot. */
+/* Only br_netfilter needs the rules for bridges. They are left out otherwise, because their hooks
+ * name interfaces, so older kernels refuse a saved ruleset with them at boot. */
 static void follow_br_netfilter(struct forwarding *forwarding)
 {
     if (!forwarding->has_br_netfilter && sysctl_read("bridge/bridge-nf-call-iptables") >= 0) {
@@ -131,14 +131,14 @@ static void on_tick(uv_timer_t *timer)
     follow_br_netfilter(forwarding);
     if (++forwarding->n_ticks % ALIVE_TICKS == 0) {
         forwarding->needs_keep_alive = true;
-        /* A setting that was undone just after the last job looks like no change. */
+        /* Redo the interfaces' settings: one undone just after the last job causes no event. */
         forwarding->must_configure_interfaces |= forwarding->own_forwarding.n > 0;
         ruleset_queue_retry_refused(&forwarding->queue);
     }
     start_job(forwarding);
 }
 
-/* False: there is none. */
+/* Allows one more rebuild in this tick. False: no spare rebuild is left. */
 static bool use_spare_rebuild(struct forwarding *forwarding)
 {
     if (forwarding->n_spare_rebuilds == 0) {
@@ -155,7 +155,7 @@ static void request_rebuild(struct forwarding *forwarding)
     forwarding->may_rebuild = true;
 }
 
-/* For causes that can come again and again. */
+/* Requests a rebuild within the rate limit, for causes that can come again and again. */
 static void request_limited_rebuild(struct forwarding *forwarding)
 {
     forwarding->needs_rebuild = true;
@@ -164,7 +164,8 @@ static void request_limited_rebuild(struct forwarding *forwarding)
     }
 }
 
-/* Until the first rules are loaded, the interfaces are as an earlier process has left them. */
+/* Schedules a check of own_forwarding's filter. Before the first load, the previous daemon may have
+ * left interfaces switched on. */
 static void doubt_filter(struct forwarding *forwarding)
 {
     forwarding->must_check_filter |=
@@ -197,7 +198,7 @@ static void on_events(uv_poll_t *handle, int status, int events)
     }
 }
 
-/* An adopted address gets a frontend, so that its flows are swept if its record is gone. */
+/* Each adopted address gets a frontend, so that its flows are swept if its record is gone. */
 static int adopt(struct forwarding *forwarding, struct elements *held, struct error *error)
 {
     int code = loader_read_held(forwarding->loader, held, error);
@@ -216,7 +217,7 @@ static int adopt(struct forwarding *forwarding, struct elements *held, struct er
     return code;
 }
 
-/* HELD is sorted, so the elements of an address follow that of SET_HELD, which has no target. */
+/* HELD is sorted, so each address' element of SET_HELD comes before its other elements. */
 static void report_adopted(const struct forwarding_options *options, const struct elements *held)
 {
     const size_t n = elements_count(held);
@@ -308,7 +309,7 @@ int forwarding_open(const struct forwarding_options *options, struct forwarding 
     *ret_forwarding = forwarding;
     report_adopted(options, &held);
     elements_close(&held);
-    (void)own_forwarding_check_filter(); /* The first rules switch the interfaces on again. */
+    (void)own_forwarding_check_filter(); /* The first load switches the interfaces on again. */
     return ERROR_NONE;
 }
 
@@ -341,7 +342,7 @@ void forwarding_unobserve(struct forwarding *forwarding)
     release(forwarding);
 }
 
-/* The first floating address brings the rules that trace it, and the last one takes them away. */
+/* The first floating address adds the rules that trace such addresses; the last removes them. */
 static void note(struct forwarding *forwarding, struct frontend *frontend,
                  struct address_state state)
 {
@@ -479,7 +480,7 @@ void forwarding_expect_floating(struct forwarding *forwarding)
     }
 }
 
-/* The packet is sent in any case, because the rules of an earlier run may wait for it. */
+/* Vouch even without HAS_MUTE, because the previous daemon's rules may still be loaded. */
 bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, unsigned vouch_s)
 {
     return mute_vouch(&forwarding->mute, address, vouch_s) && forwarding->has_mute;
@@ -513,7 +514,7 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
     }
     frontend->is_refused = change->refusal != NULL;
     if (frontend->is_refused) {
-        /* Its flows are left alone, because another node may take them over. */
+        /* A refused service keeps its flows, because another node may take them over. */
         frontend->loading.is_held = false;
     }
     for (enum sweeper_job job = 0; job < N_SWEEPER_JOBS && code == ERROR_NONE; job++) {
@@ -587,7 +588,7 @@ static void finish_job(uv_work_t *work, int status)
 
         forwarding->lacks_bridges = left_out->bridges.code != ERROR_NONE;
         forwarding->n_flushes += was_flushed;
-        /* The loader may have missed that event. After a failure, the table may never have existed. */
+        /* The deletion's event may be lost. After a failure, the table may never have existed. */
         if (was_flushed && forwarding->n_failed_rebuilds == 0) {
             foreign_changes_note_missing_table(&forwarding->foreign_changes);
         }
@@ -609,8 +610,8 @@ static void finish_job(uv_work_t *work, int status)
         forwarding->observer.on_direct_rules(forwarding->observer.data);
     }
 
-    /* A failed change isn't reported, because the rebuild is likely to succeed. Neither is a rebuild
-     * whose table another program has deleted meanwhile. */
+    /* A failed change isn't reported, because the following rebuild is likely to succeed. Neither
+     * is a rebuild that failed because another program deleted the table meanwhile. */
     is_news = has_failed ? job->rebuilds && !(job->error.code == ERROR_NOT_FOUND &&
                                               forwarding->n_failed_rebuilds <= SPARE_REBUILDS &&
                                               use_spare_rebuild(forwarding))
@@ -697,13 +698,13 @@ static void start_job(struct forwarding *forwarding)
     if (forwarding->is_running || forwarding->is_closing) {
         return;
     }
-    /* This comes first, because a rebuild is slow, and may wait for a tick or for the records. */
+    /* Check the filter first: a rebuild is slow, and may wait for a tick or for the records. */
     if (forwarding->must_check_filter) {
         forwarding->must_check_filter = false;
         queue_work(forwarding, run_filter_check, finish_filter_check);
         return;
     }
-    /* Changes wait for a rebuild that is needed, but not for one that only ends a doubt. */
+    /* Changes wait for a needed rebuild, but not for one that is only a precaution. */
     rebuilds = forwarding->last_number != 0 && forwarding->may_rebuild &&
                (forwarding->needs_rebuild ||
                 transactions_are_uncertain(loader_get_transactions(forwarding->loader)));

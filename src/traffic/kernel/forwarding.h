@@ -1,7 +1,7 @@
-/* forwarding.h - makes the kernel translate the packets of services.
+/* forwarding.h - keeps the kernel's rules and flows in line with the plans of the services.
  *
- * The rules are in one nftables table. libuv's thread pool applies them, because loading many
- * takes a second. All functions and callbacks run on the loop, and none of them blocks. */
+ * libuv's thread pool loads the rules into nftables, because a large load takes a second. All
+ * functions and callbacks run on the loop, and none of them blocks. */
 #ifndef LBSTATE_TRAFFIC_FORWARDING_H
 #define LBSTATE_TRAFFIC_FORWARDING_H
 
@@ -21,34 +21,33 @@ struct forwarding_options {
     uv_loop_t *loop;
     void *data;
 
-    /* Called before forwarding_open() returns, for each address that an earlier run held. PARENT
-     * is that of its service. */
+    /* Called before forwarding_open() returns, for each address that the previous daemon held.
+     * PARENT is the interface in that daemon's plan. */
     void (*on_adopted)(void *data, const struct ip *address, const char *parent);
 
-    /* The kernel has all that was set before the commit with NUMBER, except refused services.
-     * FAILURE isn't NULL if it has refused the table as a whole. The module then tries again each
-     * second, and calls this again. It also rebuilds a table that somebody else has changed. */
+    /* The kernel has all changes up to the commit with NUMBER, except refused services. FAILURE
+     * isn't NULL if the kernel has refused the whole table. The module then retries each second,
+     * and calls this again. The module also rebuilds a table that another program has changed. */
     void (*on_committed)(void *data, uint64_t number, const char *failure);
 
-    /* The kernel has refused this service, and has none of its rules. Called before ON_COMMITTED,
-     * after each attempt. REASON is NULL when a later attempt has succeeded. */
+    /* The kernel has refused the service of ADDRESS, and has none of its elements. Called after
+     * each attempt, before ON_COMMITTED. REASON is NULL when a later attempt has succeeded. */
     void (*on_refused)(void *data, const struct ip *address, const char *reason);
 
-    /* A target of this held service, whose state isn't TARGET_ACTIVE, has no connection left. TAG
-     * is that of forwarding_set(). Called once for each tag and backend while the address is held.
-     * A TCP connection counts until it is closed. A UDP flow goes on and counts until it has been
-     * idle for the kernel's timeout, or its target fails. Under direct return only the node's own clients
-     * count. */
+    /* An inactive BACKEND of a held service has no connection left. TAG is the plan's version.
+     * Called once for each version and backend while the address is held. A TCP connection counts
+     * until it is closed, and a UDP flow until it times out or its target fails. With direct
+     * return, only the node's own clients count. */
     void (*on_drained)(void *data, const struct ip *address, int64_t tag, size_t backend);
 
-    /* The client of FLOW has waited for a diverted target. Its next SYN goes to another one. */
+    /* The client of FLOW has waited for a diverted target. Its next SYN goes to another target. */
     void (*on_diverted)(void *data, const struct flow *flow);
 
-    /* The kernel has the service with this switch_number, and no open flow of nat_supersedes_flow(). */
+    /* The plan with the switch_number NUMBER is loaded, and the old targets' flows have ended. */
     void (*on_switched)(void *data, const struct ip *address, uint32_t number);
 
-    /* Follows all calls of ON_ADOPTED, once or more for each SOURCE of a pool that the earlier run gave
-     * the connections of ADDRESS. May be NULL. */
+    /* Optional. Called after all ON_ADOPTED, at least once for each SOURCE from a source pool that
+     * the previous daemon used for the connections of ADDRESS. */
     void (*on_adopted_source)(void *data, const struct ip *address, const struct ip *source);
 };
 
@@ -57,40 +56,40 @@ struct forwarding_options {
 MUST_CHECK int forwarding_open(const struct forwarding_options *options,
                                struct forwarding **ret_forwarding, struct error *error);
 
-/* Until the first commit, the node's own clients are translated by the adopted rules. This ends
- * that within RULESET_ALIVE_S, because another machine has one of the addresses. */
+/* Until the first commit, the adopted rules translate the node's own clients. This call ends that
+ * within RULESET_ALIVE_S. Call it when another machine has one of the addresses. */
 void forwarding_distrust_adopted(struct forwarding *forwarding);
 
-/* Leaves the rules in the kernel, but no barriers (barriers.h). No callback follows, except CLOSED. */
+/* Leaves the rules in the kernel, but removes the barriers (barriers.h). Only CLOSED follows. */
 void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data), void *data);
 
-/* These note a change for the next commit. The module keeps a reference to PLAN. A new address isn't held. Only held
- * addresses are translated. An address without a service can't be held. */
+/* These functions note a change for the next commit. The module takes a reference to PLAN. Only
+ * held addresses are translated. A new address isn't held, and one without a plan can't be held. */
 void forwarding_set(struct forwarding *forwarding, const struct plan *plan);
 void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held);
 void forwarding_remove(struct forwarding *forwarding, const struct ip *address);
 
-/* As forwarding_set(), for a PLAN that differs from the last one only in its adapted weights. It neither
- * causes nor interrupts a sweep. */
+/* As forwarding_set(), for a PLAN that differs from the last one only in its adapted weights. The
+ * change neither causes nor interrupts a sweep of flows. */
 void forwarding_set_weights(struct forwarding *forwarding, const struct plan *plan);
 
-/* The clients of the held ADDRESS go to another node now. Soon after the next commit, their flows are
- * deleted, and both ends are reset. */
+/* Notes that the clients of the held ADDRESS go to another node now. Soon after the next commit,
+ * their flows are deleted, and both ends are reset. */
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address);
 
-/* Names the bridges that have listen addresses. A change rebuilds the rules. */
+/* Sets the bridges that have listen addresses. A change rebuilds the rules. */
 void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges *bridges);
 
-/* Names the interfaces on which packets for direct return arrive. */
+/* Sets the interfaces on which packets for direct return arrive. */
 void forwarding_set_entrances(struct forwarding *forwarding, const struct entrances *entrances);
 
-/* Call it after each change of INTERFACES. While SWITCHES_ON, they forward IPv4 for lbstate even if the
- * host doesn't route (own_forwarding.h). */
+/* Call it after each change of INTERFACES. With SWITCHES_ON, the interfaces forward lbstate's IPv4
+ * connections even if the host doesn't route (own_forwarding.h). */
 void forwarding_follow_interfaces(struct forwarding *forwarding,
                                   const struct interfaces *interfaces, bool switches_on);
 
-/* While CLAMPS, new translated TCP connections get an MSS that needs no error about the path's MTU
- * (too_big.h). It has no effect without a service behind BGP. */
+/* With CLAMPS, new translated TCP connections get an MSS that needs no path MTU discovery
+ * (too_big.h). The call has no effect without a service behind BGP. */
 void forwarding_clamp(struct forwarding *forwarding, bool clamps);
 
 /* True: the kernel has refused the rules for the bridges. The log says why. */
@@ -99,36 +98,36 @@ bool forwarding_lacks_bridges(const struct forwarding *forwarding);
 /* Returns how often another program has deleted the table. */
 unsigned forwarding_count_flushes(const struct forwarding *forwarding);
 
-/* True: another program keeps changing or deleting the tables, and clients fail until each rebuild. */
+/* True: another program keeps changing or deleting the tables. Clients fail until each rebuild. */
 bool forwarding_keeps_losing_rules(const struct forwarding *forwarding);
 
-/* As barriers_get_gap(). */
+/* Returns why some address lacks its barrier (barriers.h), as of the last load. */
 enum barriers_gap forwarding_get_barriers_gap(const struct forwarding *forwarding);
 
-/* This node knows a floating address. The rules of mute.h come within a second, and stay. */
+/* Call it when a floating address is known. The rules of mute.h come within a second, and stay. */
 void forwarding_expect_floating(struct forwarding *forwarding);
 
-/* As mute_vouch(), at once. True: the kernel will fall silent for ADDRESS after VOUCH_S. */
+/* Lets the kernel claim a floating ADDRESS for VOUCH_S (mute.h). True: the limit is enforced. */
 bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, unsigned vouch_s);
 
-/* Has the noted changes applied atomically; thousands of elements go in parts, of whole services.
- * Afterwards the flows are deleted that must not go on.
- * Returns the number of the commit, from 1. Commits that wait are merged. */
+/* Schedules the noted changes as one transaction; thousands of elements go in several, without
+ * splitting a service. Afterwards the flows that must end are deleted. Returns the number of the
+ * commit, from 1. Waiting commits are merged. */
 uint64_t forwarding_commit(struct forwarding *forwarding);
 
-/* Is told of each change of the rules in the kernel. */
+/* Callbacks before and after each change of an address' rules in the kernel. */
 struct forwarding_observer {
     void *data;
     void (*on_loading)(void *data, const struct ip *address);
-    /* PLAN is NULL if ADDRESS has none. ERROR_NO_MEMORY. */
+    /* PLAN is NULL if ADDRESS has no rules any more. The callback may return ERROR_NO_MEMORY. */
     int (*on_loaded)(void *data, const struct ip *address, const struct plan *plan, bool is_held,
                      struct error *error);
-    /* Follows those calls if the table for direct return may be new. Its rules wait for the observer
-     * (MAPS_RESTORING_SET). */
+    /* Called after ON_LOADED if the table for direct return may be new. Its rules drop unknown
+     * segments until the observer has restored the flows (MAPS_RESTORING_SET). */
     void (*on_direct_rules)(void *data);
 };
 
-/* There is at most one observer. Returns the loader, for loader_send(). It stays valid until
+/* Sets the only observer. Returns the loader, for loader_send(). The loader stays valid until
  * forwarding_unobserve(), which may follow forwarding_close(). */
 struct loader *forwarding_observe(struct forwarding *forwarding,
                                   const struct forwarding_observer *observer);

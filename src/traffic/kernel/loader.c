@@ -13,17 +13,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A transaction ends with the service that brings it to so many elements. Then it usually fits the
- * largest send buffer that a process in a user namespace gets. */
+/* A transaction ends with the service that brings it to this many elements. It then usually fits
+ * the largest send buffer that a process in a user namespace gets. */
 #define PART_ELEMENTS 4096
 
-/* The counters of targets take a fifth of the time of a load, and clients don't need them. */
+/* Beyond this many changes, the targets' counters are postponed: they take a fifth of the time. */
 #define POSTPONING_CHANGES 1000
 
-/* A loaded service that lacks elements which can wait. They are made again when their turn comes, because
+/* A loaded plan with postponed elements. The elements aren't kept but made again later, because
  * those of 10,000 services would take 9 MB. */
 struct postponed {
-    const struct plan *plan; /* NULL: the kernel has refused it since. */
+    const struct plan *plan; /* NULL: the kernel has since refused the service. */
     bool is_new_direct;
 };
 
@@ -32,29 +32,29 @@ struct loader {
     struct ruleset *ruleset;
     struct transactions *transactions;
 
-    size_t n_keeping_source; /* Of the loaded services. */
-    bool screens_targets;    /* One of them was loaded since the last flush of its targets. */
-    struct buffer postponed; /* Of struct postponed. */
+    size_t n_keeping_source; /* The loaded services that keep the client's source address. */
+    bool screens_targets;    /* The rules may still drop some targets' invalid segments. */
+    struct buffer postponed; /* An array of struct postponed. */
     struct left_out_rules left_out;
-    bool has_found_table; /* At the last rebuild. */
+    bool has_found_table; /* The table existed when the last rebuild began. */
 
-    size_t n_direct;            /* Of the loaded services. */
-    struct entrances entrances; /* As they should be. */
-    bool has_direct_rules;      /* For those entrances. */
-    bool has_loaded_direct;     /* Since loader_take_direct_load(). */
+    size_t n_direct;            /* The loaded services with direct return. */
+    struct entrances entrances; /* The interfaces that should have hooks for direct return. */
+    bool has_direct_rules;      /* The kernel has the rules for ENTRANCES. */
+    bool has_loaded_direct;     /* The result for the next loader_take_direct_load(). */
 };
 
-/* The memory of one call. */
+/* The working memory of one loader_change() or loader_rebuild(). */
 struct load {
     struct loader *loader;
-    const struct elements *found; /* In the kernel. NULL: the old services are trusted. */
+    const struct elements *found; /* The kernel's elements. NULL: the old plans are trusted. */
     struct elements old;
     struct elements new;
     struct elements deleted;
     struct elements added;
     bool postpones;
-    struct buffer postponed; /* Of struct postponed, for the services in ADDED. */
-    struct elements former;  /* What DELETED leaves behind. It expires. */
+    struct buffer postponed; /* A struct postponed for some of the services in ADDED. */
+    struct elements former;  /* Expiring elements that replace some of DELETED. */
 };
 
 static bool is_direct(const struct plan *plan)
@@ -67,7 +67,7 @@ static bool keeps_source(const struct plan *plan)
     return plan != NULL && !plan->service->is_direct && plan->service->source == SOURCE_CLIENT;
 }
 
-/* NULL: there is none, or it is refused. */
+/* Returns the new plan of CHANGE; NULL if there is none, or the kernel has refused it. */
 static const struct plan *get_accepted(const struct load_change *change)
 {
     return change->refusal == NULL ? change->new_plan : NULL;
@@ -151,7 +151,7 @@ static size_t count_pending(const struct load *load)
     return elements_count(&load->deleted) + elements_count(&load->added);
 }
 
-/* A failure costs only the connections of removed targets, so it doesn't keep a change back. */
+/* A failure costs only the connections of removed targets, so it doesn't hold up the change. */
 void loader_keep_former(struct loader *loader, struct mnl_socket *socket,
                         const struct elements *former)
 {
@@ -165,7 +165,7 @@ void loader_keep_former(struct loader *loader, struct mnl_socket *socket,
     }
 }
 
-/* Sends the pending difference, and forgets it. */
+/* Sends the pending deletions and additions to the kernel, and clears them. */
 static int flush(struct load *load, struct error *error)
 {
     struct loader *loader = load->loader;
@@ -195,7 +195,7 @@ static int flush(struct load *load, struct error *error)
     return code;
 }
 
-/* Until a new direct service has all its elements, only the node's own clients fail. */
+/* True: the elements of SET can be postponed. NAT for direct return serves only local clients. */
 static bool can_wait(enum set_id set, bool is_new_direct)
 {
     switch (set) {
@@ -226,7 +226,7 @@ static bool can_wait(enum set_id set, bool is_new_direct)
     }
 }
 
-/* Takes what clients don't need out of the added elements from the index FIRST on. */
+/* Takes the elements that can wait out of ADDED, from the index FIRST on. */
 static void postpone(struct load *load, size_t first, struct postponed postponed)
 {
     size_t n_kept = first;
@@ -255,8 +255,8 @@ static void forget_postponed(struct loader *loader, const struct plan *plan)
     }
 }
 
-/* Adds all postponed elements, or only one part, so that no takeover waits long. A part has whole
- * services. An element that the kernel has already stays as it is, with its counter. */
+/* Adds all postponed elements, or only one transaction of them, so that no takeover waits long. An
+ * element that the kernel already has keeps its counter. */
 static int add_postponed(struct load *load, bool adds_all, struct error *error)
 {
     struct buffer *postponed = &load->loader->postponed;
@@ -289,7 +289,7 @@ static int add_postponed(struct load *load, bool adds_all, struct error *error)
     return code;
 }
 
-/* Adds the difference from the state before CHANGE to SERVICE. */
+/* Adds to LOAD the elements that differ between the state before CHANGE and PLAN. */
 static int add_difference(struct load *load, const struct load_change *change,
                           const struct plan *plan, struct error *error)
 {
@@ -333,13 +333,13 @@ static int apply_alone(struct load *load, const struct load_change *change, cons
     return code != ERROR_NONE ? code : flush(load, error);
 }
 
-/* True: the error is about the table, and not about the size or the contents of a service. */
+/* True: the error concerns the whole table, and not the size or the contents of a service. */
 static bool concerns_table(int code)
 {
     return code == ERROR_NOT_FOUND || code == ERROR_CONFLICT || code == ERROR_FORBIDDEN;
 }
 
-/* ERROR is why the kernel has refused the change. */
+/* Marks CHANGE as refused for the reason in ERROR, and deletes the service's old elements. */
 static int refuse(struct load *load, struct load_change *change, struct error *error)
 {
     if (get_accepted(change) == NULL) {
@@ -354,8 +354,8 @@ static int refuse(struct load *load, struct load_change *change, struct error *e
     return apply_alone(load, change, NULL, error);
 }
 
-/* A transaction that fails takes milliseconds, so the search for the refused service halves the
- * part, and doubles it again after a success. */
+/* A failed transaction takes milliseconds. So the search for the refused service halves the number
+ * of services in a transaction, and doubles it again after a success. */
 static int apply(struct load *load, struct load_change *changes, size_t n_changes,
                  struct error *error)
 {
@@ -409,7 +409,7 @@ void loader_set_entrances(struct loader *loader, const struct entrances *entranc
     }
 }
 
-/* An interface may have gone since it was named. */
+/* Interfaces that have vanished since loader_set_entrances() are left out. */
 static int run_direct_rules(struct loader *loader, bool replaces, struct error *error)
 {
     struct entrances present = {0};
@@ -430,9 +430,9 @@ static int run_direct_rules(struct loader *loader, bool replaces, struct error *
                                   ruleset_load_direct(loader->ruleset, &present, replaces, error));
 }
 
-/* Loads the rules for direct return if they are needed. A table of the same name may have sets of other
- * types, but only a rebuild may replace it. If the kernel refuses the rules, that concerns only the
- * services with direct return. */
+/* Loads the rules for direct return if they are needed. An existing table may have sets of other
+ * types, but only a rebuild may replace that table. If the kernel refuses the rules, only the
+ * services with direct return are refused. */
 static int prepare_direct(struct loader *loader, struct load_change *changes, size_t n_changes,
                           bool rebuilds, struct error *error)
 {
@@ -466,8 +466,8 @@ static int prepare_direct(struct loader *loader, struct load_change *changes, si
     return ERROR_NONE;
 }
 
-/* The table for direct return goes with its last service, so that its hooks cost nothing. HAS_TABLE
- * says that it was there before CHANGES. */
+/* Deletes the table for direct return with its last service, so that its hooks cost nothing.
+ * HAS_TABLE: the table existed before CHANGES. */
 static int finish_direct(struct loader *loader, const struct load_change *changes, size_t n_changes,
                          bool has_table, struct error *error)
 {
@@ -486,8 +486,8 @@ static int finish_direct(struct loader *loader, const struct load_change *change
                                                  ruleset_delete_direct(loader->socket, error));
 }
 
-/* The rules drop the invalid segments of targets that have seen a client's address. That ends with the
- * last such service, because all answers to IPVS are invalid, and keepalived may take over. */
+/* The rules drop invalid segments from targets that have seen a client's address. That must end
+ * with the last such service: keepalived may take over, and all answers to IPVS are invalid. */
 static int finish_screening(struct loader *loader, const struct load_change *changes,
                             size_t n_changes, struct error *error)
 {
@@ -509,7 +509,7 @@ static int finish_screening(struct loader *loader, const struct load_change *cha
     return code;
 }
 
-/* True: there are changes, and they only hold or release addresses, which concerns no counter. */
+/* True: there are CHANGES, and they only hold or release addresses, which needs no counters. */
 static bool only_holds(const struct load_change *changes, size_t n_changes)
 {
     for (size_t i = 0; i < n_changes; i++) {
@@ -544,7 +544,7 @@ static int compare_addresses(const void *a, const void *b)
     return ip_compare(a, b);
 }
 
-/* Deletes the found elements of the addresses that no change has. */
+/* Deletes the kernel's elements of all addresses that aren't in CHANGES. */
 static int delete_strays(struct load *load, const struct load_change *changes, size_t n_changes,
                          struct error *error)
 {

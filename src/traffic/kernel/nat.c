@@ -43,7 +43,7 @@ static uint32_t make_slot_table(const struct service *service, unsigned picker, 
     return picker << NAT_PICKER_SHIFT | (uint32_t)protocol << 16 | port;
 }
 
-/* Appends the slots of SPREAD, and returns their slot table, which has PROTOCOL. */
+/* Appends the slots of SPREAD, and returns the slot table's number, which contains PROTOCOL. */
 static uint32_t add_slot_table(const struct spread *spread, uint8_t protocol, struct elements *out)
 {
     const struct service *service = spread->plan->service;
@@ -87,7 +87,7 @@ static void add_address(const struct service *service, enum set_id set, const st
     elements_add(out, &element);
 }
 
-/* Gives the repeated SYNs of SLOT_TABLE, which is that of PORT, to the targets that aren't silent. */
+/* Adds a second slot table for the repeated SYNs of PORT, without the silent targets. */
 static void add_spare(const struct plan *plan, const struct service_port *port, uint32_t slot_table,
                       struct elements *out)
 {
@@ -110,7 +110,7 @@ static void add_port(const struct plan *plan, const struct service_port *port, s
     uint32_t slot_table = add_slot_table(&spread, port->protocol, out);
     const bool refuses = plan->node.is_over_flow_limit && !service->is_direct;
 
-    /* The slots of a service over its flow limit stay, so that few elements change. */
+    /* A service over its quota of flows refuses clients. Its slots stay, so few elements change. */
     nat_add_range(service, port,
                   refuses ? make_slot_table(service, PICKER_NONE, port->protocol, port->first)
                           : slot_table,
@@ -151,13 +151,13 @@ void nat_add_allowed(const struct service *service, enum set_id set, struct elem
     }
 }
 
-/* Under direct return only the node's own clients and guests are translated. */
+/* With direct return, only the node's own clients and its guests are translated. */
 static enum service_source get_source(const struct service *service)
 {
     return service->is_direct ? SOURCE_NODE : service->source;
 }
 
-/* The default target becomes a slot table with one slot. */
+/* With traffic.allow, the default target becomes a slot table with one slot. */
 static void add_guarded_default(const struct service *service, struct elements *out)
 {
     struct element element = {.address = service->address,
@@ -233,7 +233,7 @@ static void add_counters(const struct service *service, struct elements *out)
     }
 }
 
-/* PORT is checked. A range that leads to other ports consists of single ones. */
+/* True: the checked PORT is a range, or one port of a range that leads to other ports. */
 static bool is_range(const struct service *service, const struct service_port *port)
 {
     bool is_found = port->first != port->last;
@@ -256,8 +256,8 @@ struct element nat_reset_counter(const struct service *service, const struct ser
                             .port = has_one_port ? check->first : 0};
 }
 
-/* The rules learn the open ports of a whole address. So its ranges have a second try only if all its
- * TCP ports have one. */
+/* The rules handle the port ranges of an address as a whole. So the ranges get a second try only if
+ * all TCP ports of the address have one. */
 static void add_second_try(const struct plan *plan, struct elements *out)
 {
     const struct service *service = plan->service;
@@ -409,14 +409,14 @@ bool nat_flow_goes_to(const struct flow *flow, const struct target *target)
            ip_compare(&flow->target, &target->address) == 0;
 }
 
-/* Such a flow outlives its target. One that is still opening must not: a client that uses its port
- * again would be sent to the same target. */
+/* An established flow outlives its target. An opening flow must not: a client that reuses its
+ * source port would be sent to the same target again. */
 static bool is_established(const struct flow *flow)
 {
     return flow->protocol == IPPROTO_TCP && !flow->is_opening;
 }
 
-/* True: TARGET is a backup of PORT, and another target is usable. */
+/* True: TARGET is a backup of PORT that isn't in use. */
 static bool is_waiting(const struct plan *plan, const struct service_port *port,
                        const struct target *target)
 {
@@ -429,7 +429,7 @@ static bool is_superseded(const struct port_choice *choice, const struct flow *f
     return choice->target != NULL ? !nat_flow_goes_to(flow, choice->target) : choice->is_switching;
 }
 
-/* An edit has removed the listen port of FLOW. Any port that switches may be its replacement. */
+/* For a FLOW whose listen port an edit has removed. Any switching port may be the replacement. */
 static bool is_superseded_without_port(const struct plan *plan, const struct flow *flow)
 {
     for (size_t i = 0; plan->node.switch_number != 0 && i < plan->service->n_ports; i++) {
@@ -453,7 +453,7 @@ bool nat_supersedes_flow(const struct plan *plan, const struct flow *flow)
                         : is_superseded_without_port(plan, flow);
 }
 
-/* Several backends may have the same target. The one that allows most decides. */
+/* Several backends may have the same target. An active one decides before a drained one. */
 static bool port_keeps_flow(const struct plan *plan, const struct service_port *port,
                             const struct flow *flow, bool *busy_backends)
 {
@@ -489,8 +489,8 @@ static bool port_keeps_flow(const struct plan *plan, const struct service_port *
     return is_known ? is_draining : is_connection;
 }
 
-/* True: FLOW has a source that SERVICE no longer gives. The holder's own clients have the same
- * address with the sources node and client, but with node their UDP port changes. */
+/* True: FLOW has a source address that PLAN no longer gives. The holder's own clients keep their
+ * address with both SOURCE_NODE and SOURCE_CLIENT, but SOURCE_NODE changes their UDP port. */
 static bool has_former_source(const struct plan *plan, const struct flow *flow)
 {
     bool is_listen = ip_compare(&flow->source, &flow->address) == 0;
@@ -555,15 +555,15 @@ bool nat_keeps_flow(const struct plan *plan, const struct flow *flow, bool *busy
         return flow->is_translated && plan != NULL;
     }
     if (!flow->is_translated) {
-        /* It began before this node held the address, and would never be translated. Under direct
-         * return it is one of a backend on this node. */
+        /* The flow began before this node held the address, and would never be translated. With
+         * direct return, the flow belongs to a backend on this node. */
         return plan == NULL || plan->service->is_direct;
     }
     if (plan != NULL && !flow->is_admitted && !allow_has(&plan->service->allowed, &flow->client)) {
         return false;
     }
     if (plan != NULL && flow->is_unanswered && has_former_source(plan, flow)) {
-        /* The source may be why it has no answer, and a client that goes on sending would keep it. */
+        /* The old source may be why the flow has no answer, and a busy client would keep it. */
         return false;
     }
     port = plan == NULL ? NULL : nat_find_port(plan->service, flow);
@@ -610,7 +610,7 @@ size_t nat_count_backends(const struct service *service)
     return n;
 }
 
-/* Both ports have only the targets that are in use, which are ordered by address and port. */
+/* Both ports must have only the targets in use, sorted by address and port. */
 static bool port_loses_target(const struct plan *before, const struct service_port *old_port,
                               const struct plan *after, const struct service_port *new_port)
 {
@@ -635,7 +635,7 @@ static bool port_loses_target(const struct plan *before, const struct service_po
     return false;
 }
 
-/* True: a target has kept its connections while it answered with an error, and now fails otherwise. */
+/* True: a target that kept its connections while it answered with errors now has another fault. */
 static bool fails_after_error(const struct plan *before, const struct plan *after)
 {
     for (size_t i = 0; i < before->service->n_checks; i++) {
@@ -678,7 +678,7 @@ bool nat_loses_target(const struct plan *before, const struct plan *after)
 
 bool nat_has_datagrams(const struct service *service)
 {
-    /* TCP's ports come first. */
+    /* The ports are sorted with TCP first, so the last port tells. */
     return service->has_default ||
            (service->n_ports > 0 && service->ports[service->n_ports - 1].protocol != IPPROTO_TCP);
 }

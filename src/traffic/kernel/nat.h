@@ -1,53 +1,52 @@
-/* nat.h - what the kernel should have for a service: its elements, and its flows. Pure functions.
+/* nat.h - the set elements that a plan needs for NAT, and which flows may go on. Pure functions.
  *
- * A listen port maps to a slot table, and each slot of the table to a target. A range is split into aligned
- * intervals of 256 ports and the single ports at its ends: at most 764 elements. So all sets are hash
- * tables. The kernel's sets of arbitrary intervals take time for each element, at every lookup and
- * every commit. */
+ * A listen port maps to the 32-bit number of a slot table, and each slot to a target. A port range
+ * is split into aligned intervals of 256 ports and the ports at its ends: at most 764 elements. So
+ * all sets are hash tables; interval sets would slow down every lookup and every commit. */
 #ifndef LBSTATE_TRAFFIC_NAT_H
 #define LBSTATE_TRAFFIC_NAT_H
 
 #include "traffic/kernel/element.h"
 #include "traffic/plan/plan.h"
 
-/* The highest byte of a slot table is the number of its picker. */
+/* The highest byte of a slot table's number is the number of its picker (balance/slots.h). */
 #define NAT_PICKER_SHIFT 24
 
-/* Added to that number if the service has allowed subnets. Only such slot tables lead to the rules that look
- * at the client, so the connections of other services cost nothing more. */
+/* Added to the picker's number if the service has traffic.allow. Only such slot tables lead to the
+ * rules that check the client, so other services don't pay for those rules. */
 #define NAT_GUARDED 0x80U
 
-/* The same for a port with an affinity timeout, and the rules of affinity_rules.h. */
+/* Added to the picker's number for a port with an affinity timeout (affinity_rules.h). */
 #define NAT_REMEMBERS 0x40U
 
-/* The other bytes of a slot table are the protocol and the first listen port. One for repeated SYNs has this. */
+/* A slot table's lower bytes are its protocol and first port. Repeated SYNs have this protocol. */
 #define NAT_SPARE_PROTOCOL 0xff
 
-/* An allowed subnet is split into those whose prefix length is a multiple of this: at most 16 elements.
- * A client is looked up once for each such length. */
+/* An allowed subnet is split into at most 16 subnets whose prefix length is a multiple of this
+ * step. The rules look a client up once for each such length. */
 #define NAT_PREFIX_STEP 4U
 
-/* Appends the elements to OUT, unsorted. Check elements_failed(). */
+/* Appends the NAT elements of PLAN to OUT, unsorted. The caller checks elements_failed(). */
 void nat_add_elements(const struct plan *plan, bool is_held, struct elements *out);
 
-/* The same for only those that depend on IS_HELD. */
+/* As nat_add_elements(), but only the elements that depend on IS_HELD. */
 void nat_add_hold_elements(const struct plan *plan, bool is_held, struct elements *out);
 
-/* These append the elements that lead from the listen ports of PORT to SLOT_TABLE, and those of the allowed
- * subnets. */
+/* nat_add_range() appends the elements that map the listen ports of PORT to SLOT_TABLE.
+ * nat_add_allowed() appends the allowed subnets as elements of SET. */
 void nat_add_range(const struct service *service, const struct service_port *port,
                    uint32_t slot_table, bool is_direct, struct elements *out);
 void nat_add_allowed(const struct service *service, enum set_id set, struct elements *out);
 
-/* True: PLAN has allowed subnets, and admits the node's own clients whatever their source is. */
+/* True: PLAN has allowed subnets, and admits the node's own clients from any source address. */
 bool nat_admits_own_clients(const struct plan *plan);
 
-/* Returns the element that counts the hidden resets of the TCP target with CHECK. All ranges of ports of a
- * host share one. */
+/* Returns the element that counts the hidden resets of the TCP target with CHECK. All port ranges
+ * of a host share one element. */
 struct element nat_reset_counter(const struct service *service, const struct service_check *check);
 
-/* Returns the element that counts the connections of TARGET, which belongs to PORT. It depends on
- * nothing else, so the count survives other changes. All ranges of ports of a host share one. */
+/* Returns the element that counts the connections to TARGET of PORT. The element depends on nothing
+ * else, so the count survives other changes. All port ranges of a host share one element. */
 struct element nat_counter(const struct service *service, const struct service_port *port,
                            const struct target *target);
 
@@ -55,27 +54,27 @@ struct element nat_counter(const struct service *service, const struct service_p
 struct flow {
     uint8_t protocol;
     struct ip client;
-    struct ip address; /* The client's destination. */
+    struct ip address; /* The client's destination address. */
     uint16_t port;
     bool is_translated;
     struct ip target;
     uint16_t target_port;
     bool is_open;    /* False: a trial, or a TCP connection that is closed or in TIME_WAIT. */
     bool is_opening; /* A TCP connection whose SYN has no answer. */
-    bool is_closed_by_target; /* The target has sent the first FIN. The flow may still be open. */
+    bool is_closed_by_target; /* The target sent the first FIN. The flow may still be open. */
     uint16_t client_port;
-    struct ip source; /* As the target sees it. */
+    struct ip source; /* The source address that the target sees. */
     uint16_t source_port;
     bool awaits_client; /* A TCP connection whose client hasn't completed the handshake. */
     bool is_unanswered;
-    bool is_assured;   /* The kernel doesn't give its place to a new flow. */
-    bool is_trial;     /* It has a port of trial_mark.h, and is no established TCP connection. */
-    uint32_t left_s;   /* Until it expires. */
-    bool is_offloaded; /* To a flowtable, so its packets don't change LEFT_S. */
-    bool is_admitted;  /* traffic.allow doesn't apply, as after nat_admits_own_clients(). */
+    bool is_assured;   /* The kernel won't evict the flow when its table is full. */
+    bool is_trial;     /* The flow has a port of trial_mark.h, and isn't established TCP. */
+    uint32_t left_s;   /* The time until the flow expires. */
+    bool is_offloaded; /* The flow is in a flowtable, so packets don't renew LEFT_S. */
+    bool is_admitted;  /* traffic.allow doesn't apply; see nat_admits_own_clients(). */
 };
 
-/* Returns the port that has the client's destination, or NULL. */
+/* Returns the port of SERVICE to which the client of FLOW has connected, or NULL. */
 const struct service_port *nat_find_port(const struct service *service, const struct flow *flow);
 
 bool nat_flow_goes_to(const struct flow *flow, const struct target *target);
@@ -83,30 +82,30 @@ bool nat_flow_goes_to(const struct flow *flow, const struct target *target);
 /* Returns the index of the check of the target that FLOW goes to, or SERVICE_NO_CHECK. */
 uint32_t nat_find_check(const struct service *service, const struct flow *flow);
 
-/* True: the client of FLOW waits for a diverted target, or for one that diversion_leaves(), or with an
- * address of the source pool that is out of use. Without the flow, its next SYN draws anew. PLAN may be NULL. */
+/* True: FLOW should be deleted, so that the client's next SYN gets a new choice. The client waits
+ * for a diverted or silent target, or has a source pool's unused address. PLAN may be NULL. */
 bool nat_diverts_flow(const struct plan *plan, const struct flow *flow);
 
-/* Says whether any other FLOW goes on at the holder. PLAN is NULL if the record is gone. If the flow goes
- * on, this sets the flags in BUSY_BACKENDS of the backends that must wait for it to be drained. That
- * array has nat_count_backends() entries. */
+/* True: the holder keeps a FLOW that isn't diverted. PLAN is NULL if the record is gone. A kept
+ * flow sets the flags in BUSY_BACKENDS of the drained backends that must wait for it. That array
+ * has nat_count_backends() entries. */
 bool nat_keeps_flow(const struct plan *plan, const struct flow *flow, bool *busy_backends);
 
-/* True: FLOW is an open TCP connection of a target that is to be drained. SERVICE may be NULL. */
+/* True: FLOW is an open TCP connection to a target that is being drained. SERVICE may be NULL. */
 bool nat_drains_flow(const struct service *service, const struct flow *flow);
 
-/* Returns the highest backend that has a target which isn't active, plus one; 0 if there is none. */
+/* Returns one more than the highest index of an inactive backend; 0 if there is none. */
 size_t nat_count_backends(const struct service *service);
 
-/* True: a TCP target that got connections with BEFORE has failed with AFTER, is gone, or is no
- * longer in use. */
+/* True: a TCP target that was in use in BEFORE is offline in AFTER, or is gone, or is no longer in
+ * use. */
 bool nat_loses_target(const struct plan *before, const struct plan *after);
 
 /* True: SERVICE translates other protocols than TCP. */
 bool nat_has_datagrams(const struct service *service);
 
-/* FLOW is translated. True: its port has an exclusive method, and has chosen another target. Or its port
- * is gone, and such a port is switching to another host. */
+/* True: the port of the translated FLOW has an exclusive method, and has chosen another target.
+ * Also true if the flow's port is gone, and such a port is switching to another host. */
 bool nat_supersedes_flow(const struct plan *plan, const struct flow *flow);
 
 #endif

@@ -5,8 +5,8 @@
 #include "traffic/kernel/ruleset.h"
 #include "traffic/plan/plan.h"
 
-/* Adds the rules that PLAN needs to NEEDED. True: one of them is new. Nothing takes them away again,
- * because open connections may depend on them. */
+/* Sets the flags in NEEDED for the rules that PLAN needs. True: a flag is new. No flag is cleared
+ * again, because open connections may depend on the rules. */
 bool needed_rules_add(struct ruleset_extras *needed, const struct plan *plan);
 
 #endif

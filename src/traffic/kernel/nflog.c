@@ -6,12 +6,12 @@
 #include <linux/netfilter/nfnetlink_log.h>
 #include <stdalign.h>
 
-#define HEADERS_SIZE 120 /* Of IP and TCP, with their options. */
+#define HEADERS_SIZE 120 /* The IP and TCP headers, with their options. */
 
 /* The kernel collects packets for one message, for at most 50 ms. */
 #define DELAY_CS     5
 #define MESSAGE_SIZE 16384
-#define MESSAGES_MAX 64 /* For one call. */
+#define MESSAGES_MAX 64 /* The most messages that one nflog_receive() reads. */
 #define SOCKET_SIZE  (1 << 20)
 
 int nflog_listen(uint16_t group, struct mnl_socket **ret_socket, struct error *error)
@@ -29,7 +29,7 @@ int nflog_listen(uint16_t group, struct mnl_socket **ret_socket, struct error *e
     if (rv != ERROR_NONE) {
         return rv;
     }
-    /* A smaller buffer only loses packets sooner, which nflog_receive() tells. */
+    /* Errors are ignored: a smaller buffer only loses packets sooner, and the loss is reported. */
     if (setsockopt(mnl_socket_get_fd(socket), SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof size) !=
         0) {
         (void)setsockopt(mnl_socket_get_fd(socket), SOL_SOCKET, SO_RCVBUF, &size, sizeof size);

@@ -1,12 +1,12 @@
-/* nflog.h - receives the headers of the packets that rules log to a group. The functions don't block. */
+/* nflog.h - receives the headers of the packets that rules log to an NFLOG group. Never blocks. */
 #ifndef LBSTATE_TRAFFIC_NFLOG_H
 #define LBSTATE_TRAFFIC_NFLOG_H
 
 #include "traffic/kernel/nfnetlink.h"
 
-/* Opens the socket of GROUP, for nfnetlink_close(). The kernel collects packets for up to 50 ms, unless their
- * rule has a queue-threshold. The errors are those of nfnetlink.h; ERROR_FORBIDDEN also means that another
- * program has the group. */
+/* Opens a socket for GROUP; nfnetlink_close() closes it. The kernel collects packets for up to 50
+ * ms, unless their rule has a queue-threshold. The errors are those of nfnetlink.h; ERROR_FORBIDDEN
+ * can also mean that another program has the group. */
 MUST_CHECK int nflog_listen(uint16_t group, struct mnl_socket **ret_socket, struct error *error);
 
 /* Calls VISIT for a limited number of waiting packets. False: packets were lost. */

@@ -10,13 +10,13 @@
 /* The most that the kernel puts into one datagram of a dump. */
 #define RECEIVE_SIZE 32768
 
-/* A message of a set's dump that is shorter has reached the end of the set. The kernel ends the dump
- * only when a further walk finds no more elements, which may be never. If the set is at rest, that end
- * comes with the second such message. */
+/* A shorter message of a set's dump has reached the end of the set. The kernel ends the dump only
+ * when a further walk finds no new elements, which may be never. For a set that doesn't change, the
+ * dump ends with the second short message. */
 #define SHORT_SIZE 2048
 #define SHORT_MAX  2
 
-/* Below the default size of a socket's send buffer. */
+/* A batch of this size fits the default send buffer of a socket. */
 #define SMALL_BATCH_SIZE 65536
 
 static int set_error(int errno_value, struct error *error)
@@ -71,7 +71,7 @@ struct nlmsghdr *nfnetlink_begin(void *out, unsigned subsystem, unsigned type, u
     header->nfgen_family = family;
     header->version = NFNETLINK_V0;
     if (subsystem == NFNL_SUBSYS_NONE) {
-        /* The begin or end of a batch. */
+        /* This message begins or ends a batch. */
         header->res_id = htons(NFNL_SUBSYS_NFTABLES);
     }
     return message;
@@ -91,7 +91,7 @@ static int get_result(const struct nlmsghdr *message)
 struct response {
     void (*on_message)(void *data, const struct nlmsghdr *message);
     void *data;
-    const bool *is_enough; /* NULL: it is read to its end. */
+    const bool *is_enough; /* NULL: the response is read to its end. */
     bool has_ended;
 };
 
@@ -145,13 +145,13 @@ int nfnetlink_dump_set(struct mnl_socket **socket, const struct nlmsghdr *reques
     if (rv != ERROR_NONE || response.has_ended) {
         return rv;
     }
-    /* Only closing its socket cancels a dump. */
+    /* Closing the socket is the only way to cancel a dump. */
     nfnetlink_close(*socket);
     *socket = NULL;
     return nfnetlink_open(socket, error);
 }
 
-/* A batch is one datagram. In a user namespace, only the second option is allowed. */
+/* A batch must fit the send buffer as one datagram. A user namespace allows only SO_SNDBUF. */
 static int make_room(int fd, size_t size)
 {
     int room = size > INT_MAX / 2 ? INT_MAX / 2 : (int)size;
@@ -173,8 +173,8 @@ int nfnetlink_send_batch(struct mnl_socket *socket, const void *batch, size_t si
     if (make_room(fd, size) != 0 || mnl_socket_sendto(socket, batch, size) < 0) {
         return set_error(errno, error);
     }
-    /* The kernel has run the batch during the call, and has queued a message for each error.
-     * ENOBUFS says that there were too many, and comes before them. */
+    /* The kernel has run the batch during the send, and has queued a message for each error. If
+     * there were too many errors, ENOBUFS comes before those messages. */
     for (;;) {
         if (recv(fd, buffer, sizeof(buffer), MSG_DONTWAIT) >= 0) {
             first = first != 0 ? first : get_result((const void *)buffer);

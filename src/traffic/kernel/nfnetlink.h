@@ -1,7 +1,7 @@
 /* nfnetlink.h - requests to netfilter over netlink, with libmnl. The functions block.
  *
  * Errors: ERROR_FORBIDDEN: the process lacks CAP_NET_ADMIN. ERROR_NOT_FOUND: the object doesn't
- * exist. ERROR_CONFLICT: it exists, with another value. ERROR_IO, ERROR_NO_MEMORY. */
+ * exist. ERROR_CONFLICT: the object exists with another value. ERROR_IO, ERROR_NO_MEMORY. */
 #ifndef LBSTATE_TRAFFIC_NFNETLINK_H
 #define LBSTATE_TRAFFIC_NFNETLINK_H
 
@@ -10,7 +10,7 @@
 #include <libmnl/libmnl.h>
 #include <stdint.h>
 
-/* Enough for any request but a batch. Declare it with alignas(struct nlmsghdr). */
+/* The buffer size for any request but a batch. Declare the buffer alignas(struct nlmsghdr). */
 #define NFNETLINK_REQUEST_SIZE 512
 
 MUST_CHECK int nfnetlink_open(struct mnl_socket **ret_socket, struct error *error);
@@ -28,19 +28,19 @@ MUST_CHECK int nfnetlink_request(struct mnl_socket *socket, const struct nlmsghd
                                  void (*on_message)(void *data, const struct nlmsghdr *message),
                                  void *data, struct error *error);
 
-/* The same for the dump of a set that packets change. It ends at the end of the set, even if that still
- * grows, or when ON_MESSAGE sets *IS_ENOUGH. It may replace *SOCKET, which is NULL if that fails. */
+/* As nfnetlink_request(), to dump a set that packets change. Stops at the end of the set even if it
+ * still grows, or when ON_MESSAGE sets *IS_ENOUGH. May reopen *SOCKET; NULL if that fails. */
 MUST_CHECK int nfnetlink_dump_set(struct mnl_socket **socket, const struct nlmsghdr *request,
                                   void (*on_message)(void *data, const struct nlmsghdr *message),
                                   void *data, const bool *is_enough, struct error *error);
 
-/* Sends a transaction of nftables, none of whose messages has NLM_F_ACK. */
+/* Sends a transaction of nftables. No message in BATCH may have NLM_F_ACK. */
 MUST_CHECK int nfnetlink_send_batch(struct mnl_socket *socket, const void *batch, size_t size,
                                     struct error *error);
 
 uint8_t nfnetlink_get_family(const struct nlmsghdr *message);
 
-/* These return the first attribute of TYPE, or NULL. NEST may be NULL. */
+/* Both functions return the first attribute of TYPE, or NULL. NEST may be NULL. */
 const struct nlattr *nfnetlink_find(const struct nlmsghdr *message, uint16_t type);
 const struct nlattr *nfnetlink_find_nested(const struct nlattr *nest, uint16_t type);
 
@@ -48,7 +48,7 @@ const struct nlattr *nfnetlink_find_nested(const struct nlattr *nest, uint16_t t
  * none. NEST may be NULL. */
 const struct nlattr *nfnetlink_next(const struct nlattr *nest, const struct nlattr *previous);
 
-/* ATTRIBUTE may be NULL, which is no number and no text. Numbers are in network order. */
+/* True: ATTRIBUTE has this value; a number is in network order there. False for NULL. */
 bool nfnetlink_is_u32(const struct nlattr *attribute, uint32_t number);
 bool nfnetlink_is_text(const struct nlattr *attribute, const char *text);
 

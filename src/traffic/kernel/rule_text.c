@@ -8,7 +8,7 @@ struct word {
     size_t size;
 };
 
-/* A name from `define` or `for`. It hides the same name in OUTER. */
+/* A name from `define` or `for`. The name hides an equal name in the OUTER scopes. */
 struct scope {
     const struct scope *outer;
     struct word name;
@@ -19,10 +19,10 @@ struct scope {
 struct expansion {
     const struct buffer *values;
     struct buffer *out;
-    int family;          /* 4 or 6. 0: no outer line has chosen one. */
-    bool needs_family;   /* The current line does, and has none. */
-    bool is_discarding;  /* An outer `if` will remove the text, so one round of `for` is enough. */
-    struct word unknown; /* START is NULL while all names were known. */
+    int family;          /* 4 or 6. 0: no outer line has chosen a family. */
+    bool needs_family;   /* The current line depends on the family, and FAMILY is 0. */
+    bool is_discarding;  /* An outer `if` will drop the text, so one round of `for` is enough. */
+    struct word unknown; /* An undefined name. START is NULL if there is none. */
 };
 
 static void write_lines(struct expansion *expansion, const struct scope *scope,
@@ -38,7 +38,7 @@ static struct word to_word(const char *text)
     return (struct word){text, strlen(text)};
 }
 
-/* One space ends a word, so a word may be empty. */
+/* Exactly one space ends a word, so two spaces enclose an empty word. */
 static struct word take_word(const char **text)
 {
     const struct word word = {*text, strcspn(*text, " ")};
@@ -47,7 +47,7 @@ static struct word take_word(const char **text)
     return word;
 }
 
-/* *TEXT is behind a dollar sign. */
+/* Reads the name of a placeholder. *TEXT points just behind the dollar sign. */
 static struct word take_name(const char **text)
 {
     struct word name = {*text, 0};
@@ -76,7 +76,7 @@ static const struct scope *find_scope(const struct scope *scope, struct word nam
     return scope;
 }
 
-/* Returns the text from rule_text_define(). */
+/* Returns the text that rule_text_define() gave NAME. An unknown name is noted, and gives "". */
 static const char *find_value(struct expansion *expansion, struct word name)
 {
     for (size_t at = 1; at < expansion->values->size;) {
@@ -128,7 +128,7 @@ static void substitute(struct expansion *expansion, const struct scope *scope, c
     buffer_append_string(expansion->out, text);
 }
 
-/* Gives each of NAMES the next of *WORDS, and writes the body of LINE. */
+/* Binds each of NAMES to the next of *WORDS, and writes the body of LINE once. */
 static void write_round(struct expansion *expansion, const struct scope *scope,
                         const struct rule_line *line, const char *names, const char **words)
 {
@@ -190,7 +190,7 @@ static void write_text_or_if(struct expansion *expansion, const struct scope *sc
     expansion->is_discarding = was_discarding;
 }
 
-/* Writes LINE and the following ones, as long as they are deeper than OUTER_DEPTH. */
+/* Writes LINE and the following lines, as long as they are indented more than OUTER_DEPTH. */
 static void write_lines(struct expansion *expansion, const struct scope *scope,
                         const struct rule_line *line, int outer_depth)
 {

@@ -21,12 +21,12 @@
 struct ruleset {
     struct nft_ctx *context;
     struct mnl_socket *socket;
-    bool has_log; /* As in struct table_variant. */
+    bool has_log; /* The kernel has NFLOG and limits. */
     bool has_labels;
 };
 
-/* libnftables reads the sets of all tables before it loads or deletes one, and 1.0.6 crashes on those
- * that nft 1.1 has made. If the last command lists a set, it reads only that set and its table. */
+/* libnftables reads the sets of all tables before a load, and version 1.0.6 crashes on sets that
+ * nft 1.1 has made. If the last command lists one set, the library reads only that set's table. */
 static const struct {
     const char *name;
     const char *listed_set;
@@ -38,7 +38,7 @@ static const struct {
     [TABLE_FEATURES] = {"inet " RULESET_TABLE "_test", "test", NFPROTO_INET},
 };
 
-/* nft's first line is "LOCATION: Error: REASON". */
+/* The first line of nft's OUTPUT is "LOCATION: Error: REASON". */
 static int set_nft_error(const char *output, struct error *error)
 {
     const char *reason = strstr(output, "Error: ");
@@ -47,9 +47,9 @@ static int set_nft_error(const char *output, struct error *error)
     return error_set(error, ERROR_IO, "nftables: %.*s", (int)strcspn(reason, "\n"), reason);
 }
 
-/* The rules are one datagram, which is larger than a socket's usual buffer. In a user namespace nft
- * 1.0.6 fails to enlarge that, and it doesn't tell its socket. But that gets the lowest free
- * descriptor. Where this doesn't help, loading the rules fails with a message. */
+/* The rules go in one datagram, which exceeds the default send buffer. In a user namespace nft
+ * 1.0.6 fails to enlarge the buffer, and it hides its socket. So this predicts the socket as the
+ * lowest free descriptor. If the guess is wrong, loading the rules fails with a message. */
 static struct nft_ctx *new_context(void)
 {
     const int size = SEND_BUFFER_SIZE;
@@ -77,8 +77,8 @@ static bool declares(const char *text, const char *keyword, const char *name)
     return strstr(text, head) != NULL;
 }
 
-/* A flush deletes only rules. This appends the commands for the sets or chains that the kernel has, and TEXT
- * doesn't declare: those of an earlier release, and optional ones that aren't needed any more. */
+/* A flush deletes only rules. This appends commands to delete the kernel's sets or chains that TEXT
+ * doesn't declare: those of an earlier release, and optional ones that are no longer needed. */
 static int write_deletions(struct mnl_socket *socket, enum table table, enum object_kind kind,
                            struct buffer *text, struct error *error)
 {
@@ -107,12 +107,12 @@ static int run(struct nft_ctx *context, enum table table, struct buffer *text, s
         return error_no_memory(error);
     }
     status = nft_run_cmd_from_buffer(context, text->data);
-    (void)nft_ctx_get_output_buffer(context); /* That empties it. */
+    (void)nft_ctx_get_output_buffer(context); /* Reading the buffer empties it. */
     return status == 0 ? ERROR_NONE : set_nft_error(nft_ctx_get_error_buffer(context), error);
 }
 
-/* Sets go first, because a map may jump to a chain. If a deletion fails, the rules load without them all.
- * Otherwise the caller would replace the table, and lose its elements. */
+/* Sets are deleted first, because a map may jump to a chain. If a deletion fails, the rules load
+ * without deletions; after an error the caller would replace the table, and lose its elements. */
 static int run_with_deletions(const struct ruleset *ruleset, enum table table, struct buffer *text,
                               struct error *error)
 {
@@ -134,7 +134,7 @@ static int run_with_deletions(const struct ruleset *ruleset, enum table table, s
     return code;
 }
 
-/* REMOVAL is "flush" or "delete", for what the table has. It may be NULL. */
+/* REMOVAL is the command for the table's old contents: "flush", "delete", or NULL for none. */
 static int load(const struct ruleset *ruleset, enum table table, const char *removal,
                 const struct table_variant *variant, struct error *error)
 {
@@ -157,8 +157,8 @@ static int load(const struct ruleset *ruleset, enum table table, const char *rem
     return code;
 }
 
-/* For the statements without which a kernel must still serve. The test has its own context, because a dry run
- * leaves its objects in the cache. */
+/* Tests for a statement that a kernel may lack. The test has its own context, because a dry run
+ * leaves its objects in the library's cache. */
 static bool kernel_accepts(struct table_variant variant)
 {
     struct nft_ctx *context = nft_ctx_new(NFT_CTX_DEFAULT);
@@ -175,7 +175,7 @@ static bool kernel_accepts(struct table_variant variant)
     return is_accepted;
 }
 
-/* libnftables doesn't tell its version. Each dry run delays the start, so earlier ones count. */
+/* libnftables doesn't tell its version. Dry runs delay the start, so earlier results count. */
 static bool is_library_too_old(const struct ruleset *ruleset)
 {
     return !ruleset->has_log && !ruleset->has_labels &&
@@ -190,7 +190,7 @@ int ruleset_open(struct ruleset **ret_ruleset, struct error *error)
     if (ruleset == NULL) {
         return error_no_memory(error);
     }
-    /* This comes first, because libnftables ends the process if it gets no netlink socket. */
+    /* Open a socket first, because libnftables ends the process if it gets no netlink socket. */
     if (nfnetlink_open(&ruleset->socket, error) != ERROR_NONE) {
         free(ruleset);
         return (int)error->code;
@@ -293,8 +293,8 @@ int ruleset_check_timeouts(struct error *error)
     return check(false, &timeouts, error);
 }
 
-/* The table is added first, because the deletion of a missing one would fail. Returns the size of the
- * messages. */
+/* Writes messages that delete a table, and returns their size. The table is added first, because
+ * deleting a missing table would fail. */
 static size_t put_deletion(char *out, uint8_t family)
 {
     static const unsigned types[] = {NFT_MSG_NEWTABLE, NFT_MSG_DELTABLE};
@@ -310,7 +310,7 @@ static size_t put_deletion(char *out, uint8_t family)
     return size;
 }
 
-/* libnftables can't do this, because a deleted table has no set that the last command could list. */
+/* libnftables can't delete safely: a deleted table has no set for run() to list. */
 static int delete_tables(struct mnl_socket *socket, bool only_direct, struct error *error)
 {
     alignas(struct nlmsghdr) char batch[NFNETLINK_REQUEST_SIZE] = {0};
@@ -320,7 +320,7 @@ static int delete_tables(struct mnl_socket *socket, bool only_direct, struct err
     if (!only_direct) {
         size += put_deletion(batch + size, NFPROTO_INET);
     }
-    /* A kernel may lack that family. */
+    /* A kernel may lack the family arp. */
     if (!only_direct && sets_have_table(socket, NFPROTO_ARP)) {
         size += put_deletion(batch + size, NFPROTO_ARP);
     }

@@ -18,7 +18,7 @@ static int run_ruleset(const struct ruleset_fallback *rules, bool replaces,
     return transactions_end(rules->transactions, code);
 }
 
-/* Declares only the objects that the table lacks (timeouts.h). */
+/* Loads the rules, and declares only the `ct timeout` objects that the table lacks. */
 static int run_with_timeouts(const struct ruleset_fallback *rules, bool replaces,
                              const struct bridges *bridges, struct error *error)
 {
@@ -41,7 +41,7 @@ static int run_with_timeouts(const struct ruleset_fallback *rules, bool replaces
     return code;
 }
 
-/* A kernel may be built without timeouts for single flows. It serves with those of the host. */
+/* A kernel may be built without per-flow timeouts. The flows then get the host's timeouts. */
 static int try_timeouts(const struct ruleset_fallback *rules, bool replaces,
                         const struct bridges *bridges, struct error *error)
 {
@@ -61,7 +61,7 @@ static int try_timeouts(const struct ruleset_fallback *rules, bool replaces,
     return code;
 }
 
-/* Most hosts work without the rules for bridges, so a failure of those ends nothing. */
+/* Most hosts work without the rules for bridges, so a failure leads to a load without them. */
 static int try_bridges(const struct ruleset_fallback *rules, bool replaces,
                        const struct bridges *bridges, struct error *error)
 {
@@ -88,7 +88,7 @@ int ruleset_fallback_load(const struct ruleset_fallback *rules, const struct bri
     error_clear(&rules->errors->timeouts);
     code = try_bridges(rules, false, bridges, error);
     if (code == ERROR_IO) {
-        /* The table may have sets or chains of the same name and another type. */
+        /* The existing table may have sets or chains of the same name and another type. */
         error_clear(error);
         code = try_bridges(rules, true, bridges, error);
     }

@@ -1,4 +1,4 @@
-/* ruleset_fallback.h - loads the rules, and leaves out those optional ones that the kernel refuses.
+/* ruleset_fallback.h - loads the rules, and leaves out the optional rules that the kernel refuses.
  * The functions block, and run in the thread that uses the loader. */
 #ifndef LBSTATE_TRAFFIC_RULESET_FALLBACK_H
 #define LBSTATE_TRAFFIC_RULESET_FALLBACK_H
@@ -9,11 +9,11 @@
 
 struct mnl_socket;
 
-/* Why rules were left out. ERROR_NONE: they are loaded, or weren't asked for. */
+/* Why optional rules were left out. ERROR_NONE: the rules are loaded, or weren't asked for. */
 struct left_out_rules {
     struct error bridges;
-    struct error timeouts; /* See timeouts.h. */
-    struct error arp;      /* The table of that family. */
+    struct error timeouts; /* The timeouts of flows (timeouts.h). */
+    struct error arp;      /* The table of the family arp (mute.h). */
 };
 
 /* All pointers are borrowed for one call. */
@@ -22,18 +22,18 @@ struct ruleset_fallback {
     struct ruleset *ruleset;
     struct transactions *transactions;
     struct ruleset_extras extras;
-    struct left_out_rules *errors; /* Each call sets those of its rules. */
+    struct left_out_rules *errors; /* Output: each load sets the errors of its own rules. */
 };
 
-/* Loads the table inet, and replaces one that doesn't fit the rules. The errors are those of
- * ruleset_load() and nfnetlink.h. */
+/* Loads the inet table, and replaces an existing table that doesn't fit the rules. The errors are
+ * those of ruleset_load() and nfnetlink.h. */
 MUST_CHECK int ruleset_fallback_load(const struct ruleset_fallback *rules,
                                      const struct bridges *bridges, struct error *error);
 
-/* Loads the table arp if the extras ask for it. Floating addresses work without it. */
+/* Loads the arp table if the extras ask for it. Floating addresses work without that table. */
 void ruleset_fallback_load_arp(const struct ruleset_fallback *rules);
 
-/* Logs what a rebuild has left out, on any thread. HAS_FAILED: the rebuild has failed as a whole. */
+/* Logs what a rebuild has left out, on any thread. HAS_FAILED: the whole rebuild has failed. */
 void ruleset_fallback_log(const struct left_out_rules *left_out, bool has_failed);
 
 #endif

@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-/* The order of the steps leaves no interface switched on without the filter. */
+/* The order of the steps ensures that no interface forwards without own_forwarding's filter. */
 static int load(struct loader *loader, struct ruleset_job *job)
 {
     struct error error = ERROR_INIT;

@@ -1,4 +1,4 @@
-/* ruleset_job.h - the steps that take one commit of forwarding.h to the kernel, in libuv's thread pool. */
+/* ruleset_job.h - takes one commit of forwarding.h to the kernel, in libuv's thread pool. */
 #ifndef LBSTATE_TRAFFIC_RULESET_JOB_H
 #define LBSTATE_TRAFFIC_RULESET_JOB_H
 
@@ -10,7 +10,7 @@
 
 #include <uv.h>
 
-/* While it runs, the thread owns it. */
+/* While a job runs, its thread owns this struct. */
 struct ruleset_job {
     uv_work_t work;
     uint64_t number;
@@ -24,12 +24,12 @@ struct ruleset_job {
     struct entrances entrances;
     struct timeouts timeouts;
     struct ruleset_extras extras;
-    struct load_change *changes; /* The caller frees them. NULL: there was no memory. */
+    struct load_change *changes; /* The caller frees the array. NULL: there was no memory. */
     size_t n_changes;
     struct error error;
 };
 
-/* Blocks. The result is the ERROR of JOB, with the codes of loader.h and own_forwarding.h. */
+/* Blocks. The result is in job->error, with the codes of loader.h and own_forwarding.h. */
 void ruleset_job_run(struct ruleset_job *job, struct loader *loader, struct barriers *barriers);
 
 #endif

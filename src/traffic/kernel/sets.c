@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The list of elements is an attribute, whose length has 16 bits. */
+/* The list of elements is one netlink attribute, whose length field has 16 bits. */
 #define MESSAGE_SIZE_MAX 32768
 #define ELEMENT_SIZE_MAX 256
 #define SET_NAME_SIZE    32
@@ -26,7 +26,7 @@ struct packed {
 
 struct batch {
     struct buffer buffer;
-    struct nlmsghdr *message; /* The open one, behind the buffer's size; or NULL. */
+    struct nlmsghdr *message; /* The open message, not yet counted in BUFFER; or NULL. */
     struct nlattr *list;
 };
 
@@ -65,7 +65,7 @@ static size_t padded(size_t size)
     return (size + 3) / 4 * 4;
 }
 
-/* Returns where FIELD is in ELEMENT. */
+/* Returns the address of FIELD in ELEMENT, and its size in *RET_SIZE. */
 static void *locate(struct element *element, enum element_field field, size_t *ret_size)
 {
     *ret_size = element->address.family == 4 ? 4 : 16;
@@ -111,7 +111,7 @@ static struct packed pack(struct element element, const enum element_field *fiel
     return packed;
 }
 
-/* Leaves the port in network order. False: VALUE has another layout. */
+/* Parses VALUE into ELEMENT; the port stays in network order. False: VALUE has another layout. */
 static bool unpack(const uint8_t *value, size_t value_size, const enum element_field *fields,
                    struct element *element)
 {
@@ -139,7 +139,7 @@ static void batch_end_message(struct batch *batch)
     }
 }
 
-/* TYPE is the begin or the end. */
+/* TYPE is NFNL_MSG_BATCH_BEGIN or NFNL_MSG_BATCH_END. */
 static void batch_put_mark(struct batch *batch, unsigned type)
 {
     char *room;
@@ -175,7 +175,7 @@ static void put_data(struct nlmsghdr *message, uint16_t type, const uint8_t *byt
     }
 }
 
-/* A deletion or a lookup has only the key. */
+/* A deletion or a lookup sends only the element's key. */
 static void put_element(struct nlmsghdr *message, const struct raw_element *element, bool is_added)
 {
     struct nlattr *nest = mnl_attr_nest_start(message, NFTA_LIST_ELEM);
@@ -190,7 +190,7 @@ static void put_element(struct nlmsghdr *message, const struct raw_element *elem
     mnl_attr_nest_end(message, nest);
 }
 
-/* An open message must be of TYPE, and for SET. */
+/* If the batch has an open message, that message must be of TYPE, and for SET. */
 static void batch_put_element(struct batch *batch, unsigned type, struct set_name set,
                               const struct raw_element *element)
 {
@@ -240,7 +240,7 @@ static void batch_put_elements(struct batch *batch, unsigned type, const struct 
     }
 }
 
-/* Also frees the batch. */
+/* Ends, sends and frees BATCH. */
 static int batch_send(struct batch *batch, struct mnl_socket *socket, struct error *error)
 {
     int code;
@@ -264,7 +264,7 @@ int sets_change(struct mnl_socket *socket, const struct elements *deleted,
     return batch_send(&batch, socket, error);
 }
 
-/* A deletion without a list concerns all elements. */
+/* A deletion without a list of elements empties the set. */
 static void batch_put_flush(struct batch *batch, struct set_name set)
 {
     batch_begin_message(batch, NFT_MSG_DELSETELEM, set);
@@ -295,7 +295,7 @@ static int compare_places(const void *left, const void *right)
     return order != 0 ? order : (a->classid > b->classid) - (a->classid < b->classid);
 }
 
-/* Deletes the kernel's elements that have the keys of FORMER, and adds those. */
+/* Deletes the kernel's elements that have the keys of FORMER, and then adds FORMER. */
 static int replace_former(struct mnl_socket *socket, const struct elements *former,
                           struct error *error)
 {
@@ -326,8 +326,9 @@ static int replace_former(struct mnl_socket *socket, const struct elements *form
     return code;
 }
 
-/* A deletion fails without the element, and an addition doesn't restart its timeout. The addition
- * fails if an element has another value, as after its interface was made again. */
+/* An addition doesn't restart a timeout, and a deletion fails without the element; so this adds,
+ * deletes and adds. That fails if an element has another value, as after its interface was
+ * recreated. */
 int sets_renew(struct mnl_socket *socket, const struct elements *former, struct error *error)
 {
     struct batch batch = {0};
@@ -373,7 +374,7 @@ bool sets_have_direct_table(struct mnl_socket *socket)
     return sets_have_table(socket, NFPROTO_NETDEV);
 }
 
-/* The first attribute of every object names its table. The kernel dumps the chains of all tables. */
+/* The kernel dumps the chains of all tables. The first attribute of any object names its table. */
 static void add_name(void *data, const struct nlmsghdr *message)
 {
     const bool is_chain = NFNL_MSG_TYPE(message->nlmsg_type) == NFT_MSG_NEWCHAIN;
@@ -426,7 +427,7 @@ int sets_switch(struct mnl_socket *socket, const char *set, bool is_on, struct e
     return batch_send(&batch, socket, error);
 }
 
-/* ATTRIBUTE may be NULL, which gives 0. */
+/* Returns the 64-bit number in ATTRIBUTE, or 0 if ATTRIBUTE is NULL. */
 static uint64_t get_number(const struct nlattr *attribute)
 {
     return attribute == NULL || mnl_attr_get_payload_len(attribute) != sizeof(uint64_t)
@@ -434,7 +435,7 @@ static uint64_t get_number(const struct nlattr *attribute)
                : be64toh(mnl_attr_get_u64(attribute));
 }
 
-/* Returns the size of the key or the value of ITEM, or 0. */
+/* Finds the key or the value of ITEM, as TYPE says. Returns its size, or 0 if it is missing. */
 static size_t get_bytes(const struct nlattr *item, uint16_t type, const uint8_t **ret_bytes)
 {
     const struct nlattr *bytes =
@@ -570,7 +571,7 @@ static void batch_put_raw(struct batch *batch, unsigned type, struct set_name se
     }
 }
 
-/* The steps are those of sets_renew(). */
+/* A deletion follows an addition, so that it can't fail; see sets_renew(). */
 struct buffer sets_make_raw_batch(bool is_direct, const char *name, enum raw_change change,
                                   const struct raw_element *elements, size_t n)
 {

@@ -1,7 +1,7 @@
-/* sets.h - reads and changes the elements in the kernel.
+/* sets.h - reads and changes the elements of the kernel's sets, directly over netlink.
  *
- * Elements don't pass through libnftables, which needs kilobytes for each and reloads its cache after
- * each commit. The functions block, and have the errors of nfnetlink.h. */
+ * libnftables would need kilobytes for each element, and reloads its cache after each commit. The
+ * functions block, and have the errors of nfnetlink.h. */
 #ifndef LBSTATE_TRAFFIC_SETS_H
 #define LBSTATE_TRAFFIC_SETS_H
 
@@ -15,7 +15,7 @@ MUST_CHECK int sets_change(struct mnl_socket *socket, const struct elements *del
 /* Empties the sets of the targets whose invalid segments the rules drop, in one transaction. */
 MUST_CHECK int sets_flush_screened_targets(struct mnl_socket *socket, struct error *error);
 
-/* Adds elements to the sets of set_is_former(), or replaces them, in one transaction. */
+/* Adds or renews the expiring elements FORMER (set_is_former()), in one transaction. */
 MUST_CHECK int sets_renew(struct mnl_socket *socket, const struct elements *former,
                           struct error *error);
 
@@ -25,15 +25,15 @@ bool sets_have_direct_table(struct mnl_socket *socket);
 
 enum object_kind { OBJECT_SET, OBJECT_CHAIN, OBJECT_TIMEOUT };
 
-/* Appends the names of the sets and maps, of the chains, or of the `ct timeout` objects in the table of
- * FAMILY to OUT, each with a space behind it. Anonymous sets are left out. */
+/* Appends to OUT the names of the objects of KIND in the table of FAMILY, each followed by a space.
+ * OBJECT_SET includes maps, but no anonymous sets. */
 MUST_CHECK int sets_list_names(struct mnl_socket *socket, uint8_t family, enum object_kind kind,
                                struct buffer *out, struct error *error);
 
-/* Restarts the timeouts in RULESET_ALIVE_SET; with HAS_DIRECT, in both tables. */
+/* Renews the elements of RULESET_ALIVE_SET; with HAS_DIRECT, also in the netdev table. */
 MUST_CHECK int sets_keep_alive(struct mnl_socket *socket, bool has_direct, struct error *error);
 
-/* Gives SET of the table inet both protocol families, or none. */
+/* Fills SET of the inet table with both protocol families if IS_ON, and otherwise empties it. */
 MUST_CHECK int sets_switch(struct mnl_socket *socket, const char *set, bool is_on,
                            struct error *error);
 
@@ -44,15 +44,15 @@ MUST_CHECK int sets_read(struct mnl_socket *socket, enum set_id set,
                                             uint64_t n_packets),
                          void *data, struct error *error);
 
-/* Gets the counter of one ELEMENT, or 0 if the kernel lacks it. This waits for no transaction. */
+/* Gets the counter of one ELEMENT, or 0 if the kernel lacks it. Waits for no transaction. */
 MUST_CHECK int sets_read_counter(struct mnl_socket *socket, const struct element *element,
                                  uint64_t *ret_n_packets, struct error *error);
 
-/* A set or a map, also one that element.h doesn't have. */
+/* Names any set or map of lbstate, including those that element.h doesn't list. */
 struct set_name {
-    bool is_direct; /* It is in the table for direct return, and not in the table inet. */
+    bool is_direct; /* The set is in the table for direct return, not in the inet table. */
     const char *name;
-    int family; /* 4 and 6 add "_ip" and "_ip6" to NAME. 0 adds nothing. */
+    int family; /* 4 and 6 append "_ip" and "_ip6" to NAME. 0 appends nothing. */
 };
 
 /* An element as the kernel has it. Each field of a key or a value is padded to four bytes. */
@@ -61,49 +61,49 @@ struct raw_element {
     const uint8_t *key;
     size_t key_size;
     const uint8_t *value;
-    size_t value_size;  /* 0: it has none. */
-    uint64_t left_ms;   /* Until it expires. */
-    uint64_t n_packets; /* Its counter, or 0. */
+    size_t value_size;  /* 0: the element has no value. */
+    uint64_t left_ms;   /* The time until the element expires. */
+    uint64_t n_packets; /* The element's counter, or 0. */
 };
 
-/* Calls ON_ELEMENT, unless it is NULL, for the element of SET that has KEY. If KEY is NULL, it calls it for
- * all elements. This waits for no transaction. ERROR_NOT_FOUND: the kernel lacks the set or the key. */
+/* Calls ON_ELEMENT, which may be NULL, for the element of SET with KEY, or for all elements if KEY
+ * is NULL. Waits for no transaction. ERROR_NOT_FOUND: the kernel lacks the set or the key. */
 MUST_CHECK int sets_look_up(struct mnl_socket *socket, struct set_name set, const void *key,
                             size_t key_size,
                             void (*on_element)(void *data, const struct raw_element *element),
                             void *data, struct error *error);
 
-/* Returns CODE, a result of sets_look_up(). ERROR_NOT_FOUND becomes ERROR_NONE, and clears ERROR. */
+/* Returns CODE, but turns ERROR_NOT_FOUND into ERROR_NONE and then clears ERROR. */
 MUST_CHECK int sets_allow_missing(int code, struct error *error);
 
-/* As sets_look_up() for all elements, with the end and the *SOCKET of nfnetlink_dump_set(). */
+/* Calls ON_ELEMENT for the elements of SET. nfnetlink_dump_set() explains SOCKET and IS_ENOUGH. */
 MUST_CHECK int sets_dump(struct mnl_socket **socket, struct set_name set,
                          void (*on_element)(void *data, const struct raw_element *element),
                          void *data, const bool *is_enough, struct error *error);
 
-/* As sets_read(), for a set that the packets fill, in the table inet or in that for direct return.
- * NAME lacks the family. */
+/* As sets_read(), for a set that the rules fill. NAME lacks the family's suffix. IS_DIRECT selects
+ * the table for direct return. */
 MUST_CHECK int sets_read_raw(struct mnl_socket *socket, bool is_direct, const char *name,
                              void (*on_element)(void *data, const struct raw_element *element),
                              void *data, struct error *error);
 
 enum raw_change {
     RAW_ADD,
-    RAW_DELETE, /* These two also work for an element that has just expired. */
+    RAW_DELETE, /* RAW_DELETE and RAW_RENEW also work for an element that has just expired. */
     RAW_RENEW,
-    RAW_REFILL,         /* Deletes all other elements, in both families. */
-    RAW_DELETE_PRESENT, /* Fails if the set lacks an element, but needs no room and no values. */
+    RAW_REFILL,         /* Adds the elements, and deletes all others in both families. */
+    RAW_DELETE_PRESENT, /* Needs no room and no values, but fails for a missing element. */
 };
 
-/* Returns a transaction for loader_send() that changes such a set; the caller closes it. It fails if an
- * element has another value. A LEFT_MS of 0 stands for the set's timeout. Pure. */
+/* Returns a transaction for loader_send() that changes the set NAME; the caller closes the buffer.
+ * It fails if an element has another value. A LEFT_MS of 0 means the set's timeout. Pure. */
 struct buffer sets_make_raw_batch(bool is_direct, const char *name, enum raw_change change,
                                   const struct raw_element *elements, size_t n);
 
-/* The same for a transaction that empties SET. */
+/* Returns a transaction for loader_send() that empties SET. The caller closes the buffer. */
 struct buffer sets_make_flush(struct set_name set);
 
-/* Adds the elements of SET to OUT, unsorted. */
+/* Appends the kernel's elements of SET to OUT, unsorted. */
 MUST_CHECK int sets_collect(struct mnl_socket *socket, enum set_id set, struct elements *out,
                             struct error *error);
 

@@ -13,7 +13,7 @@ static void define_flag(struct buffer *values, const char *name, bool is_set)
     rule_text_define(values, name, is_set ? "yes" : "");
 }
 
-/* For each picker: its number with FLAGS in the highest byte, and its chain. */
+/* Defines NAME as two words for each picker: the top byte of its slot tables, and its chain. */
 static void define_pickers(struct buffer *values, const char *name, unsigned flags)
 {
     rule_text_define(values, name, "");
@@ -25,7 +25,7 @@ static void define_pickers(struct buffer *values, const char *name, unsigned fla
     }
 }
 
-/* For each picker of a kind, the largest first: its slots, and its number for affinity.nft. */
+/* Defines NAME as two words for each picker of a kind, largest first: its slots and its number. */
 static void define_sizes(struct buffer *values, const char *name, bool is_by_client)
 {
     rule_text_define(values, name, "");
@@ -37,7 +37,7 @@ static void define_sizes(struct buffer *values, const char *name, bool is_by_cli
     }
 }
 
-/* For each prefix length in the set `allowed`: the length, and its mask. */
+/* Defines NAME as two words for each prefix length of the set `allowed`: length and mask. */
 static void define_prefixes(struct buffer *values, const char *name, int family)
 {
     struct ip mask = {.family = family};
@@ -77,8 +77,8 @@ static void define_constants(struct buffer *values)
     }
 }
 
-/* Appends the end of the name of an interface's chain, and the interface's name. A chain can't change its
- * interface, so its name has the index and the name's bytes. */
+/* Appends the suffix for the name of an interface's chain, and the interface's NAME. A chain can't
+ * change its interface, so the suffix has the interface's index and its name in hex. */
 static void append_hook(struct buffer *values, int index, const char *name)
 {
     buffer_printf(values, "%d_", index);
@@ -88,7 +88,7 @@ static void append_hook(struct buffer *values, int index, const char *name)
     buffer_printf(values, " %s ", name);
 }
 
-/* The lists have only names that interface_has_plain_name() accepts. */
+/* The lists have only names that interface_has_plain_name() accepts, so nothing needs escaping. */
 static void define_interfaces(struct buffer *values, const struct bridges *bridges,
                               const struct entrances *entrances, const struct own_forwarding *own)
 {

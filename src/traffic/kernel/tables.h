@@ -1,4 +1,4 @@
-/* tables.h - the text of the nftables tables for one node: gives the .nft files their values. Pure. */
+/* tables.h - expands the .nft files to the text of a table, with this node's values. Pure. */
 #ifndef LBSTATE_TRAFFIC_TABLES_H
 #define LBSTATE_TRAFFIC_TABLES_H
 
@@ -6,14 +6,14 @@
 
 enum table { TABLE_INET, TABLE_NETDEV, TABLE_ARP, TABLE_FEATURES /* See features.nft. */ };
 
-/* What the rules depend on. The pointers are borrowed, and may be NULL. */
+/* Everything that the rules' text depends on. The pointers are borrowed, and may be NULL. */
 struct table_variant {
     struct ruleset_extras extras;
     const struct bridges *bridges;
     const struct entrances *entrances;
     bool has_log;       /* The kernel has NFLOG and limits. */
-    bool has_labels;    /* It has conntrack labels. */
-    bool has_plain_key; /* Only for TABLE_FEATURES. */
+    bool has_labels;    /* The kernel has conntrack labels. */
+    bool has_plain_key; /* Only for TABLE_FEATURES: selects a test in features.nft. */
 };
 
 /* Appends the body of TABLE to OUT. The errors are those of rule_text_expand(). */

@@ -13,14 +13,14 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-/* For the events of a firewall's reload. If they don't fit, the table is rebuilt without need. */
+/* Room for the events of a firewall's reload. An overflow causes a needless rebuild. */
 #define EVENT_BUFFER_SIZE (4 << 20)
 
 struct transactions {
     struct mnl_socket *events;
     pthread_mutex_t mutex;  /* Locked during a transaction. */
-    struct mnl_socket *ask; /* For the generations. */
-    uint32_t generation;    /* Of all tables, before the current transaction. */
+    struct mnl_socket *ask; /* The socket that asks for the ruleset's generation. */
+    uint32_t generation;    /* The ruleset's generation before the current transaction. */
     atomic_bool is_uncertain;
 };
 
@@ -69,7 +69,7 @@ int transactions_open(struct transactions **ret_transactions, struct error *erro
         transactions_close(transactions);
         return (int)error->code;
     }
-    /* A user namespace doesn't allow this, and the default size works, too. */
+    /* A user namespace forbids SO_RCVBUFFORCE, but the default buffer works, too. */
     (void)setsockopt(transactions_get_event_fd(transactions), SOL_SOCKET, SO_RCVBUFFORCE, &size,
                      sizeof(size));
     *ret_transactions = transactions;

@@ -1,5 +1,5 @@
-/* transactions.h - tells this process' transactions of nftables from those of other programs.
- * Any thread may use them between transactions_open() and transactions_close(). */
+/* transactions.h - distinguishes this process' nftables transactions from other programs' changes.
+ * Any thread may call the functions between transactions_open() and transactions_close(). */
 #ifndef LBSTATE_TRAFFIC_TRANSACTIONS_H
 #define LBSTATE_TRAFFIC_TRANSACTIONS_H
 
@@ -15,18 +15,18 @@ MUST_CHECK int transactions_open(struct transactions **ret_transactions, struct 
 /* TRANSACTIONS may be NULL. */
 void transactions_close(struct transactions *transactions);
 
-/* Waits for the transaction of another thread. After a success the caller commits at most one
+/* Waits until no other thread is in a transaction. After a success the caller commits at most one
  * transaction, and calls transactions_end(). The errors are those of nfnetlink.h. */
 MUST_CHECK int transactions_begin(struct transactions *transactions, struct error *error);
 
-/* Returns CODE, the transaction's result. */
+/* Ends the transaction, whose result is CODE. Returns CODE. */
 int transactions_end(struct transactions *transactions, int code);
 
-/* True: another program committed to some table at the same time as this process, so that it wasn't
- * observed. Only a rebuild makes sure of the table. */
+/* True: another program committed to some table during a transaction of this process, so its change
+ * wasn't observed. Only a rebuild makes sure that lbstate's tables are intact. */
 bool transactions_are_uncertain(const struct transactions *transactions);
 
-/* Ends that uncertainty. To be called when a rebuild begins. */
+/* Clears transactions_are_uncertain(). Call it when a rebuild begins. */
 void transactions_note_rebuild(struct transactions *transactions);
 
 /* What other programs have done to lbstate's tables. */
@@ -36,7 +36,7 @@ enum foreign_change {
     FOREIGN_CHANGE_SEEN,
 };
 
-/* These two don't block. Call the second one when the descriptor is readable. */
+/* Neither function blocks. Call transactions_read_events() when the descriptor is readable. */
 int transactions_get_event_fd(const struct transactions *transactions);
 enum foreign_change transactions_read_events(struct transactions *transactions);
 
