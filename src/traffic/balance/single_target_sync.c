@@ -28,7 +28,7 @@ struct vip_single_ports {
     struct queue in_news;
     int64_t version;         /* The version of the record. */
     int interface;           /* The index of the interface for the frames. 0: none. */
-    uint32_t switch_number;  /* The switch that waits for the kernel. 0: there is none. */
+    uint32_t switch_number;  /* The change of target that waits for the kernel, or 0. */
     uint64_t established_us; /* When this holder's choices prevail. CLOCK_NEVER_US: no holder. */
     struct port_choice *choices; /* One for each port of the service; stored behind PORTS. */
     size_t n_ports;

@@ -172,8 +172,7 @@ static bool is_direct(const struct catalog_record *record)
     return record != NULL && record->service != NULL && record->service->is_direct;
 }
 
-/* Adds a VIP to the counter *N or takes it out. The first and the last record of a kind change what
- * the routes need, so the routes are then checked again. */
+/* Updates the counter *N. The first and the last record of a kind change what routes need. */
 static void count(struct vips *vips, size_t *n, bool *is_counted, bool counts)
 {
     bool had_none = *n == 0;
@@ -201,8 +200,7 @@ static void count_bgp_nat(struct vip *vip, const struct facts *facts)
     vip->vips->n_bgp_nat += vip->is_bgp_nat;
 }
 
-/* Returns why ADDRESS can't be used by RECORD: it belongs to a machine that this node needs. NULL:
- * the address is free. */
+/* Returns why ADDRESS is refused, if it belongs to a machine that this node needs; else NULL. */
 static const char *find_owner(const struct vips *vips, const struct ip *address,
                               const struct catalog_record *record)
 {
@@ -427,7 +425,6 @@ static bool update_after_move(struct vip *vip, const struct facts *facts,
     return !queue_empty(&vip->in_after_move);
 }
 
-/* Updates the modules that provide the plan's inputs, and returns the new plan. */
 static struct plan *make_plan(struct vip *vip, const struct facts *facts, bool is_held)
 {
     struct health *health = vip->health;
@@ -460,8 +457,7 @@ static struct plan *make_plan(struct vip *vip, const struct facts *facts, bool i
     return plan;
 }
 
-/* Makes a new plan, and gives it to the kernel if it differs. If only the adapted weights differ,
- * the old plan stays: vip_adapt_weights() changes those. */
+/* Gives the kernel a new plan if more than the weights differ; vip_adapt_weights() does those. */
 static void update_plan(struct vip *vip, const struct facts *facts, bool is_held)
 {
     struct vips *vips = vip->vips;
