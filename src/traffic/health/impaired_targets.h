@@ -1,11 +1,11 @@
-/* impaired_targets.h - the finding about a backend that is slow or fails its quick probes, but isn't
- * offline. Pure functions. */
+/* impaired_targets.h - the finding about a backend that is slow or fails its quick probes, but
+ * isn't offline. Pure functions. */
 #ifndef LBSTATE_TRAFFIC_IMPAIRED_TARGETS_H
 #define LBSTATE_TRAFFIC_IMPAIRED_TARGETS_H
 
 #include "traffic/host/obstacles.h"
 
-/* Describes the worst such target that is in use. False: there is none. A target with IS_TOO_SLOW
+/* Describes the worst impaired target in use. False: there is none. A target with IS_TOO_SLOW
  * (struct health) is stored as offline, so it needs no finding. */
 bool impaired_targets_name_worst(const struct plan *plan, const bool *is_too_slow,
                                  struct obstacle *ret_obstacle);
