@@ -20,7 +20,7 @@ from needs import is_root, require, require_bridge_netfilter
 
 # Those of the node "plain". Whoever raises one owes the users a reason.
 COSTS = {
-    "sets": 162,
+    "sets": 160,
     "maps": 36,
     "rules that the first connection meets": 277,
     "rules that a later connection meets": 134,

@@ -1,4 +1,6 @@
 """The lbtrafficd in the folder RELEASED and this one take over from each other."""
+import re
+
 import direct_lab
 from fixture import CHECKED, FAMILIES
 from holders import await_recorded, gather
@@ -9,9 +11,14 @@ from releases import restart, table_handle
 
 def check_table_and_flows(site, released):
     """The table is never replaced, so its elements translate all the time."""
+    def list_sets():
+        return set(re.findall(r"^\t(?:set|map) (\w+)", node.run(
+            "nft", "--terse", "list", "table", "inet", "lbstate"), re.M))
+
     node = site.node
     node.on(site.front).put_on_bridge()
     addresses = [site.serve(site.backends, family) for family in FAMILIES]
+    own_sets = list_sets()
     restart(node, released)
     node.run("nft", "delete", "table", "inet", "lbstate")
     site.serve(site.backends)
@@ -29,6 +36,7 @@ def check_table_and_flows(site, released):
             for address in addresses:
                 for kind in (TCP, UDP):
                     assert ask(site.client, address, 80, kind).source == address
+    assert list_sets() == own_sets
 
 
 def check_direct_connections(site, released):

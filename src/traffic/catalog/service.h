@@ -92,7 +92,6 @@ struct service {
     uint32_t slow_start_s;       /* 0: there is no slow start. */
     uint32_t affinity_timeout_s; /* 0: there is none. A timeout implies HAS_AFFINITY. */
     uint32_t idle_timeout_s;     /* 0: the record sets no idle timeout. */
-    bool has_long_dns;           /* UDP port 53 has the host's timeouts (IDLE_TIMEOUT_OFF). */
     uint64_t tenant;             /* 0: no tenant (usage_counts.h). The catalog sets it. */
     struct allow_list allowed;
     struct service_source_pool source_pool;

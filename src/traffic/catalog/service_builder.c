@@ -352,7 +352,6 @@ static int builder_init(struct builder *b, const char *address, const struct lbs
                                          service_config_get(config, n_config, SOURCE_PRESERVE_KEY));
     b->service.source = source_resolve(b->service.source_keys, SOURCE_LISTEN);
     b->service.idle_timeout_s = read_seconds(idle_timeout, IDLE_TIMEOUT_MAX_S);
-    b->service.has_long_dns = strcmp(idle_timeout, IDLE_TIMEOUT_OFF) == 0;
     if (!ip_parse(address, &b->service.address)) {
         return error_set(error, ERROR_INVALID, "Invalid listen address %s", TEXT_QUOTED(address));
     }

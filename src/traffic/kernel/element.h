@@ -46,7 +46,6 @@ enum set_id {
     SET_TRIAL_PORTS,   /* The checked UDP ports, whose answers may belong to a trial. */
     SET_PASSED,        /* The addresses with direct return. */
     SET_IDLE_TIMEOUTS, /* An address -> its rounded idle timeout in seconds (timeouts.h). */
-    SET_LONG_DNS,      /* The addresses whose UDP on port 53 keeps the host's timeouts. */
     SET_LONG_LIVED,    /* The long-lived ports, for connection_events.h. */
     SET_USABLE_PORTS,  /* Usable TCP targets, with the listen port in SLOT (reconnects.h). */
     SET_USABLE_HOSTS,  /* The usable hosts of port ranges and default targets (reconnects.h). */

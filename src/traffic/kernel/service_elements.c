@@ -23,11 +23,6 @@ void service_elements(const struct plan *plan, bool is_held, struct elements *ou
                                    .set = SET_IDLE_TIMEOUTS,
                                    .classid = idle_timeout_round(plan->service->idle_timeout_s)});
     }
-    if (plan->service->has_long_dns &&
-        (plan->service->has_default || nat_has_datagrams(plan->service))) {
-        elements_add(out,
-                     &(struct element){.address = plan->service->address, .set = SET_LONG_DNS});
-    }
     if (!plan->service->is_floating) {
         reconnects_add_elements(plan, out);
     }
