@@ -28,13 +28,6 @@ enum service_source source_resolve(struct source_keys of_record, enum service_so
     return of_record.hides_client && of_network == SOURCE_CLIENT ? SOURCE_LISTEN : of_network;
 }
 
-bool source_needs_key(const char *source, const char *preserve_source,
-                      enum service_source of_network)
-{
-    return source_resolve(source_read(source, preserve_source), of_network) !=
-           source_read("", preserve_source).source;
-}
-
 int source_check_keys(const struct string_map *config, struct error *error)
 {
     const char *preserve = string_map_get_or_empty(config, SOURCE_PRESERVE_KEY);

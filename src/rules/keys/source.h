@@ -30,11 +30,6 @@ struct source_keys source_read(const char *source, const char *preserve_source);
 /* Returns the source of a record whose network has the source OF_NETWORK. */
 enum service_source source_resolve(struct source_keys of_record, enum service_source of_network);
 
-/* True: an lbtrafficd that knows only traffic.preserve_source would use another source for a record
- * with these values of the two keys. */
-bool source_needs_key(const char *source, const char *preserve_source,
-                      enum service_source of_network);
-
 /* ERROR_INVALID: the two keys in a record's CONFIG contradict each other. */
 MUST_CHECK int source_check_keys(const struct string_map *config, struct error *error);
 

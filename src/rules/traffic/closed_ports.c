@@ -1,5 +1,6 @@
 #include "rules/traffic/closed_ports.h"
 
+#include "base/compare.h"
 #include "rules/keys/check.h"
 #include "rules/port.h"
 
@@ -48,21 +49,16 @@ struct target_cursor {
 
 /* -- Results --------------------------------------------------------------- */
 
-static int compare_numbers(int64_t a, int64_t b)
-{
-    return (a > b) - (a < b);
-}
-
 static int compare_results(const void *left, const void *right)
 {
     const struct check_result *a = left;
     const struct check_result *b = right;
     int order = ip_compare(&a->address, &b->address);
 
-    order = order != 0 ? order : compare_numbers(a->is_udp, b->is_udp);
-    order = order != 0 ? order : compare_numbers(a->first, b->first);
-    order = order != 0 ? order : compare_numbers(a->last, b->last);
-    return order != 0 ? order : compare_numbers(a->listen_port, b->listen_port);
+    order = order != 0 ? order : COMPARE_NUMBERS(a->is_udp, b->is_udp);
+    order = order != 0 ? order : COMPARE_NUMBERS(a->first, b->first);
+    order = order != 0 ? order : COMPARE_NUMBERS(a->last, b->last);
+    return order != 0 ? order : COMPARE_NUMBERS(a->listen_port, b->listen_port);
 }
 
 static bool is_udp(const char *protocol)

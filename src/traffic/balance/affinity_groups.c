@@ -42,7 +42,7 @@ static bool have_same_hosts(const struct service_port *a, const struct service_p
     return is_same;
 }
 
-static int compare_numbers(const void *left, const void *right)
+static int compare_hashes(const void *left, const void *right)
 {
     const uint64_t *a = left;
     const uint64_t *b = right;
@@ -67,7 +67,7 @@ static bool assign_ids(const struct service_port *port, uint32_t group, struct a
         hash = fnv_add(hash, &target->port, sizeof target->port);
         order[i] = (uint64_t)(fnv_fold(hash) % N_HASHES) << 32 | i;
     }
-    qsort(order, port->n_targets, sizeof *order, compare_numbers);
+    qsort(order, port->n_targets, sizeof *order, compare_hashes);
     for (size_t i = 0; i < port->n_targets; i++) {
         const uint32_t hash = (uint32_t)(order[i] >> 32);
 

@@ -1,5 +1,6 @@
 #include "traffic/catalog/service.h"
 
+#include "base/compare.h"
 #include "base/xalloc.h"
 
 #include <stdlib.h>
@@ -8,21 +9,16 @@
 
 #define WEIGHT_MAX 1000
 
-static int compare_numbers(size_t a, size_t b)
-{
-    return (a > b) - (a < b);
-}
-
 int service_compare_checks(const void *left, const void *right)
 {
     const struct service_check *a = left;
     const struct service_check *b = right;
     int order = ip_compare(&a->address, &b->address);
 
-    order = order != 0 ? order : compare_numbers(a->protocol, b->protocol);
-    order = order != 0 ? order : compare_numbers(a->first, b->first);
-    order = order != 0 ? order : compare_numbers(a->last, b->last);
-    return order != 0 ? order : compare_numbers(a->listen_port, b->listen_port);
+    order = order != 0 ? order : COMPARE_NUMBERS(a->protocol, b->protocol);
+    order = order != 0 ? order : COMPARE_NUMBERS(a->first, b->first);
+    order = order != 0 ? order : COMPARE_NUMBERS(a->last, b->last);
+    return order != 0 ? order : COMPARE_NUMBERS(a->listen_port, b->listen_port);
 }
 
 const char *service_config_get(const struct lbstate_pair *config, size_t n_config, const char *key)

@@ -1,6 +1,7 @@
 #include "traffic/catalog/service_builder.h"
 
 #include "base/buffer.h"
+#include "base/compare.h"
 #include "base/xalloc.h"
 #include "rules/keys/config_key.h"
 #include "rules/keys/idle_timeout.h"
@@ -42,25 +43,20 @@ struct builder {
     size_t n_targets;
 };
 
-static int compare_numbers(size_t a, size_t b)
-{
-    return (a > b) - (a < b);
-}
-
 static int compare_ports(const void *left, const void *right)
 {
     const struct service_port *a = left;
     const struct service_port *b = right;
-    int order = compare_numbers(a->protocol, b->protocol);
+    int order = COMPARE_NUMBERS(a->protocol, b->protocol);
 
-    return order != 0 ? order : compare_numbers(a->first, b->first);
+    return order != 0 ? order : COMPARE_NUMBERS(a->first, b->first);
 }
 
 static int compare_endpoints(const struct target *a, const struct target *b)
 {
     int order = ip_compare(&a->address, &b->address);
 
-    return order != 0 ? order : compare_numbers(a->port, b->port);
+    return order != 0 ? order : COMPARE_NUMBERS(a->port, b->port);
 }
 
 static int compare_targets(const void *left, const void *right)
@@ -69,14 +65,14 @@ static int compare_targets(const void *left, const void *right)
     const struct target *b = right;
     int order = compare_endpoints(a, b);
 
-    order = order != 0 ? order : compare_numbers(a->state, b->state);
-    order = order != 0 ? order : compare_numbers(a->weight, b->weight);
-    return order != 0 ? order : compare_numbers(a->backend, b->backend);
+    order = order != 0 ? order : COMPARE_NUMBERS(a->state, b->state);
+    order = order != 0 ? order : COMPARE_NUMBERS(a->weight, b->weight);
+    return order != 0 ? order : COMPARE_NUMBERS(a->backend, b->backend);
 }
 
 static int compare_backups_last(const void *left, const void *right)
 {
-    int order = compare_numbers(((const struct target *)left)->is_backup,
+    int order = COMPARE_NUMBERS(((const struct target *)left)->is_backup,
                                 ((const struct target *)right)->is_backup);
 
     return order != 0 ? order : compare_targets(left, right);

@@ -32,11 +32,6 @@ static const struct {
     [VIP_STAND_IN] = {"stand_in", BY_STORE | TO(FAULT) | TO(PROBING) | TO_ANSWER},
 };
 
-const char *vip_state_name(enum vip_state state)
-{
-    return states[state].name;
-}
-
 /* Limits the rate of warnings, because one fault can move thousands of addresses. */
 static enum log_level choose_level(struct vip_states *all)
 {

@@ -53,8 +53,6 @@ struct vip_states {
     unsigned n_logged;      /* The number of warnings in the current period. */
 };
 
-const char *vip_state_name(enum vip_state state);
-
 /* Changes the state of VIP and logs the change, which the state diagram must allow. If the node
  * stops answering for VIP, the address is released. Does nothing if VIP has STATE already. */
 void vip_enter(struct vip *vip, enum vip_state state, struct vip_cause cause);

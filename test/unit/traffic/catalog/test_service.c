@@ -315,18 +315,17 @@ static void the_record_decides_the_source_before_its_network(void **state)
         const char *preserve;
         enum service_source of_network;
         enum service_source expected;
-        bool needs_key;
     } cases[] = {
-        {"", "", SOURCE_LISTEN, SOURCE_LISTEN, false},
-        {"", "", SOURCE_NODE, SOURCE_NODE, true},
-        {"", "", SOURCE_CLIENT, SOURCE_CLIENT, true},
-        {"", "true", SOURCE_NODE, SOURCE_CLIENT, false},
-        {"", "false", SOURCE_NODE, SOURCE_NODE, true},
-        {"", "false", SOURCE_CLIENT, SOURCE_LISTEN, false},
-        {"listen", "", SOURCE_NODE, SOURCE_LISTEN, false},
-        {"client", "", SOURCE_LISTEN, SOURCE_CLIENT, true},
-        {"client", "true", SOURCE_LISTEN, SOURCE_CLIENT, false},
-        {"node", "false", SOURCE_CLIENT, SOURCE_NODE, true},
+        {"", "", SOURCE_LISTEN, SOURCE_LISTEN},
+        {"", "", SOURCE_NODE, SOURCE_NODE},
+        {"", "", SOURCE_CLIENT, SOURCE_CLIENT},
+        {"", "true", SOURCE_NODE, SOURCE_CLIENT},
+        {"", "false", SOURCE_NODE, SOURCE_NODE},
+        {"", "false", SOURCE_CLIENT, SOURCE_LISTEN},
+        {"listen", "", SOURCE_NODE, SOURCE_LISTEN},
+        {"client", "", SOURCE_LISTEN, SOURCE_CLIENT},
+        {"client", "true", SOURCE_LISTEN, SOURCE_CLIENT},
+        {"node", "false", SOURCE_CLIENT, SOURCE_NODE},
     };
 
     (void)state;
@@ -334,8 +333,6 @@ static void the_record_decides_the_source_before_its_network(void **state)
         struct source_keys keys = source_read(cases[i].source, cases[i].preserve);
 
         assert_int_equal(source_resolve(keys, cases[i].of_network), cases[i].expected);
-        assert_int_equal(source_needs_key(cases[i].source, cases[i].preserve, cases[i].of_network),
-                         cases[i].needs_key);
     }
 }
 
