@@ -6,7 +6,7 @@
 const struct address_set address_set_none = {{NONE, NONE}};
 const struct address_set address_set_all = {{ALL, ALL}};
 
-static const struct address_set *join(struct convert_context *c, const struct address_set *low,
+static const struct address_set *join(struct conversion *c, const struct address_set *low,
                                       const struct address_set *high)
 {
     struct address_set *set;
@@ -17,12 +17,12 @@ static const struct address_set *join(struct convert_context *c, const struct ad
     if (low == high && (low == NONE || low == ALL)) {
         return low;
     }
-    set = context_alloc(c, sizeof *set);
+    set = conversion_alloc(c, sizeof *set);
     *set = (struct address_set){{low, high}};
     return set;
 }
 
-const struct address_set *address_set_of(struct convert_context *c, const struct ip_subnet *subnet)
+const struct address_set *address_set_of(struct conversion *c, const struct ip_subnet *subnet)
 {
     const struct address_set *set = ALL;
 
@@ -35,7 +35,7 @@ const struct address_set *address_set_of(struct convert_context *c, const struct
 }
 
 /* Returns the set that equals INSIDE within MASK, and OUTSIDE elsewhere. */
-static const struct address_set *choose(struct convert_context *c, const struct address_set *mask,
+static const struct address_set *choose(struct conversion *c, const struct address_set *mask,
                                         const struct address_set *inside,
                                         const struct address_set *outside)
 {
@@ -55,18 +55,18 @@ static const struct address_set *choose(struct convert_context *c, const struct 
     return join(c, low, choose(c, mask->halves[1], inside->halves[1], outside->halves[1]));
 }
 
-const struct address_set *address_set_not(struct convert_context *c, const struct address_set *a)
+const struct address_set *address_set_not(struct conversion *c, const struct address_set *a)
 {
     return choose(c, a, NONE, ALL);
 }
 
-const struct address_set *address_set_and(struct convert_context *c, const struct address_set *a,
+const struct address_set *address_set_and(struct conversion *c, const struct address_set *a,
                                           const struct address_set *b)
 {
     return choose(c, a, b, NONE);
 }
 
-const struct address_set *address_set_or(struct convert_context *c, const struct address_set *a,
+const struct address_set *address_set_or(struct conversion *c, const struct address_set *a,
                                          const struct address_set *b)
 {
     return choose(c, a, ALL, b);
@@ -98,8 +98,7 @@ static size_t append_subnets(struct buffer *list, const struct address_set *set,
     return n + append_subnets(list, set->halves[1], subnet);
 }
 
-const char *address_set_format(struct convert_context *c, const struct address_set *set,
-                               size_t n_max)
+const char *address_set_format(struct conversion *c, const struct address_set *set, size_t n_max)
 {
     struct buffer list = {0};
     size_t n = append_subnets(&list, set->halves[0], (struct ip_subnet){.address.family = 4});
@@ -109,5 +108,5 @@ const char *address_set_format(struct convert_context *c, const struct address_s
         buffer_close(&list);
         return NULL;
     }
-    return context_take(c, &list);
+    return conversion_take(c, &list);
 }

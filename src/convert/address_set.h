@@ -5,7 +5,7 @@
 #ifndef LBSTATE_CONVERT_ADDRESS_SET_H
 #define LBSTATE_CONVERT_ADDRESS_SET_H
 
-#include "convert/context.h"
+#include "convert/conversion.h"
 #include "rules/ip.h"
 
 /* A binary trie. The root divides by family, and each further level by one bit. */
@@ -17,15 +17,14 @@ struct address_set {
 extern const struct address_set address_set_none;
 extern const struct address_set address_set_all;
 
-const struct address_set *address_set_of(struct convert_context *c, const struct ip_subnet *subnet);
-const struct address_set *address_set_not(struct convert_context *c, const struct address_set *a);
-const struct address_set *address_set_and(struct convert_context *c, const struct address_set *a,
+const struct address_set *address_set_of(struct conversion *c, const struct ip_subnet *subnet);
+const struct address_set *address_set_not(struct conversion *c, const struct address_set *a);
+const struct address_set *address_set_and(struct conversion *c, const struct address_set *a,
                                           const struct address_set *b);
-const struct address_set *address_set_or(struct convert_context *c, const struct address_set *a,
+const struct address_set *address_set_or(struct conversion *c, const struct address_set *a,
                                          const struct address_set *b);
 
 /* Returns the fewest subnets that make up SET, with commas. NULL: they are more than N_MAX. */
-const char *address_set_format(struct convert_context *c, const struct address_set *set,
-                               size_t n_max);
+const char *address_set_format(struct conversion *c, const struct address_set *set, size_t n_max);
 
 #endif

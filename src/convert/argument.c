@@ -13,7 +13,7 @@
 #define SECOND_US   UINT64_C(1000000)
 #define TIME_MAX_US (SECOND_US * INT32_MAX)
 
-void argument_refuse(struct convert_context *c, struct directive *d, const char *word,
+void argument_refuse(struct conversion *c, struct directive *d, const char *word,
                      const char *expected)
 {
     const char *dollar = strchr(word, '$');
@@ -25,7 +25,7 @@ void argument_refuse(struct convert_context *c, struct directive *d, const char 
     }
 }
 
-unsigned argument_number(struct convert_context *c, struct directive *d, unsigned fallback)
+unsigned argument_number(struct conversion *c, struct directive *d, unsigned fallback)
 {
     unsigned number = fallback;
 
@@ -60,7 +60,7 @@ static uint64_t find_unit_us(enum dialect dialect, const char *name)
     return 0;
 }
 
-uint64_t argument_time_ms(struct convert_context *c, struct directive *d, const char *word)
+uint64_t argument_time_ms(struct conversion *c, struct directive *d, const char *word)
 {
     const char *at = word;
     uint64_t fraction_us = 0;
@@ -86,7 +86,7 @@ uint64_t argument_time_ms(struct convert_context *c, struct directive *d, const 
     return (number * unit_us + fraction_us + 999) / 1000;
 }
 
-unsigned argument_seconds(struct convert_context *c, struct directive *d, unsigned fallback)
+unsigned argument_seconds(struct conversion *c, struct directive *d, unsigned fallback)
 {
     uint64_t time_ms;
     unsigned seconds;
@@ -102,7 +102,7 @@ unsigned argument_seconds(struct convert_context *c, struct directive *d, unsign
     return seconds;
 }
 
-uint16_t argument_port(struct convert_context *c, struct directive *d, const char *word)
+uint16_t argument_port(struct conversion *c, struct directive *d, const char *word)
 {
     unsigned port = 0;
 
@@ -117,7 +117,7 @@ bool argument_is_on(const struct directive *d)
     return d != NULL && !name_in_list(directive_arg(d, 0), "off, false, no");
 }
 
-struct host_and_port argument_endpoint(struct convert_context *c, const char *word)
+struct host_and_port argument_endpoint(struct conversion *c, const char *word)
 {
     const char *wildcard = name_in_list(word, "ipv6@*, tcp6@*") ? "::" : "0.0.0.0";
     struct host_and_port endpoint = {.port = ""};
@@ -142,7 +142,7 @@ struct host_and_port argument_endpoint(struct convert_context *c, const char *wo
     }
     endpoint.host = size == 0 || (size == 1 && strchr("*0", word[0]) != NULL)
                         ? wildcard
-                        : context_copy(c, word, size);
+                        : conversion_copy(c, word, size);
     return endpoint;
 }
 
@@ -169,9 +169,9 @@ static bool has_two_of_a_family(const char *addresses)
     return n[0] > 1 || n[1] > 1;
 }
 
-static const char *resolve(struct convert_context *c, struct directive *d, const char *host)
+static const char *resolve(struct conversion *c, struct directive *d, const char *host)
 {
-    char *addresses = context_get(c, &c->options->hosts, host);
+    char *addresses = conversion_get(c, &c->options->hosts, host);
 
     if (addresses == NULL) {
         struct error error = ERROR_INIT;
@@ -182,8 +182,8 @@ static const char *resolve(struct convert_context *c, struct directive *d, const
                          "The name can't be resolved: %s. Give --host %s=ADDRESS.", error.message,
                          host);
         }
-        addresses = context_take(c, &found);
-        context_put(c, &c->options->hosts, host, addresses);
+        addresses = conversion_take(c, &found);
+        conversion_put(c, &c->options->hosts, host, addresses);
     }
     if (has_two_of_a_family(addresses) && !directive_is(d, "server-template")) {
         verdict_give(c, d, CONVERT_ERROR,
@@ -196,7 +196,7 @@ static const char *resolve(struct convert_context *c, struct directive *d, const
     return addresses;
 }
 
-const char *argument_addresses(struct convert_context *c, struct directive *d, const char *host)
+const char *argument_addresses(struct conversion *c, struct directive *d, const char *host)
 {
     const char *given = convert_option_named(&c->options->hosts, host);
     struct ip ip;
@@ -258,7 +258,7 @@ bool argument_is_literal(const char *pattern)
     return strpbrk(pattern, "\\^$.|?*+()[]{}") == NULL;
 }
 
-void argument_set(struct convert_context *c, struct directive *d, struct string_map *map,
+void argument_set(struct conversion *c, struct directive *d, struct string_map *map,
                   const char *key, const char *value)
 {
     const struct config_rule *rule = keys_find(OF_LOAD_BALANCER, key);
@@ -275,12 +275,12 @@ void argument_set(struct convert_context *c, struct directive *d, struct string_
         verdict_give(c, d, CONVERT_ERROR, "The value doesn't suit %s: %s.", key,
                      strcmp(key, "healthcheck.send") == 0 ? "It is too long" : error.message);
     } else {
-        context_set(c, map, key, value);
+        conversion_set(c, map, key, value);
     }
 }
 
-void argument_set_number(struct convert_context *c, struct directive *d, struct string_map *map,
+void argument_set_number(struct conversion *c, struct directive *d, struct string_map *map,
                          const char *key, unsigned value)
 {
-    argument_set(c, d, map, key, context_printf(c, "%u", value));
+    argument_set(c, d, map, key, conversion_printf(c, "%u", value));
 }

@@ -11,7 +11,7 @@
 #include <string.h>
 
 /* The first keyword that only one of the two programs has tells the format. */
-static int read_file(struct convert_context *c, struct input_file *file, struct error *error)
+static int read_file(struct conversion *c, struct input_file *file, struct error *error)
 {
     bool is_empty = true;
 
@@ -35,12 +35,12 @@ static int read_file(struct convert_context *c, struct input_file *file, struct 
                                 file->place.file);
 }
 
-static int read_files(struct convert_context *c, struct error *error)
+static int read_files(struct conversion *c, struct error *error)
 {
     int rv = ERROR_NONE;
 
-    c->keepalived = context_alloc(c, sizeof *c->keepalived);
-    c->haproxy = context_alloc(c, sizeof *c->haproxy);
+    c->keepalived = conversion_alloc(c, sizeof *c->keepalived);
+    c->haproxy = conversion_alloc(c, sizeof *c->haproxy);
     c->keepalived->keyword = c->haproxy->keyword = "";
     c->keepalived->is_used = c->haproxy->is_used = true;
     for (size_t i = 0; rv == ERROR_NONE && i < c->options->files.n_items; i++) {
@@ -54,7 +54,7 @@ static int read_files(struct convert_context *c, struct error *error)
     return rv;
 }
 
-static void fill_vip_table(struct convert_context *c)
+static void fill_vip_table(struct conversion *c)
 {
     for (size_t i = 0; i < c->options->vips.n_items; i++) {
         struct ip ip;
@@ -74,7 +74,7 @@ static void fill_vip_table(struct convert_context *c)
     }
 }
 
-static int check_named_vips(const struct convert_context *c, const char *flag,
+static int check_named_vips(const struct conversion *c, const char *flag,
                             const struct convert_list *list, struct error *error)
 {
     for (size_t i = 0; i < list->n_items; i++) {
@@ -89,7 +89,7 @@ static int check_named_vips(const struct convert_context *c, const char *flag,
     return ERROR_NONE;
 }
 
-static int check_flags_apply(const struct convert_context *c, struct error *error)
+static int check_flags_apply(const struct conversion *c, struct error *error)
 {
     int rv;
 
@@ -107,7 +107,7 @@ static int check_flags_apply(const struct convert_context *c, struct error *erro
     return rv != ERROR_NONE ? rv : check_named_vips(c, "--prefer", &c->options->preferred, error);
 }
 
-static int translate(struct convert_context *c, struct convert_result *result, struct error *error)
+static int translate(struct conversion *c, struct convert_result *result, struct error *error)
 {
     fill_vip_table(c);
     if (!c->has_failed && c->n_vips > 0) {
@@ -134,7 +134,7 @@ static int translate(struct convert_context *c, struct convert_result *result, s
 int convert_files(const struct convert_options *options, const struct convert_io *io,
                   struct convert_result *ret_result, struct error *error)
 {
-    struct convert_context c = {.options = options, .io = io};
+    struct conversion c = {.options = options, .io = io};
     struct convert_result result = {0};
     int rv = read_files(&c, error);
 

@@ -30,7 +30,7 @@ int line_words_add(struct line_words *words, const char *word, struct place plac
     return ERROR_NONE;
 }
 
-int directive_add(struct convert_context *c, struct directive *parent, enum dialect dialect,
+int directive_add(struct conversion *c, struct directive *parent, enum dialect dialect,
                   struct place place, const char *const *words, size_t n_words, struct error *error)
 {
     struct directive *d;
@@ -44,13 +44,13 @@ int directive_add(struct convert_context *c, struct directive *parent, enum dial
         return place_error(place, error, "The block has more than %d statements",
                            CONVERT_BLOCK_MAX);
     }
-    d = context_alloc(c, sizeof *d);
+    d = conversion_alloc(c, sizeof *d);
     *d = (struct directive){
         .place = place,
         .number = c->n_directives++,
         .dialect = dialect,
         .keyword = words[0],
-        .args = context_alloc(c, n_words * sizeof *words),
+        .args = conversion_alloc(c, n_words * sizeof *words),
         .n_args = n_words - 1,
         .setting = convert_setting_find(dialect, words[0]),
         .parent = parent,
@@ -60,12 +60,12 @@ int directive_add(struct convert_context *c, struct directive *parent, enum dial
     parent->last_child = d;
     parent->n_children++;
 
-    context_put(c, parent, d->keyword, d);
+    conversion_put(c, parent, d->keyword, d);
     if (parent->parent == NULL) {
-        const char *name = context_printf(c, "%s %s", d->keyword, directive_arg(d, 0));
+        const char *name = conversion_printf(c, "%s %s", d->keyword, directive_arg(d, 0));
 
-        context_put(c, parent, name, d);
-        context_put(c, place.file, name, d);
+        conversion_put(c, parent, name, d);
+        conversion_put(c, place.file, name, d);
     }
     return ERROR_NONE;
 }
@@ -98,7 +98,7 @@ struct directive *directive_next(struct directive *d, const char *keywords)
     return d;
 }
 
-struct directive *directive_find(const struct convert_context *c, const struct directive *block,
+struct directive *directive_find(const struct conversion *c, const struct directive *block,
                                  const char *keywords)
 {
     struct directive *last = NULL;
@@ -112,7 +112,7 @@ struct directive *directive_find(const struct convert_context *c, const struct d
 
             assert(size < sizeof keyword);
             memcpy(keyword, start, size);
-            d = context_get(c, block, keyword);
+            d = conversion_get(c, block, keyword);
             if (d != NULL && (last == NULL || d->number > last->number)) {
                 last = d;
             }
@@ -121,17 +121,17 @@ struct directive *directive_find(const struct convert_context *c, const struct d
     return last != NULL && last->is_negated ? NULL : last;
 }
 
-struct directive *directive_named(const struct convert_context *c, const struct directive *user,
+struct directive *directive_named(const struct conversion *c, const struct directive *user,
                                   const char *keyword, const char *name)
 {
     struct buffer key = {0};
     struct directive *d;
 
     buffer_printf(&key, "%s %s", keyword, name);
-    d = context_get(c, user->place.file, xalloc_string(&key));
+    d = conversion_get(c, user->place.file, xalloc_string(&key));
     if (d == NULL) {
-        d = context_get(c, user->dialect == DIALECT_KEEPALIVED ? c->keepalived : c->haproxy,
-                        key.data);
+        d = conversion_get(c, user->dialect == DIALECT_KEEPALIVED ? c->keepalived : c->haproxy,
+                           key.data);
     }
     buffer_close(&key);
     return d;

@@ -3,7 +3,7 @@
 #ifndef LBSTATE_CONVERT_DIRECTIVE_H
 #define LBSTATE_CONVERT_DIRECTIVE_H
 
-#include "convert/context.h"
+#include "convert/conversion.h"
 #include "convert/settings.h"
 
 struct place {
@@ -49,9 +49,9 @@ MUST_CHECK int line_words_add(struct line_words *words, const char *word, struct
                               struct error *error);
 
 /* Adds the last child of PARENT. WORDS are the keyword and the arguments. ERROR_INVALID: a limit. */
-MUST_CHECK int directive_add(struct convert_context *c, struct directive *parent,
-                             enum dialect dialect, struct place place, const char *const *words,
-                             size_t n_words, struct error *error);
+MUST_CHECK int directive_add(struct conversion *c, struct directive *parent, enum dialect dialect,
+                             struct place place, const char *const *words, size_t n_words,
+                             struct error *error);
 
 /* KEYWORDS is a list as in name_list.h. False for NULL. */
 bool directive_is(const struct directive *d, const char *keywords);
@@ -71,12 +71,12 @@ struct directive *directive_next(struct directive *d, const char *keywords);
 
 /* Returns the statement that is in effect for BLOCK: the last one with one of KEYWORDS, which have
  * no stars, there or else in its bases. NULL: there is none, it is negated, or BLOCK is NULL. */
-struct directive *directive_find(const struct convert_context *c, const struct directive *block,
+struct directive *directive_find(const struct conversion *c, const struct directive *block,
                                  const char *keywords);
 
 /* Returns the top-level statement "KEYWORD NAME" to which USER refers, or NULL. One in USER's file
  * is preferred, because the files of two nodes have the same names. */
-struct directive *directive_named(const struct convert_context *c, const struct directive *user,
+struct directive *directive_named(const struct conversion *c, const struct directive *user,
                                   const char *keyword, const char *name);
 
 #endif

@@ -13,22 +13,20 @@
 
 /* haproxy_read.c: adds the statements of FILE. It inherits the defaults of the previous file.
  * ERROR_INVALID. */
-MUST_CHECK int haproxy_read(struct convert_context *c, struct input_file *file,
-                            struct error *error);
+MUST_CHECK int haproxy_read(struct conversion *c, struct input_file *file, struct error *error);
 
 /* haproxy_frontend.c: adds the listeners of the frontends, or leaves their VIPs to HAProxy. */
-void haproxy_add_listeners(struct convert_context *c);
+void haproxy_add_listeners(struct conversion *c);
 
 /* haproxy_backend.c: returns the finished pool that serves FRONTEND. */
-struct server_pool *haproxy_make_pool(struct convert_context *c, struct directive *frontend,
+struct server_pool *haproxy_make_pool(struct conversion *c, struct directive *frontend,
                                       struct directive *backend);
 
 /* haproxy_check.c: sets the checks of the servers that POOL has from BACKEND. */
-void haproxy_set_checks(struct convert_context *c, struct server_pool *pool,
-                        struct directive *backend);
+void haproxy_set_checks(struct conversion *c, struct server_pool *pool, struct directive *backend);
 
 /* haproxy_acl.c: sets traffic.allow by the rules of the frontend of POOL, and of BACKEND. */
-void haproxy_set_allowed(struct convert_context *c, struct server_pool *pool,
+void haproxy_set_allowed(struct conversion *c, struct server_pool *pool,
                          const struct directive *backend);
 
 #endif

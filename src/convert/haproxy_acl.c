@@ -18,7 +18,7 @@ struct admission {
 };
 
 /* WORDS should be "src SUBNET...". */
-static const struct address_set *read_test(struct convert_context *c, const char *const *words,
+static const struct address_set *read_test(struct conversion *c, const char *const *words,
                                            size_t n_words)
 {
     const struct address_set *set = &address_set_none;
@@ -45,8 +45,8 @@ static const struct address_set *read_test(struct convert_context *c, const char
     return set;
 }
 
-static const struct address_set *read_named(struct convert_context *c,
-                                            const struct directive *section, const char *name)
+static const struct address_set *read_named(struct conversion *c, const struct directive *section,
+                                            const char *name)
 {
     const struct address_set *set = &address_set_none;
     bool is_found = false;
@@ -63,7 +63,7 @@ static const struct address_set *read_named(struct convert_context *c,
 }
 
 /* Reads a name or a test in braces at the argument *AT of RULE, with its signs. Advances *AT. */
-static const struct address_set *read_term(struct convert_context *c, const struct directive *rule,
+static const struct address_set *read_term(struct conversion *c, const struct directive *rule,
                                            size_t *at)
 {
     const struct address_set *set;
@@ -90,8 +90,7 @@ static const struct address_set *read_term(struct convert_context *c, const stru
 }
 
 /* Returns the clients to which RULE applies. Terms in a row bind more tightly than "or". */
-static const struct address_set *read_condition(struct convert_context *c,
-                                                const struct directive *rule)
+static const struct address_set *read_condition(struct conversion *c, const struct directive *rule)
 {
     const struct address_set *set = &address_set_none;
 
@@ -113,8 +112,7 @@ static const struct address_set *read_condition(struct convert_context *c,
 }
 
 /* False: RULE can't be translated. */
-static bool add_rejection(struct convert_context *c, struct admission *admission,
-                          struct directive *rule)
+static bool add_rejection(struct conversion *c, struct admission *admission, struct directive *rule)
 {
     const struct address_set *set = read_condition(c, rule);
 
@@ -127,7 +125,7 @@ static bool add_rejection(struct convert_context *c, struct admission *admission
     return set != NULL;
 }
 
-static void read_rules(struct convert_context *c, struct admission *admission,
+static void read_rules(struct conversion *c, struct admission *admission,
                        const struct directive *section, const char *keyword)
 {
     if (section->base != NULL) {
@@ -152,7 +150,7 @@ static void read_rules(struct convert_context *c, struct admission *admission,
     }
 }
 
-static void read_section(struct convert_context *c, struct admission *admission,
+static void read_section(struct conversion *c, struct admission *admission,
                          const struct directive *section)
 {
     static const char *const keywords[] = {"tcp-request connection", "tcp-request session",
@@ -164,7 +162,7 @@ static void read_section(struct convert_context *c, struct admission *admission,
     }
 }
 
-void haproxy_set_allowed(struct convert_context *c, struct server_pool *pool,
+void haproxy_set_allowed(struct conversion *c, struct server_pool *pool,
                          const struct directive *backend)
 {
     struct admission admission = {.rejected = &address_set_none};

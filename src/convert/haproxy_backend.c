@@ -12,7 +12,7 @@
 #define SLOW_START_MAX_S 3600u
 
 /* Sets a KEY of POOL for the option D of one server. lbstate has it only for all servers. */
-static void set_for_all(struct convert_context *c, struct server_pool *pool, struct directive *d,
+static void set_for_all(struct conversion *c, struct server_pool *pool, struct directive *d,
                         const char *key, const char *value)
 {
     if (pool->n_servers > 1 && strcmp(string_map_get_or_empty(&pool->config, key), value) != 0) {
@@ -23,16 +23,15 @@ static void set_for_all(struct convert_context *c, struct server_pool *pool, str
 }
 
 /* Names a KEY that the server D gets only from an earlier one. */
-static void name_unwanted(struct convert_context *c, const struct server_pool *pool,
-                          struct directive *d, const char *key)
+static void name_unwanted(struct conversion *c, const struct server_pool *pool, struct directive *d,
+                          const char *key)
 {
     if (string_map_get(&pool->config, key) != NULL) {
         verdict_give(c, d, CONVERT_LOST, "It gets %s from another server. Review that key.", key);
     }
 }
 
-static void set_source(struct convert_context *c, struct server_pool *pool,
-                       struct directive *source)
+static void set_source(struct conversion *c, struct server_pool *pool, struct directive *source)
 {
     const char *spoofed = directive_arg_after(source, "usesrc");
 
@@ -45,7 +44,7 @@ static void set_source(struct convert_context *c, struct server_pool *pool,
     }
 }
 
-static void add_server(struct convert_context *c, struct server_pool *pool, struct directive *d)
+static void add_server(struct conversion *c, struct server_pool *pool, struct directive *d)
 {
     const char *address = directive_arg(d, directive_is(d, "server") ? 1 : 2);
     struct host_and_port endpoint = argument_endpoint(c, address);
@@ -75,7 +74,7 @@ static void add_server(struct convert_context *c, struct server_pool *pool, stru
     seconds = argument_seconds(c, option, 0);
     if (seconds > 0) {
         set_for_all(c, pool, option, "traffic.slow_start",
-                    context_printf(c, "%u", MIN(seconds, SLOW_START_MAX_S)));
+                    conversion_printf(c, "%u", MIN(seconds, SLOW_START_MAX_S)));
     } else {
         name_unwanted(c, pool, d, "traffic.slow_start");
     }
@@ -89,8 +88,7 @@ static void add_server(struct convert_context *c, struct server_pool *pool, stru
     }
 }
 
-static void set_balance(struct convert_context *c, struct server_pool *pool,
-                        struct directive *backend)
+static void set_balance(struct conversion *c, struct server_pool *pool, struct directive *backend)
 {
     struct directive *d = verdict_take(c, backend, "balance");
     const char *name = directive_arg(d, 0);
@@ -99,10 +97,10 @@ static void set_balance(struct convert_context *c, struct server_pool *pool,
         return;
     }
     if (name_in_list(name, "leastconn")) {
-        context_set(c, &pool->config, "traffic.balance", "least-connections");
+        conversion_set(c, &pool->config, "traffic.balance", "least-connections");
     } else if (name_in_list(name, "source") ||
                (name_in_list(name, "hash") && name_in_list(directive_arg(d, 1), "src"))) {
-        context_set(c, &pool->config, "traffic.affinity", "true");
+        conversion_set(c, &pool->config, "traffic.affinity", "true");
     } else if (name_in_list(name, "first")) {
         server_pool_use_first(c, pool, d);
         if (argument_number(c, pool->limit, 0) > 0) {
@@ -124,7 +122,7 @@ static void set_balance(struct convert_context *c, struct server_pool *pool,
     }
 }
 
-static void set_affinity_timeout(struct convert_context *c, struct server_pool *pool,
+static void set_affinity_timeout(struct conversion *c, struct server_pool *pool,
                                  struct directive *rule, struct directive *table)
 {
     const char *expire = directive_arg_after(table, "expire");
@@ -135,7 +133,7 @@ static void set_affinity_timeout(struct convert_context *c, struct server_pool *
                                      : (unsigned)MIN(seconds, TRAFFIC_TIMEOUT_MAX_S));
 }
 
-static void set_stickiness(struct convert_context *c, struct server_pool *pool,
+static void set_stickiness(struct conversion *c, struct server_pool *pool,
                            struct directive *backend)
 {
     FOR_DIRECTIVES(rule, backend, "stick on, stick match, stick store-request") {
@@ -146,7 +144,7 @@ static void set_stickiness(struct convert_context *c, struct server_pool *pool,
 
         if (name_in_list(directive_arg(rule, 0),
                          "dst, dst_port, int(*, str(*, always_true, be_id, be_name")) {
-            context_set(c, &pool->config, "traffic.balance", "single");
+            conversion_set(c, &pool->config, "traffic.balance", "single");
         } else if (name_in_list(directive_arg(rule, 0), "src")) {
             set_affinity_timeout(c, pool, rule, table);
         } else {
@@ -163,8 +161,7 @@ static void set_stickiness(struct convert_context *c, struct server_pool *pool,
 }
 
 /* HAProxy uses only the first usable backup by default, and lbstate all of them. */
-static void set_backups(struct convert_context *c, struct server_pool *pool,
-                        struct directive *backend)
+static void set_backups(struct conversion *c, struct server_pool *pool, struct directive *backend)
 {
     struct directive *second = NULL;
     size_t n_servers[2] = {0}; /* By is_backup. */
@@ -189,7 +186,7 @@ static void set_backups(struct convert_context *c, struct server_pool *pool,
 }
 
 /* traffic.close_offline does the work of both options. */
-static void name_further_resets(struct convert_context *c, const struct server_pool *pool)
+static void name_further_resets(struct conversion *c, const struct server_pool *pool)
 {
     for (const struct real_server *s = pool->servers; s != NULL; s = s->next) {
         struct directive *down = directive_find(c, s->origin, "on-marked-down");
@@ -205,7 +202,7 @@ static void name_further_resets(struct convert_context *c, const struct server_p
 }
 
 /* In TCP mode, `timeout tunnel` replaces the others. Of those, the shorter one ends a connection. */
-static void set_idle_timeout(struct convert_context *c, struct server_pool *pool,
+static void set_idle_timeout(struct conversion *c, struct server_pool *pool,
                              struct directive *backend)
 {
     unsigned seconds = argument_seconds(c, verdict_take(c, backend, "timeout tunnel"), 0);
@@ -224,7 +221,7 @@ static void set_idle_timeout(struct convert_context *c, struct server_pool *pool
     }
 }
 
-struct server_pool *haproxy_make_pool(struct convert_context *c, struct directive *frontend,
+struct server_pool *haproxy_make_pool(struct conversion *c, struct directive *frontend,
                                       struct directive *backend)
 {
     struct server_pool *pool = server_pool_create(c, frontend, "tcp");
@@ -232,8 +229,8 @@ struct server_pool *haproxy_make_pool(struct convert_context *c, struct directiv
     verdict_take(c, frontend, "default_backend");
     verdict_take(c, frontend, "mode");
     verdict_take(c, verdict_carry(backend), "mode");
-    context_set(c, &pool->config, "traffic.source",
-                c->options->source != NULL ? c->options->source : "node");
+    conversion_set(c, &pool->config, "traffic.source",
+                   c->options->source != NULL ? c->options->source : "node");
     FOR_DIRECTIVES(server, backend, HAPROXY_SERVERS) {
         add_server(c, pool, server);
     }

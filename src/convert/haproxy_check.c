@@ -26,14 +26,14 @@ struct probe {
     struct directive *tls; /* A rule that asks for TLS, or NULL. */
 };
 
-static void refuse_step(struct convert_context *c, struct directive *rule)
+static void refuse_step(struct conversion *c, struct directive *rule)
 {
     verdict_unsafe(c, rule, LOSS_CHECK,
                    "It is left out: a probe sends one request, and expects statuses or one fixed "
                    "text. Review the keys healthcheck.*.");
 }
 
-static void set_connection(struct convert_context *c, struct probe *probe, struct directive *rule)
+static void set_connection(struct conversion *c, struct probe *probe, struct directive *rule)
 {
     for (size_t i = 0; i < rule->n_args; i++) {
         if (name_in_list(rule->args[i], "port")) {
@@ -61,7 +61,7 @@ static const char *find_statuses(const char *pattern)
                : NULL;
 }
 
-static void set_expectation(struct convert_context *c, struct probe *probe, struct directive *rule)
+static void set_expectation(struct conversion *c, struct probe *probe, struct directive *rule)
 {
     struct buffer value = {0};
     const char *pattern;
@@ -88,11 +88,11 @@ static void set_expectation(struct convert_context *c, struct probe *probe, stru
         refuse_step(c, rule);
         buffer_close(&value);
     } else {
-        argument_set(c, rule, &probe->keys, key, context_take(c, &value));
+        argument_set(c, rule, &probe->keys, key, conversion_take(c, &value));
     }
 }
 
-static void set_header(struct convert_context *c, struct probe *probe, struct directive *d,
+static void set_header(struct conversion *c, struct probe *probe, struct directive *d,
                        const char *name, const char *value)
 {
     if (strcasecmp(name, "Host") == 0) {
@@ -105,11 +105,11 @@ static void set_header(struct convert_context *c, struct probe *probe, struct di
 }
 
 /* Older files have headers after the version, as in "HTTP/1.1\r\nHost:\ www". */
-static void set_headers_of_version(struct convert_context *c, struct probe *probe,
+static void set_headers_of_version(struct conversion *c, struct probe *probe,
                                    struct directive *option)
 {
     const char *version = directive_arg(option, 2);
-    char *rest = context_copy(c, version, strlen(version));
+    char *rest = conversion_copy(c, version, strlen(version));
 
     strsep(&rest, "\r\n");
     while (rest != NULL) {
@@ -126,7 +126,7 @@ static void set_headers_of_version(struct convert_context *c, struct probe *prob
 }
 
 /* Translates `http-check send`, and changes *METHOD if it names one. */
-static void set_request(struct convert_context *c, struct probe *probe, struct directive *rule,
+static void set_request(struct conversion *c, struct probe *probe, struct directive *rule,
                         const char **method)
 {
     for (size_t i = 0; i < rule->n_args; i += 2) {
@@ -146,7 +146,7 @@ static void set_request(struct convert_context *c, struct probe *probe, struct d
 }
 
 /* The same for `option httpchk`. */
-static void set_request_of_option(struct convert_context *c, struct probe *probe,
+static void set_request_of_option(struct conversion *c, struct probe *probe,
                                   struct directive *option, const char **method)
 {
     const char *path = directive_arg(option, option->n_args > 1);
@@ -162,7 +162,7 @@ static void set_request_of_option(struct convert_context *c, struct probe *probe
 }
 
 /* Returns the section whose RULES hold for BACKEND: its own replace those of the defaults. */
-static const struct directive *find_rules(const struct convert_context *c,
+static const struct directive *find_rules(const struct conversion *c,
                                           const struct directive *backend, const char *rules)
 {
     const struct directive *last = directive_find(c, backend, rules);
@@ -170,7 +170,7 @@ static const struct directive *find_rules(const struct convert_context *c,
     return last != NULL ? last->parent : backend;
 }
 
-static void set_http(struct convert_context *c, struct probe *probe, struct directive *option,
+static void set_http(struct conversion *c, struct probe *probe, struct directive *option,
                      const struct directive *backend)
 {
     /* To HAProxy, the request of the option is one of the rules. */
@@ -179,7 +179,7 @@ static void set_http(struct convert_context *c, struct probe *probe, struct dire
     const char *method = "OPTIONS";
     bool has_ended = false;
 
-    context_set(c, &probe->keys, "healthcheck.type", "http");
+    conversion_set(c, &probe->keys, "healthcheck.type", "http");
     if (option->parent == section) {
         set_request_of_option(c, probe, option, &method);
     } else if (option->n_args > 0) {
@@ -206,7 +206,7 @@ static void set_http(struct convert_context *c, struct probe *probe, struct dire
     /* HAProxy ignores the status if it expects a text. */
     if (string_map_get(&probe->keys, "healthcheck.expect") != NULL &&
         string_map_get(&probe->keys, "healthcheck.http_status") == NULL) {
-        context_set(c, &probe->keys, "healthcheck.http_status", "200-599");
+        conversion_set(c, &probe->keys, "healthcheck.http_status", "200-599");
     }
     if (name_in_list(method, "OPTIONS, HEAD")) {
         verdict_give(c, option, CONVERT_LOST,
@@ -217,7 +217,7 @@ static void set_http(struct convert_context *c, struct probe *probe, struct dire
     }
 }
 
-static void add_bytes(struct convert_context *c, struct directive *rule, struct buffer *request)
+static void add_bytes(struct conversion *c, struct directive *rule, struct buffer *request)
 {
     const char *data = directive_arg(rule, 0);
 
@@ -243,7 +243,7 @@ static bool expects_redis_role(const struct directive *rule)
 
 /* A probe has the steps up to the first expectation. But Redis takes all commands at once, and only
  * its role matters. */
-static void set_dialogue(struct convert_context *c, struct probe *probe, struct directive *option,
+static void set_dialogue(struct conversion *c, struct probe *probe, struct directive *option,
                          const struct directive *backend)
 {
     const struct directive *section = find_rules(c, backend, TCP_RULES);
@@ -286,12 +286,12 @@ static void set_dialogue(struct convert_context *c, struct probe *probe, struct 
         argument_escape(&request, "QUIT\r\n");
     }
     if (request.size > 0) {
-        argument_set(c, option, &probe->keys, "healthcheck.send", context_take(c, &request));
+        argument_set(c, option, &probe->keys, "healthcheck.send", conversion_take(c, &request));
     }
 }
 
 /* doc/how-to/recipes.md explains both logins. */
-static void set_login(struct convert_context *c, struct probe *probe, struct directive *option)
+static void set_login(struct conversion *c, struct probe *probe, struct directive *option)
 {
     const char *user = directive_arg_after(option, "user");
     struct buffer login = {0};
@@ -314,18 +314,18 @@ static void set_login(struct convert_context *c, struct probe *probe, struct dir
         }
         argument_escape(&login, user);
         argument_escape_hex(&login, "00000100000001"); /* No password; COM_QUIT. */
-        context_set(c, &probe->keys, "healthcheck.expect", "\\x07\\x00\\x00\\x02\\x00");
+        conversion_set(c, &probe->keys, "healthcheck.expect", "\\x07\\x00\\x00\\x02\\x00");
     } else {
         buffer_printf(&login, "\\x00\\x00\\x00\\x%02zx\\x00\\x03\\x00\\x00user\\x00",
                       15 + strlen(user));
         argument_escape(&login, user);
         argument_escape_hex(&login, "0000");
-        context_set(c, &probe->keys, "healthcheck.expect", "R\\x00\\x00\\x00");
+        conversion_set(c, &probe->keys, "healthcheck.expect", "R\\x00\\x00\\x00");
     }
-    argument_set(c, option, &probe->keys, "healthcheck.send", context_take(c, &login));
+    argument_set(c, option, &probe->keys, "healthcheck.send", conversion_take(c, &login));
 }
 
-static struct probe make_probe(struct convert_context *c, const struct directive *backend)
+static struct probe make_probe(struct conversion *c, const struct directive *backend)
 {
     struct directive *option = verdict_take(c, backend, CHECK_OPTIONS);
     const struct directive *redispatch = verdict_take(c, backend, "option redispatch");
@@ -339,10 +339,10 @@ static struct probe make_probe(struct convert_context *c, const struct directive
     } else if (directive_is(option, "option mysql-check, option pgsql-check")) {
         set_login(c, &probe, option);
     } else if (directive_is(option, "option redis-check")) {
-        context_set(c, &probe.keys, "healthcheck.send", "PING\\r\\n");
-        context_set(c, &probe.keys, "healthcheck.expect", "+PONG");
+        conversion_set(c, &probe.keys, "healthcheck.send", "PING\\r\\n");
+        conversion_set(c, &probe.keys, "healthcheck.expect", "+PONG");
     } else if (directive_is(option, "option smtpchk")) {
-        context_set(c, &probe.keys, "healthcheck.expect", "220");
+        conversion_set(c, &probe.keys, "healthcheck.expect", "220");
         verdict_give(c, option, CONVERT_LOST, "Probes expect the greeting, but send no HELO.");
     } else if (option != NULL) {
         verdict_from_table(c, option);
@@ -355,19 +355,19 @@ static struct probe make_probe(struct convert_context *c, const struct directive
         name_in_list(directive_arg(redispatch, 0), "0") ||
         (redispatch == NULL &&
          verdict_carry(directive_next(backend->children, "option redispatch")) != NULL)) {
-        context_set(c, &probe.keys, "healthcheck.second_try", "false");
+        conversion_set(c, &probe.keys, "healthcheck.second_try", "false");
     }
     return probe;
 }
 
-static void set_tls(struct convert_context *c, struct real_server *server, struct directive *cause)
+static void set_tls(struct conversion *c, struct real_server *server, struct directive *cause)
 {
     struct string_map *check = &server->check;
 
     if (string_map_get(check, "healthcheck.type") != NULL) {
         struct directive *sni = verdict_take(c, server->origin, "check-sni");
 
-        context_set(c, check, "healthcheck.type", "https");
+        conversion_set(c, check, "healthcheck.type", "https");
         if (sni != NULL && string_map_get(check, "healthcheck.http_host") == NULL) {
             argument_set(c, sni, check, "healthcheck.http_host", directive_arg(sni, 0));
         }
@@ -384,7 +384,7 @@ static void set_tls(struct convert_context *c, struct real_server *server, struc
 }
 
 /* A check for a database's role fails on healthy servers, too, and must never admit two writers. */
-static void set_role(struct convert_context *c, struct server_pool *pool, struct string_map *check)
+static void set_role(struct conversion *c, struct server_pool *pool, struct string_map *check)
 {
     const char *path = string_map_get_or_empty(check, "healthcheck.http_path");
     const char *expect = string_map_get_or_empty(check, "healthcheck.expect");
@@ -396,19 +396,19 @@ static void set_role(struct convert_context *c, struct server_pool *pool, struct
                             name_in_list(expect, "role:master*");
 
     if (is_primary || name_in_list(path, REPLICA_PATHS) || name_in_list(expect, "role:*")) {
-        context_set(c, check, "healthcheck.role", "true");
-        context_set(c, check, "healthcheck.initial", "offline");
+        conversion_set(c, check, "healthcheck.role", "true");
+        conversion_set(c, check, "healthcheck.initial", "offline");
     }
     if (is_primary && !server_pool_is_single(pool)) {
         verdict_give(c, pool->origin, CONVERT_LOST,
                      "Its check seems to ask for a database's primary, so only one server gets "
                      "clients, even if several pass. To use all that pass, unset traffic.balance.");
-        context_set(c, &pool->config, "traffic.balance", "single");
+        conversion_set(c, &pool->config, "traffic.balance", "single");
     }
 }
 
-static void set_check(struct convert_context *c, struct server_pool *pool,
-                      struct real_server *server, const struct probe *probe)
+static void set_check(struct conversion *c, struct server_pool *pool, struct real_server *server,
+                      const struct probe *probe)
 {
     const struct directive *d = server->origin;
     struct directive *tls = verdict_take(c, d, "check-ssl");
@@ -417,7 +417,7 @@ static void set_check(struct convert_context *c, struct server_pool *pool,
     struct check_times times;
 
     for (size_t i = 0; i < probe->keys.n_pairs; i++) {
-        context_set(c, check, probe->keys.pairs[i].key, probe->keys.pairs[i].value);
+        conversion_set(c, check, probe->keys.pairs[i].key, probe->keys.pairs[i].value);
     }
     if (string_map_get(check, "healthcheck.port") == NULL) {
         real_server_set_check_port(c, server, verdict_take(c, d, "port"));
@@ -445,13 +445,12 @@ static void set_check(struct convert_context *c, struct server_pool *pool,
     times.rise = argument_number(c, verdict_take(c, d, "rise"), 2);
     check_times_to_keys(c, check, times);
     if (name_in_list(directive_arg(verdict_take(c, d, "init-state"), 0), "down, fully-down")) {
-        context_set(c, check, "healthcheck.initial", "offline");
+        conversion_set(c, check, "healthcheck.initial", "offline");
     }
     set_role(c, pool, check);
 }
 
-void haproxy_set_checks(struct convert_context *c, struct server_pool *pool,
-                        struct directive *backend)
+void haproxy_set_checks(struct conversion *c, struct server_pool *pool, struct directive *backend)
 {
     struct directive *redispatch = directive_find(c, backend, "option redispatch");
     struct probe probe = {0};

@@ -34,13 +34,13 @@ struct bindings {
     bool haproxy_stays;
 };
 
-static bool is_disabled(const struct convert_context *c, const struct directive *section)
+static bool is_disabled(const struct conversion *c, const struct directive *section)
 {
     return directive_is(directive_find(c, section, "disabled, enabled"), "disabled");
 }
 
 /* Returns a setting of BLOCK that the table leaves to HAProxy, or NULL. */
-static struct directive *find_proxy_setting(const struct convert_context *c,
+static struct directive *find_proxy_setting(const struct conversion *c,
                                             const struct directive *block, enum dialect dialect)
 {
     struct directive *found = NULL;
@@ -60,7 +60,7 @@ static struct directive *find_proxy_setting(const struct convert_context *c,
     return found;
 }
 
-static bool is_statistics_page(const struct convert_context *c, const struct frontend *f)
+static bool is_statistics_page(const struct conversion *c, const struct frontend *f)
 {
     bool has_page = directive_find(c, f->section, "stats") != NULL ||
                     directive_find(c, f->backend, "stats") != NULL;
@@ -78,7 +78,7 @@ static bool is_statistics_page(const struct convert_context *c, const struct fro
 }
 
 /* True: the address of SERVER is no fixed host, or its port is an offset. */
-static bool has_special_address(struct convert_context *c, const struct directive *server)
+static bool has_special_address(struct conversion *c, const struct directive *server)
 {
     const char *word = directive_arg(server, directive_is(server, "server") ? 1 : 2);
     struct host_and_port endpoint = argument_endpoint(c, word);
@@ -88,8 +88,7 @@ static bool has_special_address(struct convert_context *c, const struct directiv
             name_in_list(endpoint.port, "+*, -*"));
 }
 
-static struct directive *search_proxy_cause(struct convert_context *c,
-                                            const struct directive *section)
+static struct directive *search_proxy_cause(struct conversion *c, const struct directive *section)
 {
     struct directive *mode = directive_find(c, section, "mode");
 
@@ -114,18 +113,18 @@ static struct directive *search_proxy_cause(struct convert_context *c,
 
 /* Searches each section once, as many frontends may share a backend. In the index, the section
  * itself means that there is no cause. */
-static struct directive *find_proxy_cause(struct convert_context *c, struct directive *section)
+static struct directive *find_proxy_cause(struct conversion *c, struct directive *section)
 {
-    struct directive *cause = context_get(c, &section->children, "cause");
+    struct directive *cause = conversion_get(c, &section->children, "cause");
 
     if (cause == NULL) {
         cause = search_proxy_cause(c, section);
-        context_put(c, &section->children, "cause", cause != NULL ? cause : section);
+        conversion_put(c, &section->children, "cause", cause != NULL ? cause : section);
     }
     return cause != section ? cause : NULL;
 }
 
-static void add_binding(struct convert_context *c, struct bindings *all, struct binding binding,
+static void add_binding(struct conversion *c, struct bindings *all, struct binding binding,
                         const struct ip *ip)
 {
     binding.frontend->is_bound = true;
@@ -147,7 +146,7 @@ static void add_binding(struct convert_context *c, struct bindings *all, struct 
     all->items[all->n_items++] = binding;
 }
 
-static void bind_wildcard(struct convert_context *c, struct bindings *all, struct binding binding,
+static void bind_wildcard(struct conversion *c, struct bindings *all, struct binding binding,
                           bool is_ipv6)
 {
     const bool has_ipv4 = !is_ipv6 || directive_find(c, binding.bind, "v6only") == NULL;
@@ -160,7 +159,7 @@ static void bind_wildcard(struct convert_context *c, struct bindings *all, struc
     }
 }
 
-static void bind_host(struct convert_context *c, struct bindings *all, struct binding binding,
+static void bind_host(struct conversion *c, struct bindings *all, struct binding binding,
                       const char *host)
 {
     const bool are_vips_known =
@@ -169,7 +168,7 @@ static void bind_host(struct convert_context *c, struct bindings *all, struct bi
     struct ip ip;
 
     for (const char *text;
-         (text = context_next_item(c, &addresses)) != NULL && ip_parse(text, &ip);) {
+         (text = conversion_next_item(c, &addresses)) != NULL && ip_parse(text, &ip);) {
         if (ip_host_fault(&ip) != NULL) {
             verdict_give(c, binding.bind, CONVERT_STAYS,
                          "%s can't be a VIP. Keep HAProxy for its clients.", text);
@@ -190,7 +189,7 @@ static void bind_host(struct convert_context *c, struct bindings *all, struct bi
 }
 
 /* Returns a wildcard that BIND has, or NULL. */
-static const char *add_bind(struct convert_context *c, struct bindings *all, struct frontend *f,
+static const char *add_bind(struct conversion *c, struct bindings *all, struct frontend *f,
                             struct directive *bind)
 {
     const char *list = directive_arg(bind, 0);
@@ -199,7 +198,7 @@ static const char *add_bind(struct convert_context *c, struct bindings *all, str
     if (list[0] == '\0') {
         argument_refuse(c, bind, list, "ADDRESS:PORT");
     }
-    for (const char *word; (word = context_next_item(c, &list)) != NULL;) {
+    for (const char *word; (word = conversion_next_item(c, &list)) != NULL;) {
         struct host_and_port endpoint = argument_endpoint(c, word);
         struct binding binding = {.frontend = f, .bind = bind};
         struct error error = ERROR_INIT;
@@ -221,7 +220,7 @@ static const char *add_bind(struct convert_context *c, struct bindings *all, str
 }
 
 /* Returns SECTION itself if it names no other backend. */
-static struct directive *find_backend(struct convert_context *c, struct directive *section)
+static struct directive *find_backend(struct conversion *c, struct directive *section)
 {
     struct directive *d = directive_find(c, section, "default_backend");
     const char *name = directive_arg(d, 0);
@@ -238,9 +237,9 @@ static struct directive *find_backend(struct convert_context *c, struct directiv
     return backend != NULL ? backend : section;
 }
 
-static void add_frontend(struct convert_context *c, struct bindings *all, struct directive *section)
+static void add_frontend(struct conversion *c, struct bindings *all, struct directive *section)
 {
-    struct frontend *f = context_alloc(c, sizeof *f);
+    struct frontend *f = conversion_alloc(c, sizeof *f);
     struct directive *wildcard_bind = NULL;
     const char *family = NULL;
 
@@ -275,10 +274,10 @@ static void add_frontend(struct convert_context *c, struct bindings *all, struct
 }
 
 /* Adds the port to traffic.ports, so that the nodes test it. */
-static void name_client_port(struct convert_context *c, const struct binding *b)
+static void name_client_port(struct conversion *c, const struct binding *b)
 {
     const char *ports = string_map_get_or_empty(&b->vip->config, "traffic.ports");
-    const char *port = context_printf(c, "%u", b->ports.first);
+    const char *port = conversion_printf(c, "%u", b->ports.first);
     size_t n_ports = 0;
 
     for (const char *rest = ports; *rest != '\0'; name_list_next(&rest)) {
@@ -292,19 +291,19 @@ static void name_client_port(struct convert_context *c, const struct binding *b)
                      "The port works, but the nodes test only the %d of traffic.ports.",
                      CLIENT_PORTS_MAX);
     } else {
-        context_set(c, &b->vip->config, "traffic.ports",
-                    context_printf(c, "%s%s%s", ports, n_ports > 0 ? "," : "", port));
+        conversion_set(c, &b->vip->config, "traffic.ports",
+                       conversion_printf(c, "%s%s%s", ports, n_ports > 0 ? "," : "", port));
     }
 }
 
-static void leave_to_haproxy(struct convert_context *c, const struct binding *b)
+static void leave_to_haproxy(struct conversion *c, const struct binding *b)
 {
     const struct directive *cause =
         b->frontend->proxy_cause != NULL ? b->frontend->proxy_cause : b->vip->proxy_cause;
     const char *reason = c->options->keeps_haproxy
                              ? "--keep-haproxy"
-                             : context_printf(c, "`%s` at %s:%u", cause->keyword, cause->place.file,
-                                              cause->place.line);
+                             : conversion_printf(c, "`%s` at %s:%u", cause->keyword,
+                                                 cause->place.file, cause->place.line);
 
     verdict_give(c, b->frontend->section, CONVERT_STAYS,
                  "HAProxy keeps serving it behind the floating address %s, because of %s.",
@@ -324,7 +323,7 @@ static void leave_to_haproxy(struct convert_context *c, const struct binding *b)
     b->vip->listeners = NULL;
 }
 
-static void serve(struct convert_context *c, struct bindings *all, const struct binding *b)
+static void serve(struct conversion *c, struct bindings *all, const struct binding *b)
 {
     struct frontend *f = b->frontend;
 
@@ -343,7 +342,7 @@ static void serve(struct convert_context *c, struct bindings *all, const struct 
 }
 
 /* Judges the sections that no frontend has used. */
-static void judge_other_sections(struct convert_context *c, bool haproxy_stays)
+static void judge_other_sections(struct conversion *c, bool haproxy_stays)
 {
     FOR_DIRECTIVES(section, c->haproxy, "*") {
         struct directive *limit = directive_find(c, section, "maxconn");
@@ -362,9 +361,9 @@ static void judge_other_sections(struct convert_context *c, bool haproxy_stays)
     }
 }
 
-void haproxy_add_listeners(struct convert_context *c)
+void haproxy_add_listeners(struct conversion *c)
 {
-    struct bindings *all = context_alloc(c, sizeof *all);
+    struct bindings *all = conversion_alloc(c, sizeof *all);
 
     all->n_known_vips = c->n_vips;
     FOR_DIRECTIVES(section, c->haproxy, "*") {

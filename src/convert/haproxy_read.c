@@ -42,25 +42,25 @@ static const char *take_escape(const char *text, struct buffer *word)
 
 /* Appends the value of the $NAME, ${NAME} or ${NAME-DEFAULT} at *TEXT, and advances *TEXT. An unknown
  * variable stays as it is, so it only matters if a translator needs it. */
-static int take_variable(struct convert_context *c, const char **text, struct place place,
+static int take_variable(struct conversion *c, const char **text, struct place place,
                          struct buffer *word, struct error *error)
 {
     const bool has_braces = (*text)[1] == '{';
     const char *start = *text + 1 + has_braces;
     const char *after = start + ascii_identifier_size(start);
     const char *end = has_braces ? strchr(after, '}') : after;
-    const char *name = context_copy(c, start, (size_t)(after - start));
+    const char *name = conversion_copy(c, start, (size_t)(after - start));
     const char *value = convert_option_named(&c->options->variables, name);
 
     if (end == NULL) {
         return place_error(place, error, "A ${ lacks its }");
     }
     if (value == NULL) {
-        value = directive_arg(context_get(c, &c->options->variables, name), 1);
+        value = directive_arg(conversion_get(c, &c->options->variables, name), 1);
         if (value[0] == '\0' && has_braces && *after == '-') {
-            value = context_copy(c, after + 1, (size_t)(end - after - 1));
+            value = conversion_copy(c, after + 1, (size_t)(end - after - 1));
         } else if (value[0] == '\0') {
-            value = name[0] == '\0' ? "$" : context_printf(c, "${%s}", name);
+            value = name[0] == '\0' ? "$" : conversion_printf(c, "${%s}", name);
         }
     }
     buffer_append_string(word, value);
@@ -71,7 +71,7 @@ static int take_variable(struct convert_context *c, const char **text, struct pl
     return input_count_value(c, strlen(value), place, error);
 }
 
-static int take_word(struct convert_context *c, const char **text, struct place place,
+static int take_word(struct conversion *c, const char **text, struct place place,
                      struct buffer *word, struct error *error)
 {
     const char *at = *text;
@@ -97,7 +97,7 @@ static int take_word(struct convert_context *c, const char **text, struct place 
                                              : rv;
 }
 
-static int split(struct convert_context *c, const char *line, struct place place,
+static int split(struct conversion *c, const char *line, struct place place,
                  struct line_words *words, struct error *error)
 {
     int rv = ERROR_NONE;
@@ -109,7 +109,7 @@ static int split(struct convert_context *c, const char *line, struct place place
         const char *text;
 
         rv = take_word(c, &line, place, &word, error);
-        text = context_take(c, &word);
+        text = conversion_take(c, &word);
         rv = rv != ERROR_NONE ? rv : line_words_add(words, text, place, error);
     }
     return rv;
@@ -134,7 +134,7 @@ static const char *without_no(const char *option)
 }
 
 /* Makes children of the arguments of LINE, from the index FIRST on. */
-static int add_options(struct convert_context *c, struct directive *line, size_t first,
+static int add_options(struct conversion *c, struct directive *line, size_t first,
                        struct error *error)
 {
     for (size_t i = first; i < line->n_args;) {
@@ -162,8 +162,8 @@ static int add_options(struct convert_context *c, struct directive *line, size_t
     return ERROR_NONE;
 }
 
-static int add_section(struct convert_context *c, const struct line_words *words,
-                       struct place place, struct error *error)
+static int add_section(struct conversion *c, const struct line_words *words, struct place place,
+                       struct error *error)
 {
     struct directive *defaults = directive_find(c, c->haproxy, "defaults");
     int rv =
@@ -192,8 +192,8 @@ static int add_section(struct convert_context *c, const struct line_words *words
                : inherit(section, defaults, error);
 }
 
-static int add_setting(struct convert_context *c, struct directive *section,
-                       struct line_words *words, struct place place, struct error *error)
+static int add_setting(struct conversion *c, struct directive *section, struct line_words *words,
+                       struct place place, struct error *error)
 {
     const bool is_negated = words->n_items > 1 && name_in_list(words->items[0], "no, default");
     struct directive *default_server = directive_find(c, section, "default-server");
@@ -203,7 +203,7 @@ static int add_setting(struct convert_context *c, struct directive *section,
 
     if (first + 1 < words->n_items && name_in_list(words->items[first], PREFIXES)) {
         words->items[first + 1] =
-            context_printf(c, "%s %s", words->items[first], words->items[first + 1]);
+            conversion_printf(c, "%s %s", words->items[first], words->items[first + 1]);
         first++;
     }
     rv = directive_add(c, section, DIALECT_HAPROXY, place, words->items + first,
@@ -214,7 +214,7 @@ static int add_setting(struct convert_context *c, struct directive *section,
     d = section->last_child;
     d->is_negated = is_negated;
     if (directive_is(d, "setenv, presetenv")) {
-        context_put(c, &c->options->variables, directive_arg(d, 0), d);
+        conversion_put(c, &c->options->variables, directive_arg(d, 0), d);
     } else if (directive_is(d, "bind")) {
         rv = add_options(c, d, 1, error);
     } else if (directive_is(d, HAPROXY_SERVERS ", default-server")) {
@@ -240,10 +240,10 @@ static bool is_skipping(const struct conditions *open)
 }
 
 /* A condition tests the version, the build or the environment of HAProxy, so the user decides it. */
-static int follow_condition(struct convert_context *c, struct conditions *open, const char *keyword,
+static int follow_condition(struct conversion *c, struct conditions *open, const char *keyword,
                             struct place place, struct error *error)
 {
-    const char *name = context_printf(c, "%s:%u", place.file, place.line);
+    const char *name = conversion_printf(c, "%s:%u", place.file, place.line);
     const char *value = name_in_list(keyword, ".else")
                             ? "true"
                             : convert_option_named(&c->options->variables, name);
@@ -277,7 +277,7 @@ static int follow_condition(struct convert_context *c, struct conditions *open, 
 }
 
 /* Adds a statement for a line that begins with a dot, or that a condition skips. */
-static int add_conditional(struct convert_context *c, struct conditions *open, const char *word,
+static int add_conditional(struct conversion *c, struct conditions *open, const char *word,
                            struct place place, struct error *error)
 {
     const char *keyword = name_in_list(word, CONDITIONS ", " MESSAGES) ? word : ".if";
@@ -293,7 +293,7 @@ static int add_conditional(struct convert_context *c, struct conditions *open, c
     return rv;
 }
 
-int haproxy_read(struct convert_context *c, struct input_file *file, struct error *error)
+int haproxy_read(struct conversion *c, struct input_file *file, struct error *error)
 {
     struct directive *section = NULL;
     struct conditions open = {0};

@@ -83,10 +83,10 @@ static int normalise(char *text, size_t size, const char *path, struct error *er
     return ERROR_NONE;
 }
 
-int input_file_load(struct convert_context *c, const char *path, struct input_file *ret_file,
+int input_file_load(struct conversion *c, const char *path, struct input_file *ret_file,
                     struct error *error)
 {
-    struct input_file file = {.place = {.file = context_copy(c, path, strlen(path))}};
+    struct input_file file = {.place = {.file = conversion_copy(c, path, strlen(path))}};
     struct buffer identity = {0};
     struct buffer bytes = {0};
     int rv;
@@ -104,9 +104,9 @@ int input_file_load(struct convert_context *c, const char *path, struct input_fi
         rv = error_set(error, ERROR_INVALID, "%s: " TOO_LARGE, path, CONVERT_SIZE_MAX >> 20);
     } else {
         decode_utf16(&bytes);
-        file.rest = context_copy(c, xalloc_string(&bytes), bytes.size);
-        file.is_repeated = context_get(c, &c->n_files, xalloc_string(&identity)) != NULL;
-        context_put(c, &c->n_files, identity.data, file.rest);
+        file.rest = conversion_copy(c, xalloc_string(&bytes), bytes.size);
+        file.is_repeated = conversion_get(c, &c->n_files, xalloc_string(&identity)) != NULL;
+        conversion_put(c, &c->n_files, identity.data, file.rest);
         rv = normalise(file.rest, bytes.size, path, error);
     }
     if (rv == ERROR_NONE) {
@@ -123,8 +123,7 @@ char *input_file_next(struct input_file *file)
     return strsep(&file->rest, "\n");
 }
 
-int input_count_value(struct convert_context *c, size_t size, struct place place,
-                      struct error *error)
+int input_count_value(struct conversion *c, size_t size, struct place place, struct error *error)
 {
     c->input_size += size;
     if (c->input_size > CONVERT_SIZE_MAX) {

@@ -10,14 +10,14 @@ struct input_file {
     bool is_repeated;   /* The conversion has loaded this file before. */
 };
 
-MUST_CHECK int input_file_load(struct convert_context *c, const char *path,
-                               struct input_file *ret_file, struct error *error);
+MUST_CHECK int input_file_load(struct conversion *c, const char *path, struct input_file *ret_file,
+                               struct error *error);
 
 /* Returns a line without its end; NULL after the last one. */
 char *input_file_next(struct input_file *file);
 
 /* Counts the SIZE of a variable's value towards CONVERT_SIZE_MAX. */
-MUST_CHECK int input_count_value(struct convert_context *c, size_t size, struct place place,
+MUST_CHECK int input_count_value(struct conversion *c, size_t size, struct place place,
                                  struct error *error);
 
 #endif

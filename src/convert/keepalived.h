@@ -14,20 +14,19 @@
 #define KEEPALIVED_READER_LINES "include, $, @"
 
 /* keepalived_read.c: adds the statements of FILE and of its includes. ERROR_INVALID. */
-MUST_CHECK int keepalived_read(struct convert_context *c, struct input_file *file,
-                               struct error *error);
+MUST_CHECK int keepalived_read(struct conversion *c, struct input_file *file, struct error *error);
 
 /* keepalived_vrrp.c: adds the VIPs of the instances. */
-void keepalived_add_vips(struct convert_context *c);
+void keepalived_add_vips(struct conversion *c);
 
 /* keepalived_vrrp.c: translates what moves the VIPs. All listeners must be known. */
-void keepalived_add_failover(struct convert_context *c);
+void keepalived_add_failover(struct conversion *c);
 
 /* keepalived_ipvs.c: adds the listeners of the virtual servers. */
-void keepalived_add_listeners(struct convert_context *c);
+void keepalived_add_listeners(struct conversion *c);
 
 /* keepalived_check.c: sets the check of a real SERVER of POOL. */
-void keepalived_set_check(struct convert_context *c, const struct server_pool *pool,
+void keepalived_set_check(struct conversion *c, const struct server_pool *pool,
                           struct real_server *server);
 
 #endif

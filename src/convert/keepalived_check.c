@@ -8,7 +8,7 @@
 
 #define CHECKERS "TCP_CHECK, HTTP_GET, SSL_GET, SMTP_CHECK, DNS_CHECK, UDP_CHECK"
 
-static void set_text(struct convert_context *c, struct directive *d, struct string_map *check,
+static void set_text(struct conversion *c, struct directive *d, struct string_map *check,
                      const char *key)
 {
     if (d != NULL) {
@@ -16,7 +16,7 @@ static void set_text(struct convert_context *c, struct directive *d, struct stri
     }
 }
 
-static void set_statuses(struct convert_context *c, struct directive *url, struct string_map *check)
+static void set_statuses(struct conversion *c, struct directive *url, struct string_map *check)
 {
     struct buffer list = {0};
 
@@ -27,16 +27,17 @@ static void set_statuses(struct convert_context *c, struct directive *url, struc
         }
     }
     argument_set(c, url, check, "healthcheck.http_status",
-                 list.size > 0 ? context_take(c, &list) : "200-299");
+                 list.size > 0 ? conversion_take(c, &list) : "200-299");
 }
 
-static void set_http(struct convert_context *c, struct directive *checker, struct string_map *check)
+static void set_http(struct conversion *c, struct directive *checker, struct string_map *check)
 {
     struct directive *url = verdict_carry(directive_next(checker->children, "url"));
     struct directive *regex = verdict_take(c, url, "regex");
 
     url->base = checker;
-    context_set(c, check, "healthcheck.type", directive_is(checker, "SSL_GET") ? "https" : "http");
+    conversion_set(c, check, "healthcheck.type",
+                   directive_is(checker, "SSL_GET") ? "https" : "http");
     set_text(c, verdict_take(c, url, "path"), check, "healthcheck.http_path");
     set_text(c, verdict_take(c, url, "virtualhost"), check, "healthcheck.http_host");
     set_statuses(c, url, check);
@@ -55,7 +56,7 @@ static void set_http(struct convert_context *c, struct directive *checker, struc
     }
 }
 
-static void set_bytes(struct convert_context *c, struct directive *d, struct string_map *check,
+static void set_bytes(struct conversion *c, struct directive *d, struct string_map *check,
                       const char *key)
 {
     struct buffer bytes = {0};
@@ -69,20 +70,20 @@ static void set_bytes(struct convert_context *c, struct directive *d, struct str
         is_fixed &= argument_escape_hex(&bytes, d->args[i]);
     }
     if (is_fixed) {
-        argument_set(c, d, check, key, context_take(c, &bytes));
+        argument_set(c, d, check, key, conversion_take(c, &bytes));
     } else {
         verdict_unsafe(c, d, LOSS_CHECK, "It is left out. Set %s to fixed bytes.", key);
         buffer_close(&bytes);
     }
 }
 
-static void set_probe(struct convert_context *c, const struct server_pool *pool,
+static void set_probe(struct conversion *c, const struct server_pool *pool,
                       struct directive *checker, struct string_map *check)
 {
     const char *protocol = directive_is(checker, "UDP_CHECK, DNS_CHECK") ? "udp" : "tcp";
 
     if (strcmp(protocol, pool->protocol) != 0) {
-        context_set(c, check, "healthcheck.type", protocol);
+        conversion_set(c, check, "healthcheck.type", protocol);
     }
     if (directive_is(checker, "HTTP_GET, SSL_GET")) {
         set_http(c, checker, check);
@@ -93,7 +94,7 @@ static void set_probe(struct convert_context *c, const struct server_pool *pool,
         if (strcasecmp(directive_arg(type, 0), "A") == 0) {
             verdict_carry(type);
         }
-        context_set(c, check, "healthcheck.type", "dns");
+        conversion_set(c, check, "healthcheck.type", "dns");
         if (strcmp(directive_arg(name, 0), ".") != 0) {
             set_text(c, name, check, "healthcheck.dns_name");
         }
@@ -101,13 +102,13 @@ static void set_probe(struct convert_context *c, const struct server_pool *pool,
         set_bytes(c, verdict_take(c, checker, "payload"), check, "healthcheck.send");
         set_bytes(c, verdict_take(c, checker, "require_reply"), check, "healthcheck.expect");
     } else if (directive_is(checker, "SMTP_CHECK")) {
-        context_set(c, check, "healthcheck.expect", "220");
+        conversion_set(c, check, "healthcheck.expect", "220");
         verdict_give(c, checker, CONVERT_LOST, "Probes expect the greeting, but send no HELO.");
     }
 }
 
 /* Returns the first checker that asks for something, or else the first one, or NULL. */
-static struct directive *choose_checker(struct convert_context *c, const struct directive *server)
+static struct directive *choose_checker(struct conversion *c, const struct directive *server)
 {
     struct directive *chosen = NULL;
 
@@ -133,8 +134,7 @@ static struct directive *choose_checker(struct convert_context *c, const struct 
 
 /* keepalived retries sooner than it probes, but lbstate has one interval. With the mean of the pauses
  * before the FALL probes, it finds a dead server as early. */
-static unsigned find_interval_s(struct convert_context *c, const struct directive *block,
-                                unsigned fall)
+static unsigned find_interval_s(struct conversion *c, const struct directive *block, unsigned fall)
 {
     const unsigned loop_s = argument_seconds(c, verdict_take(c, block, "delay_loop"), 60);
     const unsigned default_s = directive_is(block, "DNS_CHECK")           ? loop_s
@@ -146,7 +146,7 @@ static unsigned find_interval_s(struct convert_context *c, const struct directiv
     return (unsigned)((loop_s + retry_s * (fall - 1)) / fall);
 }
 
-void keepalived_set_check(struct convert_context *c, const struct server_pool *pool,
+void keepalived_set_check(struct conversion *c, const struct server_pool *pool,
                           struct real_server *server)
 {
     struct directive *checker = verdict_carry(choose_checker(c, server->origin));
@@ -178,6 +178,6 @@ void keepalived_set_check(struct convert_context *c, const struct server_pool *p
     real_server_set_check_port(c, server, port);
     real_server_set_check_address(c, server, verdict_take(c, checker, "connect_ip"));
     if (argument_is_on(verdict_take(c, block, "alpha"))) {
-        context_set(c, &server->check, "healthcheck.initial", "offline");
+        conversion_set(c, &server->check, "healthcheck.initial", "offline");
     }
 }

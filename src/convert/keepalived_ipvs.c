@@ -17,18 +17,18 @@ static bool is_direct(const struct server_pool *pool)
     return string_map_get(&pool->config, "traffic.mode") != NULL;
 }
 
-static void add_servers(struct convert_context *c, struct server_pool *pool)
+static void add_servers(struct conversion *c, struct server_pool *pool)
 {
     FOR_DIRECTIVES(d, pool->origin, "real_server, sorry_server") {
         const char *name =
-            context_printf(c, "%s %s %s", d->keyword, directive_arg(d, 0), directive_arg(d, 1));
+            conversion_printf(c, "%s %s %s", d->keyword, directive_arg(d, 0), directive_arg(d, 1));
         struct real_server *server;
 
-        if (context_get(c, pool, name) != NULL) {
+        if (conversion_get(c, pool, name) != NULL) {
             verdict_give(c, d, CONVERT_NEEDLESS, "keepalived ignores a repeated server.");
             continue;
         }
-        context_put(c, pool, name, d);
+        conversion_put(c, pool, name, d);
         server = server_pool_add(c, pool, d, directive_arg(d, 0), directive_arg(d, 1));
         if (server != NULL) {
             d->base = pool->origin;
@@ -39,7 +39,7 @@ static void add_servers(struct convert_context *c, struct server_pool *pool)
     }
 }
 
-static struct directive *take_method(struct convert_context *c, const struct real_server *server)
+static struct directive *take_method(struct conversion *c, const struct real_server *server)
 {
     struct directive *own =
         server->is_backup ? verdict_take(c, server->origin, "sorry_server_lvs_method") : NULL;
@@ -48,21 +48,21 @@ static struct directive *take_method(struct convert_context *c, const struct rea
 }
 
 /* DR and TUN change no port, but the checker still connects to the port of the real server. */
-static void keep_listen_port(struct convert_context *c, const struct server_pool *pool,
+static void keep_listen_port(struct conversion *c, const struct server_pool *pool,
                              struct real_server *server)
 {
     const char *port = string_map_get(&server->check, "healthcheck.port");
 
-    port = port != NULL ? port : context_printf(c, "%u", server->port);
+    port = port != NULL ? port : conversion_printf(c, "%u", server->port);
     if (strcmp(port, "0") == 0 || strcmp(port, directive_arg(pool->origin, 1)) == 0) {
         string_map_remove(&server->check, "healthcheck.port");
     } else if (server->check.n_pairs > 0) {
-        context_set(c, &server->check, "healthcheck.port", port);
+        conversion_set(c, &server->check, "healthcheck.port", port);
     }
     server->port = 0;
 }
 
-static void set_forwarding(struct convert_context *c, struct server_pool *pool)
+static void set_forwarding(struct conversion *c, struct server_pool *pool)
 {
     struct directive *first = pool->servers != NULL ? take_method(c, pool->servers)
                                                     : verdict_take(c, pool->origin, METHOD);
@@ -81,7 +81,7 @@ static void set_forwarding(struct convert_context *c, struct server_pool *pool)
         }
     }
     if (!is_mixed && strcasecmp(method, "DR") == 0 && strcmp(pool->protocol, "tcp") == 0) {
-        context_set(c, &pool->config, "traffic.mode", "direct");
+        conversion_set(c, &pool->config, "traffic.mode", "direct");
         return;
     }
     if (is_mixed || strcasecmp(method, "NAT") != 0) {
@@ -93,7 +93,7 @@ static void set_forwarding(struct convert_context *c, struct server_pool *pool)
                      "NAT needs a choice. Give --source client if the active node is the servers' "
                      "gateway, so that they still see the clients. Otherwise give --source node.");
     }
-    context_set(c, &pool->config, "traffic.source", source != NULL ? source : "node");
+    conversion_set(c, &pool->config, "traffic.source", source != NULL ? source : "node");
 }
 
 /* The scheduler fo takes the highest weight, and among equal ones the server that was added last. */
@@ -116,7 +116,7 @@ static void sort_by_weight(struct server_pool *pool)
     }
 }
 
-static void set_scheduler(struct convert_context *c, struct server_pool *pool)
+static void set_scheduler(struct conversion *c, struct server_pool *pool)
 {
     struct directive *d = verdict_take(c, pool->origin, "lb_algo, lvs_sched");
     const char *name = d != NULL ? directive_arg(d, 0) : "wlc";
@@ -128,7 +128,7 @@ static void set_scheduler(struct convert_context *c, struct server_pool *pool)
         }
     }
     if (name_in_list(name, "sh, mh")) {
-        context_set(c, &pool->config, "traffic.affinity", "true");
+        conversion_set(c, &pool->config, "traffic.affinity", "true");
     } else if (strcmp(name, "fo") == 0 && !is_direct(pool)) {
         sort_by_weight(pool);
         server_pool_use_first(c, pool, d);
@@ -149,13 +149,13 @@ static void set_scheduler(struct convert_context *c, struct server_pool *pool)
                 c, d, CONVERT_LOST,
                 "Direct return balances by weight, not by connections. For those, use NAT.");
         } else {
-            context_set(c, &pool->config, "traffic.balance", "least-connections");
+            conversion_set(c, &pool->config, "traffic.balance", "least-connections");
         }
     }
 }
 
 /* A virtual server for all ports is always persistent. */
-static void set_persistence(struct convert_context *c, struct server_pool *pool)
+static void set_persistence(struct conversion *c, struct server_pool *pool)
 {
     struct directive *d = verdict_take(c, pool->origin, "persistence_timeout");
     const char *port = directive_arg(pool->origin, 1);
@@ -169,7 +169,7 @@ static void set_persistence(struct convert_context *c, struct server_pool *pool)
     }
     d = d != NULL ? d : pool->origin;
     if (seconds > 0 && is_direct(pool)) {
-        context_set(c, &pool->config, "traffic.affinity", "true");
+        conversion_set(c, &pool->config, "traffic.affinity", "true");
         verdict_give(c, d, CONVERT_LOST,
                      "With direct return, a client keeps its server only while the servers stay "
                      "the same. For a timeout, use NAT.");
@@ -179,7 +179,7 @@ static void set_persistence(struct convert_context *c, struct server_pool *pool)
     }
 }
 
-static void set_idle_timeout(struct convert_context *c, struct server_pool *pool)
+static void set_idle_timeout(struct conversion *c, struct server_pool *pool)
 {
     struct directive *d =
         directive_find(c, directive_find(c, c->keepalived, "global_defs"), "lvs_timeouts");
@@ -199,7 +199,7 @@ static void set_idle_timeout(struct convert_context *c, struct server_pool *pool
 }
 
 /* NULL: the virtual server is left out. */
-static struct server_pool *make_pool(struct convert_context *c, struct directive *block)
+static struct server_pool *make_pool(struct conversion *c, struct directive *block)
 {
     struct directive *protocol = directive_find(c, block, "protocol");
     struct directive *quorum = directive_find(c, block, "quorum");
@@ -227,7 +227,7 @@ static struct server_pool *make_pool(struct convert_context *c, struct directive
         /* IPVS drops the packets for a server that keepalived has removed. */
         if (s->check.n_pairs > 0 &&
             !argument_is_on(verdict_take(c, s->origin, "inhibit_on_failure"))) {
-            context_set(c, &pool->config, "traffic.close_offline", "true");
+            conversion_set(c, &pool->config, "traffic.close_offline", "true");
         }
     }
     set_forwarding(c, pool);
@@ -236,13 +236,13 @@ static struct server_pool *make_pool(struct convert_context *c, struct directive
     set_idle_timeout(c, pool);
     server_pool_finish(c, pool);
     if (is_direct(pool) && string_map_get(&pool->config, "healthcheck") == NULL) {
-        context_set(c, &pool->config, "healthcheck", "false");
+        conversion_set(c, &pool->config, "healthcheck", "false");
     }
     return pool;
 }
 
 /* Parses an address, a subnet, FIRST-LAST, or a range of the last part as in 192.0.2.1-9. */
-static bool parse_range(struct convert_context *c, const char *text, struct ip_range *ret_range)
+static bool parse_range(struct conversion *c, const char *text, struct ip_range *ret_range)
 {
     const char *dash = strchr(text, '-');
     struct ip_subnet subnet;
@@ -257,20 +257,20 @@ static bool parse_range(struct convert_context *c, const char *text, struct ip_r
         while (part > text && strchr(".:", part[-1]) == NULL) {
             part--;
         }
-        text = context_printf(c, "%.*s-%.*s%s", (int)(dash - text), text, (int)(part - text), text,
-                              dash + 1);
+        text = conversion_printf(c, "%.*s-%.*s%s", (int)(dash - text), text, (int)(part - text),
+                                 text, dash + 1);
     }
     return ip_range_parse(text, ret_range);
 }
 
-static void refuse_mark(struct convert_context *c, struct directive *d)
+static void refuse_mark(struct conversion *c, struct directive *d)
 {
     verdict_unsafe(c, d, LOSS_SERVICE,
                    "It is left out, because only the firewall knows what has this mark. Replace "
                    "the mark by addresses and ports.");
 }
 
-static void add_range(struct convert_context *c, struct directive *d, const char *addresses,
+static void add_range(struct conversion *c, struct directive *d, const char *addresses,
                       const char *port_text, const struct server_pool *pool)
 {
     const uint16_t port = argument_port(c, d, port_text);
@@ -303,7 +303,7 @@ static void add_range(struct convert_context *c, struct directive *d, const char
     }
 }
 
-static void add_group(struct convert_context *c, const struct server_pool *pool)
+static void add_group(struct conversion *c, const struct server_pool *pool)
 {
     const char *name = directive_arg(pool->origin, 1);
     struct directive *group =
@@ -324,7 +324,7 @@ static void add_group(struct convert_context *c, const struct server_pool *pool)
     }
 }
 
-void keepalived_add_listeners(struct convert_context *c)
+void keepalived_add_listeners(struct conversion *c)
 {
     FOR_DIRECTIVES(block, c->keepalived, "virtual_server") {
         const char *address = directive_arg(block, 0);

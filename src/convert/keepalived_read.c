@@ -10,7 +10,7 @@
 #include <string.h>
 
 struct reader {
-    struct convert_context *c;
+    struct conversion *c;
     struct directive *block; /* The innermost open one. */
     unsigned n_blocks;       /* Open ones. */
     unsigned n_texts;        /* Open includes, and variables of several lines. */
@@ -60,9 +60,9 @@ static const char *take_variable(struct reader *r, const char **text)
     if (has_braces ? name[size] != '}' : name[size] != ' ' && name[size] != '\0') {
         return NULL;
     }
-    const char *key = context_copy(r->c, name, size);
+    const char *key = conversion_copy(r->c, name, size);
 
-    value = context_get(r->c, r->variables, key);
+    value = conversion_get(r->c, r->variables, key);
     if (value == NULL) {
         value = strcmp(key, "_INSTANCE") == 0
                     ? r->c->options->config_id
@@ -100,7 +100,7 @@ static int expand(struct reader *r, const char *text, struct place place, unsign
 }
 
 /* Returns the word at *TEXT without its quotes, and advances *TEXT. NULL: a quote isn't closed. */
-static const char *take_word(struct convert_context *c, const char **text)
+static const char *take_word(struct conversion *c, const char **text)
 {
     struct buffer word = {0};
     const char *at = *text;
@@ -123,7 +123,7 @@ static const char *take_word(struct convert_context *c, const char **text)
         }
     }
     *text = at;
-    at = context_take(c, &word);
+    at = conversion_take(c, &word);
     return quote == '\0' ? at : NULL;
 }
 
@@ -252,7 +252,7 @@ static bool is_definition(const char *line)
 }
 
 /* Returns the value that LINE defines, with the further lines of FILE that belong to it. */
-static char *take_definition(struct convert_context *c, char *line, struct input_file *file)
+static char *take_definition(struct conversion *c, char *line, struct input_file *file)
 {
     struct buffer value = {0};
 
@@ -261,7 +261,7 @@ static char *take_definition(struct convert_context *c, char *line, struct input
         value.data[value.size - 1] = '\n';
         buffer_append_string(&value, strip(input_file_next(file)));
     }
-    return context_take(c, &value);
+    return conversion_take(c, &value);
 }
 
 /* Reads a LINE that has no condition, and defines no variable. */
@@ -274,7 +274,7 @@ static int read_plain_line(struct reader *r, const char *line, struct place plac
     int rv;
 
     if (value != NULL && (strchr(value, '\n') != NULL || value[0] == '@')) {
-        struct input_file lines = {.rest = context_printf(r->c, "%s%s", value, rest)};
+        struct input_file lines = {.rest = conversion_printf(r->c, "%s%s", value, rest)};
 
         rv = input_count_value(r->c, strlen(lines.rest), place, error);
         return rv != ERROR_NONE ? rv : read_text(r, &lines, &place, error);
@@ -304,7 +304,7 @@ static int read_line(struct reader *r, char *line, struct input_file *file, stru
     if (line[0] == '@') {
         const bool is_negated = line[1] == '^';
         const char *start = line + 1 + is_negated;
-        const char *id = context_copy(r->c, start, strcspn(start, " "));
+        const char *id = conversion_copy(r->c, start, strcspn(start, " "));
 
         if (config_id == NULL) {
             return place_error(
@@ -321,7 +321,7 @@ static int read_line(struct reader *r, char *line, struct input_file *file, stru
     rv = add_own(r, applies ? "$" : "@", place, error);
     if (rv == ERROR_NONE && applies) {
         verdict_carry(r->block->last_child);
-        context_put(r->c, r->variables, strsep(&line, "=") + 1, value);
+        conversion_put(r->c, r->variables, strsep(&line, "=") + 1, value);
     } else if (rv == ERROR_NONE) {
         verdict_give(r->c, r->block->last_child, CONVERT_NEEDLESS, "It is for another machine.");
     }
@@ -346,7 +346,7 @@ static int read_text(struct reader *r, struct input_file *file, const struct pla
     return rv;
 }
 
-int keepalived_read(struct convert_context *c, struct input_file *file, struct error *error)
+int keepalived_read(struct conversion *c, struct input_file *file, struct error *error)
 {
     struct reader r = {.c = c, .block = c->keepalived, .variables = file->rest};
     int rv = read_text(&r, file, NULL, error);

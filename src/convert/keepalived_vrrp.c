@@ -30,8 +30,7 @@ static const void *scope_of(const struct directive *instance)
 
 /* keepalived puts any address on its interface, but lbstate finds the interface by the subnet. The
  * file shows the node's subnet only through the source of the advertisements. */
-static void name_other_subnet(struct convert_context *c, struct directive *entry,
-                              const struct ip *vip)
+static void name_other_subnet(struct conversion *c, struct directive *entry, const struct ip *vip)
 {
     const struct directive *instance = entry->parent->parent;
     const char *source =
@@ -45,7 +44,7 @@ static void name_other_subnet(struct convert_context *c, struct directive *entry
         prefix = vip->family == 4 ? "/24" : "/64"; /* The usual sizes. */
     }
     if ((device == NULL || strcmp(device, interface) == 0) &&
-        ip_subnet_parse(context_printf(c, "%s%s", source, prefix), &subnet) &&
+        ip_subnet_parse(conversion_printf(c, "%s%s", source, prefix), &subnet) &&
         subnet.address.family == vip->family && !ip_is_link_local6(&subnet.address) &&
         !ip_subnet_contains(&subnet, vip)) {
         verdict_give(c, entry, CONVERT_LOST,
@@ -55,9 +54,9 @@ static void name_other_subnet(struct convert_context *c, struct directive *entry
     }
 }
 
-static struct vip_entry *add_address(struct convert_context *c, struct directive *entry)
+static struct vip_entry *add_address(struct conversion *c, struct directive *entry)
 {
-    const char *host = context_copy(c, entry->keyword, strcspn(entry->keyword, "/"));
+    const char *host = conversion_copy(c, entry->keyword, strcspn(entry->keyword, "/"));
     const char *given = convert_option_named(&c->options->hosts, host);
     struct ip ip;
 
@@ -78,7 +77,7 @@ static struct vip_entry *add_address(struct convert_context *c, struct directive
     return vip_table_add(c, verdict_carry(entry), &ip);
 }
 
-static void add_instance(struct convert_context *c, struct directive *instance)
+static void add_instance(struct conversion *c, struct directive *instance)
 {
     struct vip_list *vips = NULL;
 
@@ -92,7 +91,7 @@ static void add_instance(struct convert_context *c, struct directive *instance)
                 directive_is(entry, KEEPALIVED_READER_LINES) ? NULL : add_address(c, entry);
 
             if (vip != NULL) {
-                struct vip_list *item = context_alloc(c, sizeof *item);
+                struct vip_list *item = conversion_alloc(c, sizeof *item);
 
                 vip_entry_tie(vips != NULL ? vips->vip : vip, vip);
                 *item = (struct vip_list){vip, vips};
@@ -100,11 +99,11 @@ static void add_instance(struct convert_context *c, struct directive *instance)
             }
         }
     }
-    context_put(c, scope_of(instance), "vips", vips);
+    conversion_put(c, scope_of(instance), "vips", vips);
 }
 
 /* Ties the VIPs of the instance NAME to *FIRST, which is NULL for the first instance of a group. */
-static void join_group(struct convert_context *c, struct directive *entry, const char *name,
+static void join_group(struct conversion *c, struct directive *entry, const char *name,
                        struct vip_entry **first)
 {
     const struct directive *instance = directive_named(c, entry, "vrrp_instance", name);
@@ -115,15 +114,15 @@ static void join_group(struct convert_context *c, struct directive *entry, const
                      name);
         return;
     }
-    context_put(c, scope_of(instance), "group", verdict_carry(entry)->parent->parent);
-    vips = context_get(c, scope_of(instance), "vips");
+    conversion_put(c, scope_of(instance), "group", verdict_carry(entry)->parent->parent);
+    vips = conversion_get(c, scope_of(instance), "vips");
     if (vips != NULL) {
         *first = *first != NULL ? *first : vips->vip;
         vip_entry_tie(*first, vips->vip);
     }
 }
 
-static void add_group(struct convert_context *c, struct directive *group)
+static void add_group(struct conversion *c, struct directive *group)
 {
     const struct directive *members = verdict_take(c, verdict_carry(group), "group");
     struct vip_entry *first = NULL;
@@ -141,7 +140,7 @@ static void add_group(struct convert_context *c, struct directive *group)
     }
 }
 
-void keepalived_add_vips(struct convert_context *c)
+void keepalived_add_vips(struct conversion *c)
 {
     FOR_DIRECTIVES(globals, c->keepalived, "global_defs") {
         verdict_carry(globals);
@@ -154,8 +153,7 @@ void keepalived_add_vips(struct convert_context *c)
     }
 }
 
-static void set_script_times(struct convert_context *c, struct vip_entry *vip,
-                             struct directive *script)
+static void set_script_times(struct conversion *c, struct vip_entry *vip, struct directive *script)
 {
     struct check_times times;
 
@@ -169,7 +167,7 @@ static void set_script_times(struct convert_context *c, struct vip_entry *vip,
 }
 
 /* Translates the ENTRY of track_script or track_process, which names SCRIPT, for one VIP. */
-static void track(struct convert_context *c, struct vip_entry *vip, struct directive *entry,
+static void track(struct conversion *c, struct vip_entry *vip, struct directive *entry,
                   struct directive *script)
 {
     const struct directive *command = directive_find(c, script, "script, process");
@@ -203,7 +201,7 @@ static void track(struct convert_context *c, struct vip_entry *vip, struct direc
 }
 
 /* OWNER is an instance, or its group. */
-static void add_tracking(struct convert_context *c, const struct directive *owner,
+static void add_tracking(struct conversion *c, const struct directive *owner,
                          const struct vip_list *vips)
 {
     FOR_DIRECTIVES(block, owner, "track_script, track_process") {
@@ -224,7 +222,7 @@ static void add_tracking(struct convert_context *c, const struct directive *owne
     }
 }
 
-static void name_tracked_links(struct convert_context *c, const struct directive *instance)
+static void name_tracked_links(struct conversion *c, const struct directive *instance)
 {
     const char *own = directive_arg(directive_find(c, instance, "interface"), 0);
 
@@ -239,7 +237,7 @@ static void name_tracked_links(struct convert_context *c, const struct directive
     }
 }
 
-static void judge_priority(struct convert_context *c, const struct directive *instance,
+static void judge_priority(struct conversion *c, const struct directive *instance,
                            const struct vip_list *vips)
 {
     struct directive *priority = directive_find(c, instance, "priority");
@@ -258,7 +256,7 @@ static void judge_priority(struct convert_context *c, const struct directive *in
 }
 
 /* VRRP takes over after three missed advertisements. */
-static void set_failover_time(struct convert_context *c, const struct directive *instance)
+static void set_failover_time(struct conversion *c, const struct directive *instance)
 {
     struct directive *advert = directive_find(c, instance, "advert_int");
     uint64_t interval_ms;
@@ -282,15 +280,15 @@ static void set_failover_time(struct convert_context *c, const struct directive 
     c->failover_ms = MAX(c->failover_ms, wait_ms);
 }
 
-void keepalived_add_failover(struct convert_context *c)
+void keepalived_add_failover(struct conversion *c)
 {
     /* At the top level, this only defines what an instance may track. */
     FOR_DIRECTIVES(file, c->keepalived, "track_file") {
         verdict_give(c, file, CONVERT_NEEDLESS, "It only concerns keepalived itself.");
     }
     FOR_DIRECTIVES(instance, c->keepalived, "vrrp_instance") {
-        const struct vip_list *vips = context_get(c, scope_of(instance), "vips");
-        const struct directive *group = context_get(c, scope_of(instance), "group");
+        const struct vip_list *vips = conversion_get(c, scope_of(instance), "vips");
+        const struct directive *group = conversion_get(c, scope_of(instance), "group");
 
         if (vips == NULL) {
             verdict_give(c, instance, CONVERT_LOST, "It has no VIP, so it gives no record.");

@@ -14,9 +14,9 @@
 #define NAME_SIZE_MAX 100
 
 /* Returns NAME with only those characters that are easy to type in a command. */
-static const char *plain_name(struct convert_context *c, const char *name)
+static const char *plain_name(struct conversion *c, const char *name)
 {
-    char *plain = context_copy(c, name, strnlen(name, NAME_SIZE_MAX));
+    char *plain = conversion_copy(c, name, strnlen(name, NAME_SIZE_MAX));
 
     for (char *at = plain; *at != '\0'; at++) {
         if (ascii_identifier_size(at) == 0 && (at == plain || strchr(".-", *at) == NULL)) {
@@ -36,7 +36,7 @@ static bool is_same_backend(const struct network_load_balancer_backend *a,
 
 /* Finds WANTED among the backends of LB from the index FIRST on, or adds it with a free name.
  * Returns its index. */
-static size_t place_backend(struct convert_context *c, struct network_load_balancer *lb,
+static size_t place_backend(struct conversion *c, struct network_load_balancer *lb,
                             struct network_load_balancer_backend wanted, size_t first,
                             uint16_t listen_port)
 {
@@ -47,18 +47,18 @@ static size_t place_backend(struct convert_context *c, struct network_load_balan
             return i;
         }
     }
-    if (context_get(c, lb->backends, name) != NULL) {
-        wanted.name = context_printf(c, "%s-%u", name, listen_port);
+    if (conversion_get(c, lb->backends, name) != NULL) {
+        wanted.name = conversion_printf(c, "%s-%u", name, listen_port);
     }
-    for (size_t i = lb->n_backends; context_get(c, lb->backends, wanted.name) != NULL; i++) {
-        wanted.name = context_printf(c, "%s-%u-%zu", name, listen_port, i);
+    for (size_t i = lb->n_backends; conversion_get(c, lb->backends, wanted.name) != NULL; i++) {
+        wanted.name = conversion_printf(c, "%s-%u-%zu", name, listen_port, i);
     }
-    context_put(c, lb->backends, wanted.name, &lb->backends[lb->n_backends]);
+    conversion_put(c, lb->backends, wanted.name, &lb->backends[lb->n_backends]);
     lb->backends[lb->n_backends] = wanted;
     return lb->n_backends++;
 }
 
-static struct network_load_balancer_backend make_backend(struct convert_context *c,
+static struct network_load_balancer_backend make_backend(struct conversion *c,
                                                          const struct real_server *server,
                                                          const struct ip *ip,
                                                          struct port_range ports)
@@ -66,14 +66,14 @@ static struct network_load_balancer_backend make_backend(struct convert_context 
     const bool keeps_port =
         server->port == 0 || (server->port == ports.first && server->port == ports.last);
     const bool has_name = server->name != NULL && server->name[0] != '\0';
-    char *address = context_alloc(c, IP_TEXT_SIZE);
+    char *address = conversion_alloc(c, IP_TEXT_SIZE);
 
     ip_format(ip, address);
     return (struct network_load_balancer_backend){
         .name = plain_name(c, has_name ? server->name : address),
         .description = "",
         .target_address = address,
-        .target_port = keeps_port ? "" : context_printf(c, "%u", server->port),
+        .target_port = keeps_port ? "" : conversion_printf(c, "%u", server->port),
         .weight = server->weight == 0 ? 1 : server->weight,
         .state = server->is_disabled   ? BACKEND_OFF
                  : server->weight == 0 ? BACKEND_DRAIN
@@ -96,7 +96,7 @@ static size_t count_addresses(const struct server_pool *pool)
 
 /* TEXT is one of SERVER's addresses. --host ADDRESS=VIP moves the ports of a machine to a VIP, but a
  * server on that machine keeps its address. */
-static bool parse_target(const struct convert_context *c, const struct real_server *server,
+static bool parse_target(const struct conversion *c, const struct real_server *server,
                          const char *text, struct ip *ret_ip)
 {
     struct ip written;
@@ -111,7 +111,7 @@ static bool parse_target(const struct convert_context *c, const struct real_serv
 }
 
 /* Ports share equal backends, as far as each port keeps its order, which `single` follows. */
-static void add_port(struct convert_context *c, struct network_load_balancer *lb,
+static void add_port(struct conversion *c, struct network_load_balancer *lb,
                      const struct vip_entry *vip, const struct vip_listener *l)
 {
     struct network_load_balancer_port *port = &lb->ports[lb->n_ports++];
@@ -122,15 +122,15 @@ static void add_port(struct convert_context *c, struct network_load_balancer *lb
         origin->dialect == DIALECT_HAPROXY ? plain_name(c, directive_arg(origin, 0)) : "";
     port->protocol = l->pool->protocol;
     port->listen_port = l->ports.first == l->ports.last
-                            ? context_printf(c, "%u", l->ports.first)
-                            : context_printf(c, "%u-%u", l->ports.first, l->ports.last);
-    port->target_backend = context_alloc(c, (count_addresses(l->pool) + 1) * sizeof(char *));
+                            ? conversion_printf(c, "%u", l->ports.first)
+                            : conversion_printf(c, "%u-%u", l->ports.first, l->ports.last);
+    port->target_backend = conversion_alloc(c, (count_addresses(l->pool) + 1) * sizeof(char *));
     for (const struct real_server *s = l->pool->servers; s != NULL; s = s->next) {
         const size_t n_before = port->n_target_backend;
         const char *rest = s->addresses;
         struct ip ip;
 
-        for (const char *text; (text = context_next_item(c, &rest)) != NULL;) {
+        for (const char *text; (text = conversion_next_item(c, &rest)) != NULL;) {
             if (parse_target(c, s, text, &ip) && ip.family == vip->ip.family &&
                 frontend_may_target(&ip, &vip->ip, NULL)) {
                 next =
@@ -148,7 +148,7 @@ static void add_port(struct convert_context *c, struct network_load_balancer *lb
     }
 }
 
-static void add_ports(struct convert_context *c, struct network_load_balancer *lb,
+static void add_ports(struct conversion *c, struct network_load_balancer *lb,
                       const struct vip_entry *vip)
 {
     size_t n_backends = 1;
@@ -158,8 +158,8 @@ static void add_ports(struct convert_context *c, struct network_load_balancer *l
         n_backends += count_addresses(l->pool);
         n_ports++;
     }
-    lb->backends = context_alloc(c, n_backends * sizeof *lb->backends);
-    lb->ports = context_alloc(c, n_ports * sizeof *lb->ports);
+    lb->backends = conversion_alloc(c, n_backends * sizeof *lb->backends);
+    lb->ports = conversion_alloc(c, n_ports * sizeof *lb->ports);
     for (const struct vip_listener *l = vip->listeners;
          l != NULL && lb->n_backends <= LB_BACKENDS_MAX; l = l->next) {
         add_port(c, lb, vip, l);
@@ -237,7 +237,7 @@ static void write_ports(json_t *record, const struct network_load_balancer *lb)
     }
 }
 
-static int write_vip(struct convert_context *c, json_t *record, const struct vip_entry *vip,
+static int write_vip(struct conversion *c, json_t *record, const struct vip_entry *vip,
                      const struct network *network, struct error *error)
 {
     const struct network_frontend frontend = {
@@ -258,8 +258,7 @@ static int write_vip(struct convert_context *c, json_t *record, const struct vip
 }
 
 /* The pool has only the VIPs, because other addresses of their subnets belong to other machines. */
-static void set_routes(struct convert_context *c, struct network *network, int family,
-                       const char *key)
+static void set_routes(struct conversion *c, struct network *network, int family, const char *key)
 {
     struct buffer routes = {0};
 
@@ -272,18 +271,18 @@ static void set_routes(struct convert_context *c, struct network *network, int f
         }
     }
     if (routes.size > 0) {
-        context_set(c, &network->config, key, context_take(c, &routes));
+        conversion_set(c, &network->config, key, conversion_take(c, &routes));
     }
 }
 
-static int write_network(struct convert_context *c, json_t *record, struct network *network,
+static int write_network(struct conversion *c, json_t *record, struct network *network,
                          struct error *error)
 {
     set_routes(c, network, 4, "ipv4.routes");
     set_routes(c, network, 6, "ipv6.routes");
     if (c->failover_ms != 0) {
-        context_set(c, &network->config, "traffic.failover_ms",
-                    context_printf(c, "%u", c->failover_ms));
+        conversion_set(c, &network->config, "traffic.failover_ms",
+                       conversion_printf(c, "%u", c->failover_ms));
     }
     set_text(record, "kind", "network");
     set_text(record, "name", network->name);
@@ -292,7 +291,7 @@ static int write_network(struct convert_context *c, json_t *record, struct netwo
     return network_validate(network, error);
 }
 
-json_t *convert_make_records(struct convert_context *c)
+json_t *convert_make_records(struct conversion *c)
 {
     struct network network = {.name = c->options->network != NULL ? c->options->network : "lan",
                               .description = "",

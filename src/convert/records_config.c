@@ -29,20 +29,19 @@ static const struct vip_listener *find_other(const struct vip_entry *vip, const 
 }
 
 /* Sets KEY if all listeners agree. Otherwise returns the origin of one that differs. */
-static struct directive *set_common(struct convert_context *c, struct vip_entry *vip,
-                                    const char *key)
+static struct directive *set_common(struct conversion *c, struct vip_entry *vip, const char *key)
 {
     const char *value = value_of(vip->listeners, key);
     const struct vip_listener *other = find_other(vip, key, value);
 
     if (other == NULL && value[0] != '\0') {
-        context_set(c, &vip->config, key, value);
+        conversion_set(c, &vip->config, key, value);
     }
     return other == NULL ? NULL : other->pool->origin;
 }
 
 /* Sets KEY, a number or "true", to its highest value. A listener without it has the value UNSET. */
-static void set_highest(struct convert_context *c, struct vip_entry *vip, const char *key,
+static void set_highest(struct conversion *c, struct vip_entry *vip, const char *key,
                         const char *unset)
 {
     const char *highest = "";
@@ -55,7 +54,7 @@ static void set_highest(struct convert_context *c, struct vip_entry *vip, const 
 
         highest = strverscmp(value, highest) > 0 ? value : highest;
     }
-    context_set(c, &vip->config, key, highest);
+    conversion_set(c, &vip->config, key, highest);
     for (const struct vip_listener *l = vip->listeners; l != NULL; l = l->next) {
         if (strcmp(value_of(l, key)[0] != '\0' ? value_of(l, key) : unset, highest) != 0) {
             verdict_give(c, l->pool->origin, CONVERT_LOST,
@@ -66,13 +65,13 @@ static void set_highest(struct convert_context *c, struct vip_entry *vip, const 
     }
 }
 
-static void set_shared_keys(struct convert_context *c, struct vip_entry *vip)
+static void set_shared_keys(struct conversion *c, struct vip_entry *vip)
 {
     struct directive *other = set_common(c, vip, "traffic.mode");
 
     other = other != NULL ? other : set_common(c, vip, "traffic.source");
     if (other != NULL) {
-        context_set(c, &vip->config, "traffic.source", "node");
+        conversion_set(c, &vip->config, "traffic.source", "node");
         verdict_unsafe(c, other, LOSS_FORWARDING,
                        "The ports of its VIP differ in forwarding method or source, so all get NAT "
                        "from the node's address. To avoid that, give it a VIP of its own.");
@@ -90,23 +89,23 @@ static void set_shared_keys(struct convert_context *c, struct vip_entry *vip)
     set_highest(c, vip, "traffic.idle_timeout", "432000"); /* The default of 5 days. */
 }
 
-static void set_port_keys(struct convert_context *c, struct vip_entry *vip,
-                          const struct vip_listener *l)
+static void set_port_keys(struct conversion *c, struct vip_entry *vip, const struct vip_listener *l)
 {
     for (size_t i = 0; i < l->pool->config.n_pairs; i++) {
         const struct string_pair *pair = &l->pool->config.pairs[i];
 
         if (name_in_list(pair->key, PORT_KEYS) && string_map_get(&vip->config, pair->key) == NULL &&
             set_common(c, vip, pair->key) != NULL) {
-            context_set(c, &vip->config,
-                        context_printf(c, "%s.%u.%s", l->pool->protocol, l->ports.first, pair->key),
-                        pair->value);
+            conversion_set(
+                c, &vip->config,
+                conversion_printf(c, "%s.%u.%s", l->pool->protocol, l->ports.first, pair->key),
+                pair->value);
         }
     }
 }
 
 /* Shares that change would move the clients of a hash, so the server wants them remembered. */
-static void reconcile_affinity(struct convert_context *c, struct vip_entry *vip)
+static void reconcile_affinity(struct conversion *c, struct vip_entry *vip)
 {
     if (string_map_get(&vip->config, "traffic.affinity") == NULL ||
         string_map_get(&vip->config, "traffic.affinity_timeout") != NULL) {
@@ -115,7 +114,7 @@ static void reconcile_affinity(struct convert_context *c, struct vip_entry *vip)
     for (const struct vip_listener *l = vip->listeners; l != NULL; l = l->next) {
         if (value_of(l, "traffic.slow_start")[0] != '\0' ||
             name_in_list(value_of(l, "traffic.balance"), "least-connections")) {
-            context_set(c, &vip->config, "traffic.affinity_timeout", "3600");
+            conversion_set(c, &vip->config, "traffic.affinity_timeout", "3600");
             verdict_give(c, l->pool->origin, CONVERT_LOST,
                          "Beside a slow start or least connections, a VIP's affinity needs a "
                          "timeout, and gets an hour. Review traffic.affinity_timeout.");
@@ -124,7 +123,7 @@ static void reconcile_affinity(struct convert_context *c, struct vip_entry *vip)
 }
 
 /* Under keepalived the VIP is on an interface, where all of the node's services answer. */
-static void name_other_ports(struct convert_context *c, const struct vip_entry *vip)
+static void name_other_ports(struct conversion *c, const struct vip_entry *vip)
 {
     struct directive *dns = NULL;
     size_t n_dns = 0;
@@ -148,7 +147,7 @@ static void name_other_ports(struct convert_context *c, const struct vip_entry *
 }
 
 /* Priorities keep keepalived's instances on one node, but lbstate spreads VIPs that aren't tied. */
-static void check_gateway(struct convert_context *c, struct vip_entry *vip)
+static void check_gateway(struct conversion *c, struct vip_entry *vip)
 {
     const struct vip_entry *first = vip_entry_first_tied(vip);
     const struct vip_entry *untied = NULL;
@@ -172,25 +171,25 @@ static void check_gateway(struct convert_context *c, struct vip_entry *vip)
     }
 }
 
-static void set_floating_check(struct convert_context *c, struct vip_entry *vip)
+static void set_floating_check(struct conversion *c, struct vip_entry *vip)
 {
     const char *port = convert_option_of_vip(&c->options->check_ports, &vip->ip);
 
     if (port == NULL && vip->proxy_port != 0) {
-        port = context_printf(c, "%u", vip->proxy_port);
+        port = conversion_printf(c, "%u", vip->proxy_port);
     }
     if (port != NULL) {
-        context_set(c, &vip->config, "healthcheck", "true");
-        context_set(c, &vip->config, "healthcheck.port", port);
+        conversion_set(c, &vip->config, "healthcheck", "true");
+        conversion_set(c, &vip->config, "healthcheck.port", port);
     }
 }
 
-void convert_make_config(struct convert_context *c, struct vip_entry *vip)
+void convert_make_config(struct conversion *c, struct vip_entry *vip)
 {
     const char *preferred = convert_option_of_vip(&c->options->preferred, &vip->ip);
 
     if (vip->tie != NULL) {
-        context_set(c, &vip->config, "traffic.with", vip_entry_first_tied(vip)->text);
+        conversion_set(c, &vip->config, "traffic.with", vip_entry_first_tied(vip)->text);
     }
     if (preferred != NULL) {
         argument_set(c, vip->origin, &vip->config, "traffic.prefer", preferred);

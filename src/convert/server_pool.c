@@ -16,17 +16,17 @@
     "healthcheck, healthcheck.interval, healthcheck.timeout, healthcheck.failure_count, "          \
     "healthcheck.success_count, healthcheck.initial, healthcheck.second_try"
 
-struct server_pool *server_pool_create(struct convert_context *c, struct directive *origin,
+struct server_pool *server_pool_create(struct conversion *c, struct directive *origin,
                                        const char *protocol)
 {
-    struct server_pool *pool = context_alloc(c, sizeof *pool);
+    struct server_pool *pool = conversion_alloc(c, sizeof *pool);
 
     pool->origin = verdict_carry(origin);
     pool->protocol = protocol;
     return pool;
 }
 
-struct real_server *server_pool_add(struct convert_context *c, struct server_pool *pool,
+struct real_server *server_pool_add(struct conversion *c, struct server_pool *pool,
                                     struct directive *origin, const char *host, const char *port)
 {
     struct real_server *server;
@@ -47,7 +47,7 @@ struct real_server *server_pool_add(struct convert_context *c, struct server_poo
                      "addresses, and give those as --host %s=ADDRESS,ADDRESS.%s",
                      host, origin->dialect == DIALECT_HAPROXY ? " Or give --keep-haproxy." : "");
     }
-    server = context_alloc(c, sizeof *server);
+    server = conversion_alloc(c, sizeof *server);
     *server = (struct real_server){
         .origin = verdict_carry(origin),
         .host = host,
@@ -61,23 +61,22 @@ struct real_server *server_pool_add(struct convert_context *c, struct server_poo
     return server;
 }
 
-static void set_positive(struct convert_context *c, struct string_map *check, const char *key,
+static void set_positive(struct conversion *c, struct string_map *check, const char *key,
                          unsigned value)
 {
-    context_set(c, check, key, context_printf(c, "%u", MAX(value, 1)));
+    conversion_set(c, check, key, conversion_printf(c, "%u", MAX(value, 1)));
 }
 
-void check_times_to_keys(struct convert_context *c, struct string_map *check,
-                         struct check_times times)
+void check_times_to_keys(struct conversion *c, struct string_map *check, struct check_times times)
 {
-    context_set(c, check, "healthcheck", "true");
+    conversion_set(c, check, "healthcheck", "true");
     set_positive(c, check, "healthcheck.interval", times.interval_s);
     set_positive(c, check, "healthcheck.timeout", times.timeout_s);
     set_positive(c, check, "healthcheck.failure_count", times.fall);
     set_positive(c, check, "healthcheck.success_count", times.rise);
 }
 
-void real_server_set_check_port(struct convert_context *c, struct real_server *server,
+void real_server_set_check_port(struct conversion *c, struct real_server *server,
                                 struct directive *d)
 {
     if (d != NULL) {
@@ -86,7 +85,7 @@ void real_server_set_check_port(struct convert_context *c, struct real_server *s
     }
 }
 
-void real_server_set_check_address(struct convert_context *c, const struct real_server *server,
+void real_server_set_check_address(struct conversion *c, const struct real_server *server,
                                    struct directive *d)
 {
     if (d != NULL && strcmp(directive_arg(d, 0), server->host) != 0) {
@@ -95,12 +94,11 @@ void real_server_set_check_address(struct convert_context *c, const struct real_
     }
 }
 
-void server_pool_use_first(struct convert_context *c, struct server_pool *pool,
-                           struct directive *cause)
+void server_pool_use_first(struct conversion *c, struct server_pool *pool, struct directive *cause)
 {
     if (!server_pool_is_single(pool) && pool->servers != NULL &&
         (pool->n_servers > 1 || strchr(pool->servers->addresses, ',') != NULL)) {
-        context_set(c, &pool->config, "traffic.balance", "single");
+        conversion_set(c, &pool->config, "traffic.balance", "single");
         verdict_give(c, cause, CONVERT_LOST,
                      "With traffic.balance=single, clients don't go back when an earlier server "
                      "returns. To move them, drain the present one.");
@@ -123,7 +121,7 @@ bool server_pool_has_backup(const struct server_pool *pool)
 }
 
 /* Gives all checks a port or none, so that equal checks have equal keys. */
-static void align_check_ports(struct convert_context *c, struct server_pool *pool)
+static void align_check_ports(struct conversion *c, struct server_pool *pool)
 {
     bool has_other = false;
 
@@ -158,7 +156,7 @@ static bool asks_more(const struct string_map *a, const struct string_map *b)
 
 #define ONE_CHECK "A port has one check, so this server gets that of line %u. Let it pass that."
 
-static void merge_checks(struct convert_context *c, struct server_pool *pool)
+static void merge_checks(struct conversion *c, struct server_pool *pool)
 {
     const struct real_server *first = pool->servers;
 
@@ -176,11 +174,11 @@ static void merge_checks(struct convert_context *c, struct server_pool *pool)
         }
     }
     for (size_t i = 0; i < first->check.n_pairs; i++) {
-        context_set(c, &pool->config, first->check.pairs[i].key, first->check.pairs[i].value);
+        conversion_set(c, &pool->config, first->check.pairs[i].key, first->check.pairs[i].value);
     }
 }
 
-static void scale_weights(struct convert_context *c, struct server_pool *pool)
+static void scale_weights(struct conversion *c, struct server_pool *pool)
 {
     uint64_t highest = 0;
 
@@ -199,13 +197,13 @@ static void scale_weights(struct convert_context *c, struct server_pool *pool)
     }
 }
 
-void server_pool_finish(struct convert_context *c, struct server_pool *pool)
+void server_pool_finish(struct conversion *c, struct server_pool *pool)
 {
     align_check_ports(c, pool);
     merge_checks(c, pool);
     scale_weights(c, pool);
     if (server_pool_is_single(pool) && string_map_get(&pool->config, "healthcheck") == NULL) {
-        context_set(c, &pool->config, "healthcheck", "true");
+        conversion_set(c, &pool->config, "healthcheck", "true");
         verdict_unsafe(c, pool->origin, LOSS_CHECK,
                        "traffic.balance=single needs a check, so clients will now fail over to the "
                        "next server. Disable the backends that must not take over.");
@@ -230,7 +228,7 @@ static bool is_database_port(uint16_t port)
     return false;
 }
 
-void server_pool_judge_limit(struct convert_context *c, const struct server_pool *pool,
+void server_pool_judge_limit(struct conversion *c, const struct server_pool *pool,
                              uint16_t listen_port)
 {
     bool is_database = is_database_port(listen_port) ||

@@ -36,35 +36,33 @@ struct check_times {
     unsigned rise;
 };
 
-struct server_pool *server_pool_create(struct convert_context *c, struct directive *origin,
+struct server_pool *server_pool_create(struct conversion *c, struct directive *origin,
                                        const char *protocol);
 
 /* Returns a new server with the weight 1. NULL: it is left out, and ORIGIN has a note. */
-struct real_server *server_pool_add(struct convert_context *c, struct server_pool *pool,
+struct real_server *server_pool_add(struct conversion *c, struct server_pool *pool,
                                     struct directive *origin, const char *host, const char *port);
 
 /* Switches the check in the keys CHECK on. It sets all times, because lbstate's defaults differ. */
-void check_times_to_keys(struct convert_context *c, struct string_map *check,
-                         struct check_times times);
+void check_times_to_keys(struct conversion *c, struct string_map *check, struct check_times times);
 
 /* Translate the statement D, or NULL, that names the port or the address for the probes of SERVER. */
-void real_server_set_check_port(struct convert_context *c, struct real_server *server,
+void real_server_set_check_port(struct conversion *c, struct real_server *server,
                                 struct directive *d);
-void real_server_set_check_address(struct convert_context *c, const struct real_server *server,
+void real_server_set_check_address(struct conversion *c, const struct real_server *server,
                                    struct directive *d);
 
 /* Sets traffic.balance=single for a CAUSE that takes the first usable server. */
-void server_pool_use_first(struct convert_context *c, struct server_pool *pool,
-                           struct directive *cause);
+void server_pool_use_first(struct conversion *c, struct server_pool *pool, struct directive *cause);
 
 bool server_pool_is_single(const struct server_pool *pool);
 bool server_pool_has_backup(const struct server_pool *pool);
 
 /* Makes one check of those of the servers, and brings the weights into lbstate's range. */
-void server_pool_finish(struct convert_context *c, struct server_pool *pool);
+void server_pool_finish(struct conversion *c, struct server_pool *pool);
 
 /* Says that the limit of POOL is unsafe to drop, if a database is behind LISTEN_PORT. */
-void server_pool_judge_limit(struct convert_context *c, const struct server_pool *pool,
+void server_pool_judge_limit(struct conversion *c, const struct server_pool *pool,
                              uint16_t listen_port);
 
 bool server_pool_equal(const struct server_pool *a, const struct server_pool *b);

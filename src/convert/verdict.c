@@ -17,7 +17,7 @@ struct directive *verdict_carry(struct directive *d)
     return d;
 }
 
-struct directive *verdict_take(const struct convert_context *c, const struct directive *block,
+struct directive *verdict_take(const struct conversion *c, const struct directive *block,
                                const char *keywords)
 {
     struct directive *d = directive_find(c, block, keywords);
@@ -26,7 +26,7 @@ struct directive *verdict_take(const struct convert_context *c, const struct dir
     return verdict_carry(d);
 }
 
-void verdict_give(struct convert_context *c, struct directive *d, enum convert_verdict verdict,
+void verdict_give(struct conversion *c, struct directive *d, enum convert_verdict verdict,
                   const char *format, ...)
 {
     struct convert_note **end = &d->notes;
@@ -45,18 +45,18 @@ void verdict_give(struct convert_context *c, struct directive *d, enum convert_v
             return;
         }
     }
-    *end = context_alloc(c, sizeof **end);
+    *end = conversion_alloc(c, sizeof **end);
     **end = (struct convert_note){
         .verdict = verdict,
         .file = d->place.file,
         .line = d->place.line,
         .keyword = d->keyword,
-        .text = context_copy(c, text, strlen(text)),
+        .text = conversion_copy(c, text, strlen(text)),
     };
 }
 
-void verdict_unsafe(struct convert_context *c, struct directive *d, enum loss loss,
-                    const char *format, ...)
+void verdict_unsafe(struct conversion *c, struct directive *d, enum loss loss, const char *format,
+                    ...)
 {
     const struct convert_list *accepted = &c->options->accepted;
     char text[ERROR_MESSAGE_SIZE];
@@ -77,7 +77,7 @@ void verdict_unsafe(struct convert_context *c, struct directive *d, enum loss lo
                  d->dialect == DIALECT_KEEPALIVED ? "" : ", or --keep-haproxy");
 }
 
-void verdict_ask_for_variable(struct convert_context *c, struct directive *d, const char *dollar)
+void verdict_ask_for_variable(struct conversion *c, struct directive *d, const char *dollar)
 {
     const char *name = dollar + strspn(dollar, "${");
 
@@ -85,7 +85,7 @@ void verdict_ask_for_variable(struct convert_context *c, struct directive *d, co
                  (int)ascii_identifier_size(name), name);
 }
 
-void verdict_assume_vip(struct convert_context *c, struct directive *d, const char *host)
+void verdict_assume_vip(struct conversion *c, struct directive *d, const char *host)
 {
     verdict_give(c, d, CONVERT_LOST,
                  "The address becomes a VIP. If it is a machine's own address, name a free one "
@@ -101,7 +101,7 @@ static bool is_empty_list(const struct directive *d)
                            "unicast_peer, notification_email");
 }
 
-void verdict_from_table(struct convert_context *c, struct directive *d)
+void verdict_from_table(struct conversion *c, struct directive *d)
 {
     const struct convert_setting *row = d->setting;
 
@@ -134,7 +134,7 @@ static unsigned find_last_line(const struct directive *d)
 }
 
 /* Moves the notes below BLOCK to the END of a list, and returns its new end. */
-static struct convert_note **finish_block(struct convert_context *c, const struct directive *block,
+static struct convert_note **finish_block(struct conversion *c, const struct directive *block,
                                           size_t *counts, struct convert_note **end)
 {
     for (struct directive *d = block->children; d != NULL; d = d->next) {
@@ -157,7 +157,7 @@ static struct convert_note **finish_block(struct convert_context *c, const struc
     return end;
 }
 
-void verdict_finish(struct convert_context *c, struct convert_result *result)
+void verdict_finish(struct conversion *c, struct convert_result *result)
 {
     struct convert_note **end =
         finish_block(c, c->keepalived, result->n_statements, &result->notes);

@@ -13,27 +13,27 @@
 struct directive *verdict_carry(struct directive *d);
 
 /* directive_find(), and verdict_carry() of its result. */
-struct directive *verdict_take(const struct convert_context *c, const struct directive *block,
+struct directive *verdict_take(const struct conversion *c, const struct directive *block,
                                const char *keywords);
 
 /* Gives a verdict with a note. */
-void verdict_give(struct convert_context *c, struct directive *d, enum convert_verdict verdict,
+void verdict_give(struct conversion *c, struct directive *d, enum convert_verdict verdict,
                   const char *format, ...) __attribute__((format(printf, 4, 5)));
 
 /* Gives CONVERT_UNSAFE, or CONVERT_LOST if LOSS is accepted. The caller goes on as if it were. */
-void verdict_unsafe(struct convert_context *c, struct directive *d, enum loss loss,
-                    const char *format, ...) __attribute__((format(printf, 4, 5)));
+void verdict_unsafe(struct conversion *c, struct directive *d, enum loss loss, const char *format,
+                    ...) __attribute__((format(printf, 4, 5)));
 
 /* Gives CONVERT_ERROR for the variable that begins at DOLLAR. */
-void verdict_ask_for_variable(struct convert_context *c, struct directive *d, const char *dollar);
+void verdict_ask_for_variable(struct conversion *c, struct directive *d, const char *dollar);
 
 /* Gives CONVERT_LOST for a HOST that becomes a VIP although no instance or flag says that it is one. */
-void verdict_assume_vip(struct convert_context *c, struct directive *d, const char *host);
+void verdict_assume_vip(struct conversion *c, struct directive *d, const char *host);
 
 /* Gives the verdict of the table of settings. */
-void verdict_from_table(struct convert_context *c, struct directive *d);
+void verdict_from_table(struct conversion *c, struct directive *d);
 
 /* Judges the remaining statements, and sets the notes and the counts of RESULT. */
-void verdict_finish(struct convert_context *c, struct convert_result *result);
+void verdict_finish(struct conversion *c, struct convert_result *result);
 
 #endif

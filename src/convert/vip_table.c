@@ -4,16 +4,15 @@
 
 #include <string.h>
 
-struct vip_entry *vip_table_find(const struct convert_context *c, const struct ip *ip)
+struct vip_entry *vip_table_find(const struct conversion *c, const struct ip *ip)
 {
     char text[IP_TEXT_SIZE];
 
     ip_format(ip, text);
-    return context_get(c, c->vips, text);
+    return conversion_get(c, c->vips, text);
 }
 
-struct vip_entry *vip_table_add(struct convert_context *c, struct directive *origin,
-                                const struct ip *ip)
+struct vip_entry *vip_table_add(struct conversion *c, struct directive *origin, const struct ip *ip)
 {
     struct vip_entry *vip = vip_table_find(c, ip);
     const char *fault = ip_is_link_local6(ip) ? "is link-local" : ip_host_fault(ip);
@@ -28,10 +27,10 @@ struct vip_entry *vip_table_add(struct convert_context *c, struct directive *ori
         return NULL;
     }
     if (vip == NULL) {
-        vip = c->vips[c->n_vips++] = context_alloc(c, sizeof *vip);
+        vip = c->vips[c->n_vips++] = conversion_alloc(c, sizeof *vip);
         vip->ip = *ip;
         ip_format(ip, vip->text);
-        context_put(c, c->vips, vip->text, vip);
+        conversion_put(c, c->vips, vip->text, vip);
     }
     if (vip->origin == NULL) {
         vip->origin = origin;
@@ -56,13 +55,13 @@ void vip_entry_tie(struct vip_entry *a, struct vip_entry *b)
     }
 }
 
-bool vip_table_is_full(const struct convert_context *c)
+bool vip_table_is_full(const struct conversion *c)
 {
     return c->n_listeners > CONVERT_LISTENERS_MAX || c->n_targets > CONVERT_TARGETS_MAX;
 }
 
 /* Each VIP chooses its single target itself, and keeps it. Only a role makes them agree. */
-static void check_single(struct convert_context *c, struct vip_entry *vip,
+static void check_single(struct conversion *c, struct vip_entry *vip,
                          const struct server_pool *pool)
 {
     const struct vip_entry *other;
@@ -73,9 +72,9 @@ static void check_single(struct convert_context *c, struct vip_entry *vip,
         return;
     }
     scope = &pool->servers->origin->children;
-    other = context_get(c, scope, "vip");
+    other = conversion_get(c, scope, "vip");
     if (other == NULL) {
-        context_put(c, scope, "vip", vip);
+        conversion_put(c, scope, "vip", vip);
     } else if (other != vip) {
         verdict_unsafe(c, pool->origin, LOSS_BALANCE,
                        "Its servers are behind several VIPs, each of which may choose another one "
@@ -83,9 +82,8 @@ static void check_single(struct convert_context *c, struct vip_entry *vip,
     }
 }
 
-void vip_entry_add_listener(struct convert_context *c, struct vip_entry *vip,
-                            struct directive *origin, struct port_range ports,
-                            const struct server_pool *pool)
+void vip_entry_add_listener(struct conversion *c, struct vip_entry *vip, struct directive *origin,
+                            struct port_range ports, const struct server_pool *pool)
 {
     struct vip_listener **end = &vip->listeners;
 
@@ -116,6 +114,6 @@ void vip_entry_add_listener(struct convert_context *c, struct vip_entry *vip,
         }
         return;
     }
-    *end = context_alloc(c, sizeof **end);
+    *end = conversion_alloc(c, sizeof **end);
     **end = (struct vip_listener){.origin = origin, .ports = ports, .pool = pool};
 }

@@ -25,10 +25,10 @@ struct vip_entry {
 };
 
 /* NULL: IP is no VIP. */
-struct vip_entry *vip_table_find(const struct convert_context *c, const struct ip *ip);
+struct vip_entry *vip_table_find(const struct conversion *c, const struct ip *ip);
 
 /* Finds or adds a VIP. ORIGIN is NULL for --vip. NULL: it is left out, and ORIGIN has a note. */
-struct vip_entry *vip_table_add(struct convert_context *c, struct directive *origin,
+struct vip_entry *vip_table_add(struct conversion *c, struct directive *origin,
                                 const struct ip *ip);
 
 /* Gives both VIPs the same active node. */
@@ -38,11 +38,10 @@ void vip_entry_tie(struct vip_entry *a, struct vip_entry *b);
 struct vip_entry *vip_entry_first_tied(struct vip_entry *vip);
 
 /* True: a limit of listeners or targets was exceeded and has its note, so translators stop. */
-bool vip_table_is_full(const struct convert_context *c);
+bool vip_table_is_full(const struct conversion *c);
 
 /* Lets the finished POOL serve PORTS of VIP, unless an earlier listener has one of them. */
-void vip_entry_add_listener(struct convert_context *c, struct vip_entry *vip,
-                            struct directive *origin, struct port_range ports,
-                            const struct server_pool *pool);
+void vip_entry_add_listener(struct conversion *c, struct vip_entry *vip, struct directive *origin,
+                            struct port_range ports, const struct server_pool *pool);
 
 #endif

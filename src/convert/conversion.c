@@ -1,4 +1,4 @@
-#include "convert/context.h"
+#include "convert/conversion.h"
 
 #include "base/xalloc.h"
 
@@ -9,17 +9,17 @@ struct index_entry {
     void *value;
 };
 
-void *context_alloc(struct convert_context *c, size_t size)
+void *conversion_alloc(struct conversion *c, size_t size)
 {
     return xalloc_check(arena_calloc(&c->arena, 1, size));
 }
 
-char *context_copy(struct convert_context *c, const char *text, size_t size)
+char *conversion_copy(struct conversion *c, const char *text, size_t size)
 {
     return xalloc_check(arena_memdup(&c->arena, text, size));
 }
 
-char *context_printf(struct convert_context *c, const char *format, ...)
+char *conversion_printf(struct conversion *c, const char *format, ...)
 {
     va_list args;
     char *text;
@@ -30,32 +30,32 @@ char *context_printf(struct convert_context *c, const char *format, ...)
     return xalloc_check(text);
 }
 
-char *context_take(struct convert_context *c, struct buffer *buffer)
+char *conversion_take(struct conversion *c, struct buffer *buffer)
 {
-    char *text = context_copy(c, xalloc_string(buffer), buffer->size);
+    char *text = conversion_copy(c, xalloc_string(buffer), buffer->size);
 
     buffer_close(buffer);
     return text;
 }
 
-char *context_next_item(struct convert_context *c, const char **list)
+char *conversion_next_item(struct conversion *c, const char **list)
 {
     const char *item = *list + strspn(*list, ",");
     size_t size = strcspn(item, ",");
 
     *list = item + size;
-    return size == 0 ? NULL : context_copy(c, item, size);
+    return size == 0 ? NULL : conversion_copy(c, item, size);
 }
 
-void context_set(struct convert_context *c, struct string_map *map, const char *key,
-                 const char *value)
+void conversion_set(struct conversion *c, struct string_map *map, const char *key,
+                    const char *value)
 {
     if (!string_map_set(map, &c->arena, key, value)) {
         xalloc_die();
     }
 }
 
-static struct index_entry *find_entry(const struct convert_context *c, const void *scope,
+static struct index_entry *find_entry(const struct conversion *c, const void *scope,
                                       const char *name, struct buffer *key)
 {
     buffer_append(key, &scope, sizeof scope);
@@ -65,20 +65,20 @@ static struct index_entry *find_entry(const struct convert_context *c, const voi
                              entry);
 }
 
-void context_put(struct convert_context *c, const void *scope, const char *name, void *value)
+void conversion_put(struct conversion *c, const void *scope, const char *name, void *value)
 {
     struct buffer key = {0};
     struct index_entry *found = find_entry(c, scope, name, &key);
 
     if (found == NULL) {
-        found = context_alloc(c, sizeof *found);
-        hash_table_add(&c->index, &found->entry, context_copy(c, key.data, key.size), key.size);
+        found = conversion_alloc(c, sizeof *found);
+        hash_table_add(&c->index, &found->entry, conversion_copy(c, key.data, key.size), key.size);
     }
     found->value = value;
     buffer_close(&key);
 }
 
-void *context_get(const struct convert_context *c, const void *scope, const char *name)
+void *conversion_get(const struct conversion *c, const void *scope, const char *name)
 {
     struct buffer key = {0};
     const struct index_entry *found = find_entry(c, scope, name, &key);

@@ -1,13 +1,13 @@
-/* context.h - the state of one conversion. Its arena owns all that the functions of this folder
+/* conversion.h - the state of one conversion. Its arena owns all that the functions of this folder
  * return. */
-#ifndef LBSTATE_CONVERT_CONTEXT_H
-#define LBSTATE_CONVERT_CONTEXT_H
+#ifndef LBSTATE_CONVERT_CONVERSION_H
+#define LBSTATE_CONVERT_CONVERSION_H
 
 #include "base/hash_table.h"
 #include "base/string_map.h"
 #include "convert/convert_files.h"
 
-struct convert_context {
+struct conversion {
     const struct convert_options *options;
     const struct convert_io *io;
     struct arena arena;
@@ -31,23 +31,23 @@ struct convert_context {
 };
 
 /* The memory is zeroed. */
-void *context_alloc(struct convert_context *c, size_t size);
-char *context_copy(struct convert_context *c, const char *text, size_t size);
-char *context_printf(struct convert_context *c, const char *format, ...)
+void *conversion_alloc(struct conversion *c, size_t size);
+char *conversion_copy(struct conversion *c, const char *text, size_t size);
+char *conversion_printf(struct conversion *c, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Returns the text of BUFFER, and closes it. */
-char *context_take(struct convert_context *c, struct buffer *buffer);
+char *conversion_take(struct conversion *c, struct buffer *buffer);
 
 /* Returns the next item of a list with commas, and advances *LIST. NULL: the list has ended. */
-char *context_next_item(struct convert_context *c, const char **list);
+char *conversion_next_item(struct conversion *c, const char **list);
 
 /* KEY and VALUE are borrowed. */
-void context_set(struct convert_context *c, struct string_map *map, const char *key,
-                 const char *value);
+void conversion_set(struct conversion *c, struct string_map *map, const char *key,
+                    const char *value);
 
 /* The index has a value for each NAME in each SCOPE, which is any pointer. NULL: there is none. */
-void context_put(struct convert_context *c, const void *scope, const char *name, void *value);
-void *context_get(const struct convert_context *c, const void *scope, const char *name);
+void conversion_put(struct conversion *c, const void *scope, const char *name, void *value);
+void *conversion_get(const struct conversion *c, const void *scope, const char *name);
 
 #endif
