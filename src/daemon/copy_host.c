@@ -38,7 +38,7 @@ static void on_damaged(void *data, enum cluster_remedy remedy)
     d->replaces_copy = remedy == CLUSTER_REPLACE_COPY;
     if (!d->stopping) {
         d->is_damaged = true;
-        membership_restart(d);
+        daemon_restart(d);
     }
 }
 

@@ -35,195 +35,7 @@
 
 /* How long the whole stop may take: below TimeoutStopSec of the systemd unit. */
 #define STOP_LIMIT_MS (90 * 1000)
-
-/* How long the parts may take to stop. Together with the time for subscribers to events they
- * stay below STOP_LIMIT_MS. */
-#define TRANSFER_MS    (5 * 1000)
-#define HTTP_DRAIN_MS  (20 * 1000)
-#define STORE_DRAIN_MS (20 * 1000)
-#define NODE_STOP_MS   (20 * 1000)
-
-/* Within the drain, requests wait this long for a leader: enough for the slowest election. */
-#define LEADER_WAIT_MS (5 * 1000)
-
-/* The requests on a member that was given up, or on a leader with a damaged copy, wait for a leader
- * in vain. */
-#define GIVEN_UP_DRAIN_MS 1000
-
-static void on_store_closed(void *data)
-{
-    struct daemon *d = data;
-
-    d->store = NULL;
-    uv_close((uv_handle_t *)&d->tick, NULL);
-    for (size_t i = 0; i < d->n_signals; i++) {
-        uv_close((uv_handle_t *)&d->signals[i], NULL);
-    }
-}
-
-void daemon_close_store(struct daemon *d)
-{
-    if (d->store != NULL) {
-        store_close(d->store, STORE_DRAIN_MS, on_store_closed, d);
-    } else {
-        on_store_closed(d);
-    }
-}
-
-static void on_cluster_closed(void *data)
-{
-    struct daemon *d = data;
-
-    d->cluster = NULL;
-    d->api.cluster = NULL;
-    if (d->restarting && d->enabled == NULL && !d->is_damaged && !d->degraded.restarts) {
-        membership_check_holdings(d);
-    } else {
-        daemon_close_store(d);
-    }
-}
-
-static void on_watchers_closed(void *data)
-{
-    struct daemon *d = data;
-
-    https_close(&d->api);
-    if (d->cluster != NULL) {
-        cluster_close(d->cluster, on_cluster_closed, d);
-    } else {
-        daemon_close_store(d);
-    }
-}
-
-static void on_assigner_closed(void *data)
-{
-    struct daemon *d = data;
-
-    watchers_close(&d->api, on_watchers_closed, d);
-}
-
-static void on_events_stopped(void *data)
-{
-    struct daemon *d = data;
-
-    assigner_close(&d->api, on_assigner_closed, d);
-}
-
-/* Subscribers to events are disconnected after the last change was answered, so that they
- * receive its event. */
-static void stop_events_if_drained(struct daemon *d)
-{
-    if (d->http == NULL && d->readers == NULL && d->https_has_stopped) {
-        event_sockets_stop(&d->api.event_sockets, on_events_stopped, d);
-    }
-}
-
-static void on_http_stopped(void *data)
-{
-    struct daemon *d = data;
-
-    d->http = NULL;
-    d->api.http = NULL;
-    stop_events_if_drained(d);
-}
-
-static void on_readers_stopped(void *data)
-{
-    struct daemon *d = data;
-
-    d->readers = NULL;
-    stop_events_if_drained(d);
-}
-
-static void on_https_stopped(void *data)
-{
-    struct daemon *d = data;
-
-    d->https_has_stopped = true;
-    stop_events_if_drained(d);
-}
-
-static void on_metrics_stopped(void *data)
-{
-    struct daemon *d = data;
-    unsigned drain_ms = d->given_up_by != 0 || d->is_damaged ? GIVEN_UP_DRAIN_MS : HTTP_DRAIN_MS;
-
-    d->metrics = NULL;
-    if (d->http != NULL) {
-        http_server_stop(d->http, drain_ms, on_http_stopped, d);
-    }
-    if (d->readers != NULL) {
-        http_server_stop(d->readers, drain_ms, on_readers_stopped, d);
-    }
-    https_stop(&d->api, drain_ms, on_https_stopped, d);
-}
-
-/* The metrics server reads from the HTTP server, so it stops first. */
-void daemon_stop_serving(struct daemon *d)
-{
-    d->api.stopping = true;
-    uv_timer_stop(&d->tick);
-    if (d->cluster != NULL) {
-        leadership_limit_waits(cluster_leadership(d->cluster),
-                               clock_monotonic_us() + LEADER_WAIT_MS * UINT64_C(1000));
-    }
-    rpcs_close(&d->api);
-    trust_close(&d->api);
-    notice_checker_stop(d->notices);
-    endpoint_set_server(d->endpoint, NULL);
-    if (d->metrics != NULL) {
-        http_server_stop(d->metrics, 0, on_metrics_stopped, d);
-    } else {
-        on_metrics_stopped(d);
-    }
-}
-
-static void on_transferred(struct cluster_task *task)
-{
-    struct daemon *d = task->data;
-
-    if (task->error.code != ERROR_NONE && task->error.code != ERROR_NOT_LEADER) {
-        log_event(LOG_LEVEL_INFO, "daemon",
-                  "Stopping as the leader: leadership couldn't be handed over",
-                  LOG_TEXT("reason", task->error.message));
-    }
-    daemon_stop_serving(d);
-}
-
-static bool leads_a_cluster(const struct daemon *d)
-{
-    struct leadership_view view;
-
-    if (d->cluster == NULL || !cluster_enabled(d->cluster)) {
-        return false;
-    }
-    leadership_get(cluster_leadership(d->cluster), &view);
-    return view.place == LEADERSHIP_HERE;
-}
-
-/* Stops the parts in this order: clients, cluster, store, and after the loop the node.
- * Leadership moves to another member first. Meanwhile this node still relays its clients'
- * requests, so they notice nothing. */
-void daemon_stop(struct daemon *d)
-{
-    if (d->stopping) {
-        return;
-    }
-    d->stopping = true;
-    stop_limit_begin();
-    sd_notify(0, "STOPPING=1");
-    if (!leads_a_cluster(d)) {
-        daemon_stop_serving(d);
-        return;
-    }
-    d->transfer = (struct cluster_task){
-        .data = d,
-        .deadline_us = clock_monotonic_us() + TRANSFER_MS * UINT64_C(1000),
-        .done = on_transferred,
-        .name = "",
-    };
-    cluster_transfer(d->cluster, &d->transfer);
-}
+#define NODE_STOP_MS  (20 * 1000)
 
 /* A request to the leader takes this way if this member leads. */
 static int connect_self(void *data, int *ret_fd, struct error *error)
@@ -285,13 +97,6 @@ static void on_signal(uv_signal_t *handle, int signal_number)
     daemon_stop(d);
 }
 
-void daemon_begin_serving(struct daemon *d)
-{
-    d->api.ready = true;
-    log_event(LOG_LEVEL_INFO, "daemon", "Serving");
-    sd_notify(0, "READY=1");
-}
-
 static void on_ready(struct store *store, const struct error *error, void *data)
 {
     struct daemon *d = data;
@@ -305,11 +110,7 @@ static void on_ready(struct store *store, const struct error *error, void *data)
         daemon_stop(d);
         return;
     }
-    if (cluster_enabled(d->cluster) || d->api.isolation != NULL) {
-        daemon_begin_serving(d);
-    } else {
-        resume_check_enable(&d->resume);
-    }
+    membership_on_store_ready(d);
 }
 
 /* Runs on the store's thread. */
@@ -555,7 +356,7 @@ static int run(const struct daemon_settings *settings, bool *ret_again, struct e
     }
     uv_run(&d.loop, UV_RUN_DEFAULT);
     free(d.notices);
-    membership_prepare_restart(&d);
+    daemon_prepare_restart(&d);
     /* The engine uses the tunnel, and the tunnel uses the endpoint. So they stop in this order. */
     bring_down(&d.parts, NODE_STOP_MS, d.replaces_copy, &d.error);
     if (d.endpoint != NULL) {

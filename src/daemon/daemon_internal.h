@@ -1,4 +1,5 @@
-/* daemon_internal.h - shared by daemon.c, membership.c, copy_host.c and degraded.c. All functions run on the main thread. */
+/* daemon_internal.h - shared by daemon.c, membership.c, copy_host.c, degraded.c and stop.c. Each calls
+ * only later ones. All functions run on the main thread. */
 #ifndef LBSTATE_DAEMON_DAEMON_INTERNAL_H
 #define LBSTATE_DAEMON_DAEMON_INTERNAL_H
 
@@ -73,18 +74,6 @@ struct daemon {
     bool replaces_copy; /* The copy is set aside before the next start. */
 };
 
-/* daemon.c */
-
-/* Reports that the daemon is ready. */
-void daemon_begin_serving(struct daemon *d);
-
-/* Hands leadership over, and stops. */
-void daemon_stop(struct daemon *d);
-
-/* The first and the last step of stopping. Each step starts the next one. */
-void daemon_stop_serving(struct daemon *d);
-void daemon_close_store(struct daemon *d);
-
 /* membership.c */
 
 /* Starts to check notices and to resume interrupted changes. The cluster must be open.
@@ -98,14 +87,8 @@ void membership_on_removed(void *data);
 /* Member MEMBER_ID continues without this one. DATA is the daemon. */
 void membership_on_given_up(void *data, uint64_t member_id);
 
-/* Stops all parts, and starts them again. */
-void membership_restart(struct daemon *d);
-
-/* Checks that a joining server has no records of its own, then calls daemon_close_store(). */
-void membership_check_holdings(struct daemon *d);
-
-/* Writes the files with which the node starts again as a member. The loop must have ended. */
-void membership_prepare_restart(struct daemon *d);
+/* Reports that the daemon is ready. A standalone server first looks for an interrupted enable. */
+void membership_on_store_ready(struct daemon *d);
 
 /* degraded.c */
 
@@ -125,5 +108,19 @@ extern const struct cluster_copy_host daemon_copy_host;
 
 /* Checks and compares the copy, and acts on what the node reports. To be called once a second. */
 void copy_host_tick(struct daemon *d);
+
+/* stop.c */
+
+/* Hands leadership over, and stops. */
+void daemon_stop(struct daemon *d);
+
+/* Stops without handing leadership over. The caller has set STOPPING. */
+void daemon_stop_serving(struct daemon *d);
+
+/* Stops all parts, and has them started again. */
+void daemon_restart(struct daemon *d);
+
+/* Writes the files with which the node starts again as a member. The loop must have ended. */
+void daemon_prepare_restart(struct daemon *d);
 
 #endif

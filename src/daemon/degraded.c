@@ -99,7 +99,7 @@ static void on_retried(uv_work_t *work, int status)
         log_event(LOG_LEVEL_INFO, "daemon",
                   "The disk or the cluster port is usable now: starting again");
         s->restarts = true;
-        membership_restart(d);
+        daemon_restart(d);
     }
     if (lacks_metrics(s) && !d->stopping) {
         serve_metrics(d);

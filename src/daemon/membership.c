@@ -1,22 +1,12 @@
 /* Stops or restarts the daemon when this node leaves a cluster, or becomes a member of one. */
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/stop_limit.h"
-#include "cluster/switch_over.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/removed.h"
 
 #include <systemd/sd-daemon.h>
 
-#define HOLDINGS_TIMEOUT_US (20 * UINT64_C(1000000))
-#define TICK_MS             1000
-
-void membership_restart(struct daemon *d)
-{
-    d->restarting = true;
-    d->stopping = true;
-    daemon_stop_serving(d);
-}
+#define TICK_MS 1000
 
 /* Runs on the worker pool. */
 static void mark_removed(uv_work_t *work)
@@ -53,7 +43,7 @@ void membership_on_removed(void *data)
     if (cluster_enabled(d->cluster)) {
         stop_as_removed(d);
     } else {
-        membership_restart(d);
+        daemon_restart(d);
     }
 }
 
@@ -70,6 +60,13 @@ void membership_on_given_up(void *data, uint64_t member_id)
     }
 }
 
+static void begin_serving(struct daemon *d)
+{
+    d->api.ready = true;
+    log_event(LOG_LEVEL_INFO, "daemon", "Serving");
+    sd_notify(0, "READY=1");
+}
+
 static void on_enable_checked(void *data, struct directory *directory)
 {
     struct daemon *d = data;
@@ -77,11 +74,20 @@ static void on_enable_checked(void *data, struct directory *directory)
     if (d->stopping) {
         directory_free(directory);
     } else if (directory == NULL) {
-        daemon_begin_serving(d);
+        begin_serving(d);
     } else {
         log_event(LOG_LEVEL_INFO, "daemon", "Enabling the cluster was interrupted: completing it");
         d->enabled = directory;
-        membership_restart(d);
+        daemon_restart(d);
+    }
+}
+
+void membership_on_store_ready(struct daemon *d)
+{
+    if (cluster_enabled(d->cluster) || d->api.isolation != NULL) {
+        begin_serving(d);
+    } else {
+        resume_check_enable(&d->resume);
     }
 }
 
@@ -126,59 +132,4 @@ int membership_watch(struct daemon *d, struct error *error)
     d->tick.data = d;
     uv_timer_start(&d->tick, on_tick, 0, TICK_MS);
     return ERROR_NONE;
-}
-
-static void log_not_joined(const struct error *error)
-{
-    log_event(LOG_LEVEL_ERROR, "daemon",
-              "This server didn't join the cluster, which lists it nevertheless: remove it there "
-              "with lbctl cluster remove --force",
-              LOG_TEXT("reason", error->message));
-}
-
-/* Clients can't write any more. If there are new records since the cluster was asked, this
- * server keeps them and doesn't join. */
-static void on_holdings(struct store_request *done)
-{
-    struct daemon *d = done->data;
-    struct error error = done->error;
-
-    arena_close(&done->arena);
-    if (error.code == ERROR_NONE && d->holdings.text[0] != '\0') {
-        error_set(&error, ERROR_CONFLICT,
-                  "This server has got records of its own in the meantime: %s", d->holdings.text);
-    }
-    d->may_switch_over = error.code == ERROR_NONE;
-    if (!d->may_switch_over) {
-        log_not_joined(&error);
-    }
-    daemon_close_store(d);
-}
-
-void membership_check_holdings(struct daemon *d)
-{
-    struct store_request *request = &d->holdings.base;
-
-    store_request_init(request);
-    request->data = d;
-    request->kind = STORE_READ;
-    request->name = "cluster_holdings";
-    request->run = store_holdings;
-    request->done = on_holdings;
-    request->deadline_us = clock_monotonic_us() + HOLDINGS_TIMEOUT_US;
-    store_submit(d->store, request);
-}
-
-void membership_prepare_restart(struct daemon *d)
-{
-    struct error error;
-
-    if (d->may_switch_over &&
-        switch_over_commit(node_state_dir(d->parts.node), &error) != ERROR_NONE) {
-        log_not_joined(&error);
-    }
-    if (d->enabled != NULL &&
-        directory_holder_set(d->parts.directory, d->enabled, NULL, &error) != ERROR_NONE) {
-        d->error = error;
-    }
 }

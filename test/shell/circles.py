@@ -11,7 +11,8 @@ import subprocess
 import pytest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-FOLDERS = ["api", "cluster", "ctl", "db", "node", "records", "status", "store", "traffic"]
+FOLDERS = ["api", "cluster", "ctl", "daemon", "db", "node", "records", "rules", "status", "store",
+           "traffic"]
 SORTED_FOLDERS = ["ctl/commands", "records", "rules", "traffic"]
 
 # These parts of src/traffic may change struct vips and struct vip. Each other file is an observer.

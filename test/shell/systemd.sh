@@ -57,7 +57,8 @@ fi
 
 # A stop may take as long as its parts may.
 grep -q '^TimeoutStopSec=2min$' "$work/lbstated.service"
-times=$(sed -n 's/^#define \([A-Z_]*_MS\) *(\([0-9]*\) \* 1000)$/\1 \2000/p' "$top/src/daemon/daemon.c")
+times=$(sed -n 's/^#define \([A-Z_]*_MS\) *(\([0-9]*\) \* 1000)$/\1 \2000/p' \
+    "$top/src/daemon/daemon.c" "$top/src/daemon/stop.c")
 limit_ms=$(echo "$times" | sed -n 's/^STOP_LIMIT_MS //p')
 parts_ms=$(echo "$times" | sed '/^STOP_LIMIT_MS /d; s/.* //' | paste -sd+)
 if [ "$((parts_ms))" -eq 0 ] || [ "$((parts_ms))" -ge "$limit_ms" ] || [ "$limit_ms" -ge 110000 ]; then

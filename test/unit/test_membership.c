@@ -28,12 +28,6 @@ void __wrap_directory_free(const struct directory *directory)
     (void)directory;
 }
 
-void daemon_begin_serving(struct daemon *d)
-{
-    (void)d;
-    fail();
-}
-
 void daemon_stop_serving(struct daemon *d)
 {
     (void)d;
@@ -50,7 +44,7 @@ void copy_host_tick(struct daemon *daemon)
     (void)daemon;
 }
 
-void daemon_close_store(struct daemon *d)
+void daemon_restart(struct daemon *d)
 {
     (void)d;
     fail();
