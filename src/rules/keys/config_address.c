@@ -397,3 +397,26 @@ int config_check_tunnel_port(const struct config_rule *rule, const char *value, 
     }
     return ERROR_NONE;
 }
+
+int config_check_targets(const struct config_rule *rule, const char *value, struct error *error)
+{
+    struct text_list list;
+    const char *item;
+    size_t n = 0;
+    int rv = ERROR_NONE;
+
+    if (!text_list_init(&list, value)) {
+        return error_no_memory(error);
+    }
+    while (rv == ERROR_NONE && (item = text_list_next(&list)) != NULL) {
+        if (++n > CONFIG_TARGETS_MAX) {
+            rv =
+                error_set(error, ERROR_INVALID, "Too many subnets: at most %d", CONFIG_TARGETS_MAX);
+        } else {
+            rv = strchr(item, ':') == NULL ? config_check_network_v4(rule, item, error)
+                                           : config_check_network_v6(rule, item, error);
+        }
+    }
+    text_list_close(&list);
+    return rv;
+}

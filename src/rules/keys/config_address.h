@@ -36,6 +36,11 @@ MUST_CHECK int config_check_network_v4(const struct config_rule *rule, const cha
 MUST_CHECK int config_check_network_v6(const struct config_rule *rule, const char *value,
                                        struct error *error);
 
+/* Accepts a list of such subnets of both families. */
+#define CONFIG_TARGETS_MAX 64
+MUST_CHECK int config_check_targets(const struct config_rule *rule, const char *value,
+                                    struct error *error);
+
 /* Accepts "first-last". */
 MUST_CHECK int config_check_range_v4(const struct config_rule *rule, const char *value,
                                      struct error *error);

@@ -6,7 +6,6 @@
 #include "rules/keys/config_address.h"
 #include "rules/keys/restricted_subnet.h"
 #include "rules/keys/server_value.h"
-#include "rules/records/tenant.h"
 #include "rules/text.h"
 
 #include <string.h>

@@ -40,8 +40,8 @@
     NUMBER(VLAN, config_check_vlan, 0, 4094) \
     TEXT(VLAN_RANGE, config_check_vlan_range, "a VLAN ID, or FIRST-LAST") \
     NUMBER(TUNNEL_PORT, config_check_tunnel_port, 1, UINT16_MAX) \
-    TEXT(TARGETS, tenant_check_targets_key, \
-         "up to " KEY_TEXT(TENANT_TARGETS_MAX) " subnets, with commas") \
+    TEXT(TARGETS, config_check_targets, \
+         "up to " KEY_TEXT(CONFIG_TARGETS_MAX) " subnets, with commas") \
     TEXT(UPLINK_SUBNETS, restricted_subnet_check_list, "UPLINK:SUBNET, or several with commas") \
     \
     NUMBER(PORT, check_value_port, 1, UINT16_MAX) \

@@ -29,25 +29,6 @@ bool network_uplink_address(const struct network *network, int family, struct ip
     return true;
 }
 
-bool network_gateway_subnet(const struct network *uplink, int family, struct ip_subnet *ret_subnet)
-{
-    /* A bridge has an address of its own; a physical network has only the address of its
-     * gateway. */
-    const char *text =
-        string_map_get_or_empty(&uplink->config, family == 4 ? "ipv4.address" : "ipv6.address");
-    struct ip_subnet subnet;
-
-    if (*text == '\0') {
-        text =
-            string_map_get_or_empty(&uplink->config, family == 4 ? "ipv4.gateway" : "ipv6.gateway");
-    }
-    if (!ip_subnet_parse(text, &subnet) || subnet.address.family != family) {
-        return false;
-    }
-    *ret_subnet = subnet;
-    return true;
-}
-
 /* The search for a free address in an uplink's ranges. */
 struct search {
     const struct ip_subnet *gateway;

@@ -8,6 +8,25 @@
 #include <stdio.h>
 #include <string.h>
 
+bool network_gateway_subnet(const struct network *uplink, int family, struct ip_subnet *ret_subnet)
+{
+    /* A bridge has an address of its own; a physical network has only the address of its
+     * gateway. */
+    const char *text =
+        string_map_get_or_empty(&uplink->config, family == 4 ? "ipv4.address" : "ipv6.address");
+    struct ip_subnet subnet;
+
+    if (*text == '\0') {
+        text =
+            string_map_get_or_empty(&uplink->config, family == 4 ? "ipv4.gateway" : "ipv6.gateway");
+    }
+    if (!ip_subnet_parse(text, &subnet) || subnet.address.family != family) {
+        return false;
+    }
+    *ret_subnet = subnet;
+    return true;
+}
+
 static void add_prefix(struct ip *ip, const struct ip_subnet *subnet)
 {
     struct ip network = ip_subnet_first(subnet);

@@ -1,7 +1,6 @@
 #include "rules/records/tenant.h"
 
 #include "rules/cause.h"
-#include "rules/keys/config_address.h"
 #include "rules/keys/ties.h"
 #include "rules/records/network.h"
 #include "rules/text.h"
@@ -10,29 +9,6 @@
 #include <string.h>
 
 #define TRAFFIC_PREFIX "traffic."
-
-int tenant_check_targets_key(const struct config_rule *rule, const char *value, struct error *error)
-{
-    struct text_list list;
-    const char *item;
-    size_t n = 0;
-    int rv = ERROR_NONE;
-
-    if (!text_list_init(&list, value)) {
-        return error_no_memory(error);
-    }
-    while (rv == ERROR_NONE && (item = text_list_next(&list)) != NULL) {
-        if (++n > TENANT_TARGETS_MAX) {
-            rv =
-                error_set(error, ERROR_INVALID, "Too many subnets: at most %d", TENANT_TARGETS_MAX);
-        } else {
-            rv = strchr(item, ':') == NULL ? config_check_network_v4(rule, item, error)
-                                           : config_check_network_v6(rule, item, error);
-        }
-    }
-    text_list_close(&list);
-    return rv;
-}
 
 int tenant_read_targets(const struct network *network, struct tenant_targets *ret_targets,
                         struct error *error)
@@ -47,7 +23,7 @@ int tenant_read_targets(const struct network *network, struct tenant_targets *re
     if (!text_list_init(&list, string_map_get_or_empty(&network->config, TENANT_TARGETS_KEY))) {
         return error_no_memory(error);
     }
-    while (n < TENANT_TARGETS_MAX && (item = text_list_next(&list)) != NULL) {
+    while (n < CONFIG_TARGETS_MAX && (item = text_list_next(&list)) != NULL) {
         n += ip_subnet_parse(item, &ret_targets->subnets[n]);
     }
     text_list_close(&list);

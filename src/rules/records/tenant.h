@@ -6,25 +6,20 @@
 #include "entity/network.h"
 #include "entity/network_frontend.h"
 #include "rules/ip.h"
-#include "rules/keys/config_key.h"
+#include "rules/keys/config_address.h"
 #include "rules/record_kind.h"
 #include "rules/records/rights.h"
 
 #define TENANT_TARGETS_KEY "traffic.targets"
-#define TENANT_TARGETS_MAX 64
 
 /* The subnets that the targets of a network's frontends may be in. */
 struct tenant_targets {
-    struct ip_subnet subnets[TENANT_TARGETS_MAX];
+    struct ip_subnet subnets[CONFIG_TARGETS_MAX];
     size_t n_subnets;
     /* Borrowed; ascending. They lead to a node, so only a subnet of that one address admits them. */
     const struct ip *floating;
     size_t n_floating;
 };
-
-/* The config_check of the key. */
-MUST_CHECK int tenant_check_targets_key(const struct config_rule *rule, const char *value,
-                                        struct error *error);
 
 /* Reads the key of NETWORK. An element that isn't a subnet admits nothing. RET_TARGETS has no
  * floating addresses. ERROR_NO_MEMORY. */
