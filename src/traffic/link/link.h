@@ -92,7 +92,8 @@ void link_excuse_forwarding(struct link *link, bool for_ipv4, bool for_ipv6);
 const char *link_find_excused_fault(const struct link *link, const struct ip *address,
                                     const char *parent);
 
-/* As link_check_route(), but without hellos, for a route behind BGP. ERROR_UNAVAILABLE. */
+/* As link_check_route(), but without hellos, for a route behind BGP. The errors are those of
+ * interfaces_check(). */
 MUST_CHECK int link_check_interface(const struct link *link, const struct ip_subnet *route,
                                     const char *parent, struct error *error);
 

@@ -63,7 +63,7 @@ static void plan_port(struct plan *plan, const struct service_port *port,
         planned->choice.generation = choice->generation;
         planned->choice.is_switching = choice->is_switching;
     }
-    if (planned->choice.target != NULL) {
+    if (planned->choice.target != NULL && !port->continues) {
         plan->checks[planned->choice.target->check].is_chosen = true;
     }
     method_of(port)->choose_targets(port, plan->conditions, planned);

@@ -78,7 +78,7 @@ struct plan_target {
 
 /* A summary of the targets that share one health check. */
 struct plan_check {
-    bool is_chosen;   /* One of these targets is the choice of a port. */
+    bool is_chosen;   /* One of these targets is the choice of a port that begins its range. */
     bool is_diverted; /* One of these targets is diverted. */
 };
 

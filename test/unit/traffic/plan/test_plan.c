@@ -53,6 +53,32 @@ static void each_method_has_its_targets_in_use(void **state)
     }
 }
 
+/* A report names each chosen check, also if it must leave out offline targets for that. */
+static void a_range_has_one_chosen_check(void **state)
+{
+    const struct service_port ports[] = {
+        {.balance = BALANCE_SINGLE, .targets = &targets[0], .n_targets = 1},
+        {.balance = BALANCE_SINGLE, .targets = &targets[1], .n_targets = 1, .continues = true},
+    };
+    const struct service *service;
+    struct port_choice choices[2];
+    struct plan *plan;
+
+    (void)state;
+    draft.ports = ports;
+    draft.n_ports = 2;
+    service = service_new(&draft);
+    for (size_t i = 0; i < 2; i++) {
+        choices[i] = (struct port_choice){.target = service->ports[i].targets};
+    }
+    plan = plan_make(&(struct plan_inputs){.service = service, .choices = choices});
+    assert_true(plan_is_in_use(plan, &service->ports[1], choices[1].target));
+    assert_true(plan->checks[0].is_chosen);
+    assert_false(plan->checks[1].is_chosen);
+    plan_unref(plan);
+    service_unref(service);
+}
+
 static enum plan_difference compare(const struct plan *before, struct plan_inputs inputs)
 {
     enum plan_difference difference;
@@ -117,6 +143,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(each_method_has_its_targets_in_use, set_up),
+        cmocka_unit_test_setup(a_range_has_one_chosen_check, set_up),
         cmocka_unit_test_setup(each_input_makes_another_plan, set_up),
         cmocka_unit_test_setup(adapted_weights_are_a_lesser_difference, set_up),
         cmocka_unit_test_setup(an_unsafe_parent_is_left_out, set_up),
