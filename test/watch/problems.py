@@ -327,7 +327,8 @@ def test_members_share_the_problem_of_one_cause(keep_for_test):
     second.set(findings=[failing])
     await_problems(("error", unreached, "n2", ["n2", "n1"], 1))
     first.set(findings=[failing | {"cause": "No route", "code": "backend_without_route"}])
-    second.set(findings=[failing, finding("unserved", cause="Closed") | {"topic": "port"}])
+    second.set(findings=[failing, finding("unserved", cause="Closed") | {
+        "topic": "port", "code": "port_backends_offline"}])
     await_problems(("error", "Closed", "n2", ["n2"], 1), ("warning", "No route", "n1", ["n1"], 1))
     for node in first, second:
         node.stop()
@@ -438,7 +439,8 @@ def test_the_findings_of_the_holder(member, node):
         wait_for("the list", lambda: sorted(
             member.lbctl("lb", "list", "--problems", "-f", "csv", "-c", "lH").splitlines()) ==
             sorted(f"{address(i)},error in `lbctl status`" for i in expected))
-    node.set(findings=[finding("unserved", "") | {"topic": "gateway"}])
+    node.set(findings=[finding("unserved", "") | {"topic": "gateway",
+                                                  "code": "dsr_gateway_forwarding_off"}])
     wait_for("the warning", lambda: "Further load balancers may have problems" in subprocess.run(
         [member.release.lbctl, "--socket", member.socket, "lb", "list", "--problems"],
         capture_output=True, text=True, check=True).stderr)
@@ -530,7 +532,7 @@ def test_a_cluster(cluster, node):
         n4, "lbstate_traffic_problems"))
 
     step("a holder that is off its link wouldn't hear of a stand-in")
-    no_link = finding("unfit", cause="No carrier") | {"topic": "link"}
+    no_link = finding("unfit", cause="No carrier") | {"topic": "link", "code": "link_silent"}
     no_backend = finding("unserved", address(1), "Port tcp/80 has no usable backend: it has none")
     other.set(refused=[], findings=[no_link])
     await_verdict(n4, "unknown", "No carrier. It is unknown whether n1")
