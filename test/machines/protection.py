@@ -134,9 +134,16 @@ def test_firewall_stays_closed(site, firewall, start):
     site.first.run(READY)
 
 
+def route_as_0_4_0(machine):
+    """Up to that release, the package had this line."""
+    machine.run("echo 'net.ipv4.ip_forward = 1' >>/usr/lib/sysctl.d/50-lbstate-traffic.conf\n"
+                "sysctl -w net.ipv4.ip_forward=1")
+
+
 def test_upgraded_node_routes_until_told_otherwise(site):
     node = site.first
     serve(site, "/packages/previous")
+    route_as_0_4_0(node)
     start_docker(node)
     assert upgrade(node).returncode == 0
     node.reboot()
@@ -156,6 +163,7 @@ def test_upgrade_of_a_hardened_pair(own_site):
     site.form_cluster()
     n1.run(f"lbctl address create lan {FLOATING}")
     for machine in site.machines:
+        route_as_0_4_0(machine)
         machine.write(HARDENING, "net.ipv4.ip_forward = 0\n")
         machine.run("systemctl start nginx")
     result = upgrade(n1)
