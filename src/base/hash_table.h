@@ -6,6 +6,7 @@
 #ifndef LBSTATE_BASE_HASH_TABLE_H
 #define LBSTATE_BASE_HASH_TABLE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -54,5 +55,27 @@ struct hash_entry *hash_table_find(const struct hash_table *table, const void *k
  * has no meaning. Adding changes it, but removing doesn't: to remove entries in a loop, get the
  * next one first. */
 struct hash_entry *hash_table_next(const struct hash_table *table, const struct hash_entry *entry);
+
+/* As hash_table_next(), but for objects. OFFSET is that of the entry in an object. */
+static inline void *hash_table_object_after(const struct hash_table *table, const void *object,
+                                            size_t offset)
+{
+    const void *entry = object == NULL ? NULL : (const char *)object + offset;
+
+    return hash_table_object_at(hash_table_next(table, entry), offset);
+}
+
+/* Runs a block for each object in TABLE. EACH names a new pointer to TYPE, whose entry is MEMBER. The
+ * block must not add entries, or remove EACH. TABLE is evaluated several times. */
+#define HASH_TABLE_FOR_EACH(type, each, table, member)                                             \
+    for (type *each = hash_table_object_after(table, NULL, offsetof(type, member));                \
+         (each) != NULL; (each) = hash_table_object_after(table, each, offsetof(type, member)))
+
+/* The same, but the block may remove and free EACH. It must not remove another object. */
+#define HASH_TABLE_FOR_EACH_SAFE(type, each, table, member)                                        \
+    for (type *each = hash_table_object_after(table, NULL, offsetof(type, member)), *each##_next;  \
+         (each) != NULL &&                                                                         \
+         (each##_next = hash_table_object_after(table, each, offsetof(type, member)), true);       \
+         (each) = each##_next)
 
 #endif

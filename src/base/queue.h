@@ -15,6 +15,29 @@ struct queue {
 
 #define queue_object(link, type, member) ((type *)(void *)((char *)(link)-offsetof(type, member)))
 
+/* Runs a block for each object in QUEUE, from the first to the last. EACH names a new pointer to
+ * TYPE, whose link is MEMBER. The block must not remove EACH. QUEUE is evaluated several times. */
+#define QUEUE_FOR_EACH(type, each, queue, member)                                                  \
+    for (type *each = queue_object_after(queue, NULL, offsetof(type, member)); (each) != NULL;     \
+         (each) = queue_object_after(queue, each, offsetof(type, member)))
+
+/* The same, but the block may remove and free EACH. It must not remove the next object. */
+#define QUEUE_FOR_EACH_SAFE(type, each, queue, member)                                             \
+    for (type *each = queue_object_after(queue, NULL, offsetof(type, member)), *each##_next;       \
+         (each) != NULL &&                                                                         \
+         (each##_next = queue_object_after(queue, each, offsetof(type, member)), true);            \
+         (each) = each##_next)
+
+/* Returns the object after OBJECT, or the first one if OBJECT is NULL. NULL: there is none. OFFSET is
+ * that of the link in an object. */
+static inline void *queue_object_after(const struct queue *queue, const void *object, size_t offset)
+{
+    const struct queue *link =
+        object == NULL ? queue : (const void *)((const char *)object + offset);
+
+    return link->next == queue ? NULL : (char *)link->next - offset;
+}
+
 static inline void queue_init(struct queue *queue)
 {
     queue->next = queue;

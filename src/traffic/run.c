@@ -204,7 +204,7 @@ static void start_notifier(struct run *run, const struct traffic_options *option
     vips->has_notify = options->notify != NULL;
     vips->states.on_has = on_has;
     vips->states.data = &run->notifier;
-    for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+    HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
         notifier_note(&run->notifier, &vip->address, vip->state >= VIP_HOLDER);
     }
 }

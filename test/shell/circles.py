@@ -128,7 +128,7 @@ def test_observers_change_no_vip(tmp_path):
     texts = {path: path.read_text() for path in sorted(folder.rglob("*.[ch]"))
              if not str(path.relative_to(folder)).startswith(VIP_WRITERS)}
     assert [path for path, text in texts.items()
-            if re.search(r"(?<!const )struct vips? \*", text)] == []
+            if re.search(r"(?<!const )struct vips? \*|FOR_EACH\w*\(struct vip,", text)] == []
     sources = [path for path, text in texts.items()
                if path.suffix == ".c" and re.search(r"\bvips?(->|_)", text)]
     assert folder / "selftest/self_test.c" in sources

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/etag_list.h"
 #include "base/fnv.h"
+#include "base/hash_table.h"
 #include "base/json_writer.h"
 #include "base/log.h"
 #include "base/queue.h"
@@ -254,6 +255,7 @@ static void string_map_stays_sorted(void **state)
 struct item {
     int value;
     struct queue queue;
+    struct hash_entry entry;
 };
 
 static void queue_is_first_in_first_out(void **state)
@@ -276,6 +278,56 @@ static void queue_is_first_in_first_out(void **state)
     assert_int_equal(queue_object(queue_pop(&other), struct item, queue)->value, 2);
     assert_int_equal(queue_object(queue_pop(&other), struct item, queue)->value, 1);
     assert_true(queue_empty(&other));
+}
+
+static void queue_loops_visit_each_object_in_order(void **state)
+{
+    struct queue queue;
+    struct item items[3] = {{.value = 1}, {.value = 2}, {.value = 3}};
+    int digits = 0;
+
+    (void)state;
+    queue_init(&queue);
+    for (int i = 0; i < 3; i++) {
+        queue_push(&queue, &items[i].queue);
+    }
+    QUEUE_FOR_EACH(const struct item, item, &queue, queue) {
+        digits = 10 * digits + item->value;
+    }
+    QUEUE_FOR_EACH_SAFE(struct item, item, &queue, queue) {
+        digits = 10 * digits + item->value;
+        queue_remove(&item->queue);
+    }
+    QUEUE_FOR_EACH(const struct item, item, &queue, queue) {
+        fail();
+    }
+    assert_int_equal(digits, 123123);
+}
+
+static void hash_table_loops_visit_each_object_once(void **state)
+{
+    struct hash_table table = {0};
+    struct item items[20];
+    int seen = 0;
+    int removed = 0;
+
+    (void)state;
+    for (int i = 0; i < 20; i++) {
+        items[i].value = 1 << i;
+        hash_table_add(&table, &items[i].entry, &items[i].value, sizeof items[i].value);
+    }
+    HASH_TABLE_FOR_EACH(const struct item, item, &table, entry) {
+        seen += item->value;
+    }
+    HASH_TABLE_FOR_EACH_SAFE(struct item, item, &table, entry) {
+        removed += item->value;
+        hash_table_remove(&table, &item->entry);
+        *item = (struct item){0};
+    }
+    assert_int_equal(seen, 0xfffff);
+    assert_int_equal(removed, 0xfffff);
+    assert_int_equal(table.n_entries, 0);
+    hash_table_close(&table);
 }
 
 static void utf8_is_strict(void **state)
@@ -389,6 +441,8 @@ int main(void)
         cmocka_unit_test(json_values_nest),
         cmocka_unit_test(string_map_stays_sorted),
         cmocka_unit_test(queue_is_first_in_first_out),
+        cmocka_unit_test(queue_loops_visit_each_object_in_order),
+        cmocka_unit_test(hash_table_loops_visit_each_object_once),
         cmocka_unit_test(utf8_is_strict),
         cmocka_unit_test(etag_lists_have_their_tags),
         cmocka_unit_test(deadlines_become_poll_timeouts),

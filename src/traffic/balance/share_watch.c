@@ -53,8 +53,7 @@ static void end_round(struct share_watch *watch, const struct shares_reading *re
     struct vips *vips = watch->vips;
     size_t n_slots = 0;
 
-    for (struct queue *i = vips->adapted.next; i != &vips->adapted; i = i->next) {
-        struct vip *vip = queue_object(i, struct vip, in_adapted);
+    QUEUE_FOR_EACH(struct vip, vip, &vips->adapted, in_adapted) {
         const bool is_read = reading != NULL && shares_need_readings(vip->shares);
 
         if (is_read) {
@@ -93,9 +92,7 @@ static bool choose_scope(struct share_watch *watch)
     bool is_needed = false;
 
     watch->scope = (struct flows_scope){0};
-    for (struct queue *i = adapted->next; i != adapted; i = i->next) {
-        const struct vip *vip = queue_object(i, struct vip, in_adapted);
-
+    QUEUE_FOR_EACH(const struct vip, vip, adapted, in_adapted) {
         if (shares_need_readings(vip->shares)) {
             flows_scope_add(&watch->scope, &vip->address);
             is_needed = true;

@@ -74,9 +74,7 @@ void single_target_sync_restore(struct single_target_sync *choices,
 
 void single_target_sync_list(const struct single_target_sync *choices, struct buffer *out)
 {
-    for (struct queue *at = choices->all.next; at != &choices->all; at = at->next) {
-        const struct vip_single_ports *own = queue_object(at, struct vip_single_ports, in_all);
-
+    QUEUE_FOR_EACH(const struct vip_single_ports, own, &choices->all, in_all) {
         for (size_t i = 0; i < own->n_ports; i++) {
             const struct saved_single_target saved = {own->vip->address,
                                                       own->ports[i].single.choice};

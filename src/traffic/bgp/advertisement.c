@@ -185,8 +185,7 @@ static void review_outages(struct vips *vips)
     if (before == 0 && all->serving_revision == 0) {
         return;
     }
-    for (struct queue *i = all->outages.next; i != &all->outages; i = i->next) {
-        struct vip *vip = queue_object(i, struct vip, advertisement.outage.link);
+    QUEUE_FOR_EACH(struct vip, vip, &all->outages, advertisement.outage.link) {
         struct outage *outage = &vip->advertisement.outage;
         bool gives_way;
 

@@ -107,24 +107,16 @@ struct aggregate_member *aggregate_get_anchor(const struct aggregate *aggregate)
                : queue_object(aggregate->served.next, struct aggregate_member, in_served);
 }
 
-static struct aggregate *next(const struct aggregates *aggregates,
-                              const struct aggregate *aggregate)
-{
-    return hash_table_object(
-        hash_table_next(&aggregates->table, aggregate == NULL ? NULL : &aggregate->entry),
-        struct aggregate, entry);
-}
-
 void aggregates_write(const struct aggregates *aggregates, struct json_writer *w)
 {
     char text[IP_TEXT_SIZE];
 
-    if (next(aggregates, NULL) == NULL) {
+    if (aggregates->table.n_entries == 0) {
         return;
     }
     json_write_key(w, "needed_routes");
     json_write_array_begin(w);
-    for (const struct aggregate *i = next(aggregates, NULL); i != NULL; i = next(aggregates, i)) {
+    HASH_TABLE_FOR_EACH(const struct aggregate, i, &aggregates->table, entry) {
         if (i->n_needing > 0) {
             ip_subnet_format(&i->route, text);
             json_write_string(w, text);
@@ -138,7 +130,7 @@ void aggregates_hear(struct aggregates *aggregates, const json_t *answer, uint64
     const json_t *told = json_object_get(answer, "needed_routes");
 
     if (answer == NULL) {
-        for (struct aggregate *i = next(aggregates, NULL); i != NULL; i = next(aggregates, i)) {
+        HASH_TABLE_FOR_EACH(struct aggregate, i, &aggregates->table, entry) {
             i->needed_us = now_us;
         }
     }
@@ -158,7 +150,7 @@ bool aggregates_review(struct aggregates *aggregates, uint64_t now_us)
 {
     bool has_changed = false;
 
-    for (struct aggregate *i = next(aggregates, NULL); i != NULL; i = next(aggregates, i)) {
+    HASH_TABLE_FOR_EACH(struct aggregate, i, &aggregates->table, entry) {
         bool was_unneeded = i->is_unneeded;
 
         i->needed_us = i->needed_us != 0 ? i->needed_us : now_us;

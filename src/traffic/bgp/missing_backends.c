@@ -82,11 +82,6 @@ void missing_backends_forget(struct vip *vip)
     queue_remove(&vip->advertisement.missing_backends.link);
 }
 
-static struct vip *vip_of(const struct queue *link)
-{
-    return queue_object(link, struct vip, advertisement.missing_backends.link);
-}
-
 /* One weak address makes the node a standby for its whole route. */
 static const struct aggregate *get_weak_route(const struct vip *vip)
 {
@@ -136,9 +131,9 @@ void missing_backends_write(const struct vips *vips, struct json_writer *w)
         uplinks_lack_peering(all->uplinks)) {
         return;
     }
-    for (const struct queue *i = all->missing_backends.next; i != &all->missing_backends;
-         i = i->next) {
-        if (!add_to_census(&census, vip_of(i))) {
+    QUEUE_FOR_EACH(const struct vip, vip, &all->missing_backends,
+                   advertisement.missing_backends.link) {
+        if (!add_to_census(&census, vip)) {
             return;
         }
     }
@@ -148,9 +143,8 @@ void missing_backends_write(const struct vips *vips, struct json_writer *w)
         ip_subnet_format(&census.routes[i]->route, text);
         json_write_integer_member(w, text, WEAK);
     }
-    for (const struct queue *i = all->missing_backends.next; i != &all->missing_backends;
-         i = i->next) {
-        const struct vip *vip = vip_of(i);
+    QUEUE_FOR_EACH(const struct vip, vip, &all->missing_backends,
+                   advertisement.missing_backends.link) {
         const struct missing_backends *missing_backends = &vip->advertisement.missing_backends;
 
         if (is_told_singly(vip)) {
@@ -218,9 +212,9 @@ void missing_backends_compare(struct vips *vips, const json_t *told, uint64_t no
 {
     const struct queue *all = &vips->advertisements.missing_backends;
 
-    for (const struct queue *i = all->next; i != all; i = i->next) {
-        if (vip_of(i)->advertisement.missing_backends.n_offline > 0) {
-            compare(vip_of(i), told, now_us);
+    QUEUE_FOR_EACH(struct vip, vip, all, advertisement.missing_backends.link) {
+        if (vip->advertisement.missing_backends.n_offline > 0) {
+            compare(vip, told, now_us);
         }
     }
 }

@@ -57,12 +57,6 @@ static struct offer *find(const struct offers *offers, const struct ip *address)
                              struct offer, entry);
 }
 
-static struct offer *next(const struct offers *offers, const struct offer *offer)
-{
-    return hash_table_object(hash_table_next(&offers->table, offer == NULL ? NULL : &offer->entry),
-                             struct offer, entry);
-}
-
 static struct offer *add(struct offers *offers, const struct ip_subnet *subnet)
 {
     struct offer *offer = xcalloc(1, sizeof *offer);
@@ -102,7 +96,7 @@ static bool is_route(const struct exported_address *shown)
  * the kernel or the routing daemon would drop the route with it. */
 static void take_former_anchor(struct offers *offers, const struct offer *offer)
 {
-    for (struct offer *other = next(offers, NULL); other != NULL; other = next(offers, other)) {
+    HASH_TABLE_FOR_EACH(struct offer, other, &offers->table, entry) {
         if (is_route(&other->shown) && !is_route(&other->wanted) &&
             ip_subnet_contains(&other->shown.subnet, &offer->wanted.subnet.address)) {
             export_interface_take(&offers->exports, &other->shown);
@@ -267,7 +261,7 @@ void offers_set(struct offers *offers, const struct exported_address *wanted)
 
 void offers_lower_routes(struct offers *offers)
 {
-    for (struct offer *offer = next(offers, NULL); offer != NULL; offer = next(offers, offer)) {
+    HASH_TABLE_FOR_EACH(struct offer, offer, &offers->table, entry) {
         if (is_route(&offer->wanted)) {
             offers_set(offers, &(struct exported_address){offer->wanted.subnet, OFFER_STANDBY});
         }
@@ -339,7 +333,6 @@ static void on_closed(uv_handle_t *handle)
 
 void offers_close(struct offers *offers, bool withdraws)
 {
-    struct offer *following;
     struct error error;
 
     if (offers == NULL) {
@@ -350,8 +343,7 @@ void offers_close(struct offers *offers, bool withdraws)
         log_event(LOG_LEVEL_WARNING, "traffic", "The offers stay until they expire",
                   LOG_TEXT("reason", error.message));
     }
-    for (struct offer *offer = next(offers, NULL); offer != NULL; offer = following) {
-        following = next(offers, offer);
+    HASH_TABLE_FOR_EACH_SAFE(struct offer, offer, &offers->table, entry) {
         if (!withdraws && offer->shown.rank != OFFER_NONE) {
             (void)!export_interface_put(&offers->exports, &offer->shown, STOPPING_S);
         }

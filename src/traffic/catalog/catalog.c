@@ -73,13 +73,6 @@ static struct network *find_network(const struct catalog *catalog, const struct 
                              struct network, in_catalog);
 }
 
-static struct network *next_network(const struct catalog *catalog, const struct network *network)
-{
-    return hash_table_object(
-        hash_table_next(&catalog->networks, network == NULL ? NULL : &network->in_catalog),
-        struct network, in_catalog);
-}
-
 static struct listing *find_listing(const struct catalog *catalog, const struct ip *address)
 {
     return hash_table_object(hash_table_find(&catalog->listings, address, sizeof *address),
@@ -126,9 +119,7 @@ const struct catalog_record *catalog_find(const struct catalog *catalog, const s
     if (listing == NULL) {
         return NULL;
     }
-    for (struct queue *i = listing->entries.next; i != &listing->entries; i = i->next) {
-        const struct entry *entry = queue_object(i, struct entry, in_listing);
-
+    QUEUE_FOR_EACH(const struct entry, entry, &listing->entries, in_listing) {
         if (route_owner(catalog, entry->network) != NULL &&
             (best == NULL || precedes(entry, best))) {
             best = entry;
@@ -172,8 +163,7 @@ static const struct route *find_stray_route(const struct catalog *catalog, const
 void catalog_visit_routes(const struct catalog *catalog,
                           void (*visit)(void *data, const struct route *route), void *data)
 {
-    for (const struct network *network = next_network(catalog, NULL); network != NULL;
-         network = next_network(catalog, network)) {
+    HASH_TABLE_FOR_EACH(const struct network, network, &catalog->networks, in_catalog) {
         const struct network *owner = route_owner(catalog, network);
         size_t n = 0;
         const struct route *routes = owner == NULL ? NULL : routes_of(owner, &n);
@@ -186,10 +176,8 @@ void catalog_visit_routes(const struct catalog *catalog,
             visit(data, &route);
         }
     }
-    for (struct hash_entry *at = hash_table_next(&catalog->listings, NULL); at != NULL;
-         at = hash_table_next(&catalog->listings, at)) {
-        const struct route *route =
-            find_stray_route(catalog, &hash_table_object(at, struct listing, in_catalog)->address);
+    HASH_TABLE_FOR_EACH(struct listing, each, &catalog->listings, in_catalog) {
+        const struct route *route = find_stray_route(catalog, &each->address);
 
         if (route != NULL) {
             visit(data, route);
@@ -201,8 +189,7 @@ unsigned catalog_get_extra_failover_ms(const struct catalog *catalog)
 {
     unsigned longest_ms = FAILOVER_SILENT_MS;
 
-    for (const struct network *network = next_network(catalog, NULL); network != NULL;
-         network = next_network(catalog, network)) {
+    HASH_TABLE_FOR_EACH(const struct network, network, &catalog->networks, in_catalog) {
         if (route_owner(catalog, network) != NULL && network->failover_ms > longest_ms) {
             longest_ms = network->failover_ms;
         }
@@ -225,11 +212,8 @@ static void remove_entry(struct catalog *catalog, struct entry *entry)
 
 static void remove_network(struct catalog *catalog, struct network *network)
 {
-    struct queue *next;
-
-    for (struct queue *i = network->entries.next; i != &network->entries; i = next) {
-        next = i->next;
-        remove_entry(catalog, queue_object(i, struct entry, in_network));
+    QUEUE_FOR_EACH_SAFE(struct entry, i, &network->entries, in_network) {
+        remove_entry(catalog, i);
     }
     hash_table_remove(&catalog->networks, &network->in_catalog);
     buffer_close(&network->uplink);
@@ -239,10 +223,7 @@ static void remove_network(struct catalog *catalog, struct network *network)
 
 void catalog_close(struct catalog *catalog)
 {
-    struct network *next;
-
-    for (struct network *network = next_network(catalog, NULL); network != NULL; network = next) {
-        next = next_network(catalog, network);
+    HASH_TABLE_FOR_EACH_SAFE(struct network, network, &catalog->networks, in_catalog) {
         remove_network(catalog, network);
     }
     hash_table_close(&catalog->networks);
@@ -273,9 +254,8 @@ static struct network *get_network(struct catalog *catalog, const struct lbstate
 
 static void note_entries(const struct catalog *catalog, const struct network *network)
 {
-    for (struct queue *i = network->entries.next; i != &network->entries; i = i->next) {
-        catalog->on_changed(catalog->data,
-                            &queue_object(i, struct entry, in_network)->listing->address);
+    QUEUE_FOR_EACH(struct entry, i, &network->entries, in_network) {
+        catalog->on_changed(catalog->data, &i->listing->address);
     }
 }
 
@@ -425,9 +405,7 @@ static void update_entries(struct catalog *catalog, struct network *network)
     catalog->n_tenants -= network->tenant != 0;
     network->tenant = is_tenant ? fnv_add_text(project, name) | 1 : 0;
     catalog->n_tenants += is_tenant;
-    for (struct queue *i = network->entries.next; i != &network->entries; i = i->next) {
-        struct entry *entry = queue_object(i, struct entry, in_network);
-
+    QUEUE_FOR_EACH(struct entry, entry, &network->entries, in_network) {
         entry->record.failover_ms = network->failover_ms;
         entry->record.has_gateway_failover = network->has_gateway_failover;
         entry->record.is_bgp = network->is_bgp;
@@ -454,8 +432,7 @@ static void change_project(struct catalog *catalog, const char *name,
     } else {
         usage_counts_remove_one(&catalog->restricted, project);
     }
-    for (struct network *network = next_network(catalog, NULL); network != NULL;
-         network = next_network(catalog, network)) {
+    HASH_TABLE_FOR_EACH(struct network, network, &catalog->networks, in_catalog) {
         if (strcmp(network->key, name) == 0) {
             update_entries(catalog, network);
         }
@@ -477,8 +454,7 @@ static void change_network(struct catalog *catalog, struct network *network,
     if (network->type == LBSTATE_NETWORK_TYPE_OVN) {
         return;
     }
-    for (const struct network *other = next_network(catalog, NULL); other != NULL;
-         other = next_network(catalog, other)) {
+    HASH_TABLE_FOR_EACH(const struct network, other, &catalog->networks, in_catalog) {
         if (other != network && route_owner(catalog, other) == network) {
             catalog->routes_changed = true;
             note_entries(catalog, other);
@@ -494,9 +470,7 @@ static struct entry *find_entry(const struct catalog *catalog, const struct netw
     if (listing == NULL) {
         return NULL;
     }
-    for (struct queue *i = listing->entries.next; i != &listing->entries; i = i->next) {
-        struct entry *entry = queue_object(i, struct entry, in_listing);
-
+    QUEUE_FOR_EACH(struct entry, entry, &listing->entries, in_listing) {
         if (entry->network == network) {
             return entry;
         }
@@ -723,8 +697,7 @@ void catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *ev
             catalog->is_emptied = catalog->has_had_network;
             catalog->has_had_network = false;
         }
-        for (const struct network *network = next_network(catalog, NULL); network != NULL;
-             network = next_network(catalog, network)) {
+        HASH_TABLE_FOR_EACH(const struct network, network, &catalog->networks, in_catalog) {
             note_entries(catalog, network);
         }
         catalog_close(catalog);

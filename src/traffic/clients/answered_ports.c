@@ -20,8 +20,8 @@ void answered_ports_init(struct answered_ports *ports, const struct catalog *cat
 
 void answered_ports_close(struct answered_ports *ports)
 {
-    while (!queue_empty(&ports->turns)) {
-        answered_ports_remove(ports, answered_ports_next(ports, NULL));
+    QUEUE_FOR_EACH_SAFE(struct answered_port, port, &ports->turns, link) {
+        answered_ports_remove(ports, port);
     }
     hash_table_close(&ports->table);
     udp_clients_close(&ports->own_udp);
@@ -35,14 +35,6 @@ struct answered_port *answered_ports_find(const struct answered_ports *ports,
 
     return hash_table_object(hash_table_find(&ports->table, &key, sizeof key), struct answered_port,
                              entry);
-}
-
-struct answered_port *answered_ports_next(const struct answered_ports *ports,
-                                          const struct answered_port *port)
-{
-    struct queue *link = port == NULL ? ports->turns.next : port->link.next;
-
-    return link == &ports->turns ? NULL : queue_object(link, struct answered_port, link);
 }
 
 struct answered_port *answered_ports_add(struct answered_ports *ports, const struct ip *address,

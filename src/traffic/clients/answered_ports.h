@@ -56,12 +56,9 @@ struct answered_ports {
 void answered_ports_init(struct answered_ports *ports, const struct catalog *catalog);
 void answered_ports_close(struct answered_ports *ports);
 
-/* These three return NULL if the port is missing, the list ends, or the table is full.
- * answered_ports_next() returns the first port if PORT is NULL. */
+/* These two return NULL if the port is missing, or the table is full. */
 struct answered_port *answered_ports_find(const struct answered_ports *ports,
                                           const struct ip *address, uint16_t number);
-struct answered_port *answered_ports_next(const struct answered_ports *ports,
-                                          const struct answered_port *port);
 struct answered_port *answered_ports_add(struct answered_ports *ports, const struct ip *address,
                                          uint16_t number, int64_t version);
 

@@ -503,14 +503,12 @@ static void on_timer(uv_timer_t *timer)
     }
     check->has_failed = has_failed;
     udp_clients_prune(&check->answered_ports->heard_udp, clock_monotonic_us());
-    for (const struct failing_port *port = next_port(check, NULL); port != NULL;
-         port = next_port(check, port)) {
+    QUEUE_FOR_EACH(const struct failing_port, port, &check->ports, link) {
         if (is_first_of_address(check, port)) {
             publish(check, port);
         }
     }
-    for (struct failing_port *port = next_port(check, NULL), *next; port != NULL; port = next) {
-        next = next_port(check, port);
+    QUEUE_FOR_EACH_SAFE(struct failing_port, port, &check->ports, link) {
         if (port->ways[BACK_ANY].loss.state == REPLIES_ARRIVE &&
             port->ways[BACK_ROUTED].loss.state == REPLIES_ARRIVE) {
             end_port(check, port);
@@ -535,8 +533,7 @@ void reply_check_stop(struct reply_check *check)
     if (check->vips == NULL) {
         return;
     }
-    for (struct failing_port *port = next_port(check, NULL), *next; port != NULL; port = next) {
-        next = next_port(check, port);
+    QUEUE_FOR_EACH_SAFE(struct failing_port, port, &check->ports, link) {
         end_port(check, port);
     }
     hash_table_close(&check->table);

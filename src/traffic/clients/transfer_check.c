@@ -34,14 +34,6 @@ struct connection {
     bool is_late; /* The connection has already been counted as waiting or silent. */
 };
 
-static struct connection *next_connection(const struct transfer_check *check,
-                                          const struct connection *connection)
-{
-    return hash_table_object(
-        hash_table_next(&check->connections, connection == NULL ? NULL : &connection->entry),
-        struct connection, entry);
-}
-
 static void end_connection(struct transfer_check *check, struct connection *connection)
 {
     hash_table_remove(&check->connections, &connection->entry);
@@ -50,8 +42,7 @@ static void end_connection(struct transfer_check *check, struct connection *conn
 
 static void end_connections(struct transfer_check *check)
 {
-    for (struct connection *each = next_connection(check, NULL), *next; each != NULL; each = next) {
-        next = next_connection(check, each);
+    HASH_TABLE_FOR_EACH_SAFE(struct connection, each, &check->connections, entry) {
         end_connection(check, each);
     }
 }
@@ -295,8 +286,7 @@ static void age_port(struct transfer_check *check, struct answered_port *port)
 
 static void take_finding(struct transfer_check *check, struct answered_port *port)
 {
-    for (struct answered_port *each = answered_ports_next(check->ports, NULL); each != NULL;
-         each = answered_ports_next(check->ports, each)) {
+    QUEUE_FOR_EACH(struct answered_port, each, &check->ports->turns, link) {
         each->has_finding &= ip_compare(&each->key.address, &port->key.address) != 0;
     }
     port->has_finding = true;
@@ -327,17 +317,13 @@ static void on_timer(uv_timer_t *timer)
     struct transfer_check *check = timer->data;
 
     receive(check); /* Read queued ACKs first, or a stall of the loop would look like a loss. */
-    for (struct connection *each = next_connection(check, NULL), *next; each != NULL; each = next) {
-        next = next_connection(check, each);
+    HASH_TABLE_FOR_EACH_SAFE(struct connection, each, &check->connections, entry) {
         judge_connection(check, each);
     }
-    for (struct answered_port *port = answered_ports_next(check->ports, NULL), *next; port != NULL;
-         port = next) {
-        next = answered_ports_next(check->ports, port);
+    QUEUE_FOR_EACH_SAFE(struct answered_port, port, &check->ports->turns, link) {
         age_port(check, port);
     }
-    for (struct answered_port *port = answered_ports_next(check->ports, NULL); port != NULL;
-         port = answered_ports_next(check->ports, port)) {
+    QUEUE_FOR_EACH(struct answered_port, port, &check->ports->turns, link) {
         publish(check, port);
     }
 }

@@ -93,19 +93,14 @@ void udp_clients_add(struct udp_clients *clients, const struct known_udp_client 
 
 void udp_clients_expire_all(struct udp_clients *clients)
 {
-    for (struct queue *i = clients->turns.next; i != &clients->turns; i = i->next) {
-        struct udp_port *port = queue_object(i, struct udp_port, link);
-
+    QUEUE_FOR_EACH(struct udp_port, port, &clients->turns, link) {
         memset(port->clients, 0, sizeof port->clients);
     }
 }
 
 void udp_clients_prune(struct udp_clients *clients, uint64_t now_us)
 {
-    for (struct queue *i = clients->turns.next, *next; i != &clients->turns; i = next) {
-        struct udp_port *port = queue_object(i, struct udp_port, link);
-
-        next = i->next;
+    QUEUE_FOR_EACH_SAFE(struct udp_port, port, &clients->turns, link) {
         if (count_current(port, now_us) == 0) {
             hash_table_remove(&clients->table, &port->entry);
             queue_remove(&port->link);

@@ -151,8 +151,8 @@ bool findings_fail_clients(const struct findings *host)
     const struct queue *assigned = host->node->queues[true];
     const struct queue *unserved = &assigned[FINDING_UNSERVED];
 
-    for (const struct queue *i = unserved->next; i != unserved; i = i->next) {
-        if (topic_of(queue_object(i, struct finding, link)) != FINDING_SELF_TEST) {
+    QUEUE_FOR_EACH(const struct finding, i, unserved, link) {
+        if (topic_of(i) != FINDING_SELF_TEST) {
             return true;
         }
     }
@@ -164,9 +164,7 @@ bool findings_leave_unserved(const struct findings *host, enum finding_topic top
     for (size_t is_assigned = 0; is_assigned < 2; is_assigned++) {
         const struct queue *queue = &host->node->queues[is_assigned][FINDING_UNSERVED];
 
-        for (const struct queue *i = queue->next; i != queue; i = i->next) {
-            const struct finding *finding = queue_object(i, struct finding, link);
-
+        QUEUE_FOR_EACH(const struct finding, finding, queue, link) {
             if (topic_of(finding) == topic && !is_host(finding->of)) {
                 return true;
             }

@@ -30,19 +30,9 @@ static const struct checked_route *find(const struct routes *routes, const struc
                              struct checked_route, entry);
 }
 
-static struct checked_route *next(const struct routes *routes, const struct checked_route *checked)
-{
-    return hash_table_object(
-        hash_table_next(&routes->checked, checked == NULL ? NULL : &checked->entry),
-        struct checked_route, entry);
-}
-
 void routes_close(struct routes *routes)
 {
-    struct checked_route *following;
-
-    for (struct checked_route *i = next(routes, NULL); i != NULL; i = following) {
-        following = next(routes, i);
+    HASH_TABLE_FOR_EACH_SAFE(struct checked_route, i, &routes->checked, entry) {
         free(i);
     }
     hash_table_close(&routes->checked);
@@ -246,7 +236,7 @@ void routes_visit_bgp(const struct routes *routes,
                       void (*visit)(void *data, const struct route *route, const char *fault),
                       void *data)
 {
-    for (const struct checked_route *i = next(routes, NULL); i != NULL; i = next(routes, i)) {
+    HASH_TABLE_FOR_EACH(const struct checked_route, i, &routes->checked, entry) {
         if (i->route.is_bgp) {
             visit(data, &i->route, i->fault[0] == '\0' ? NULL : i->fault);
         }
@@ -255,7 +245,8 @@ void routes_visit_bgp(const struct routes *routes,
 
 const char *routes_failure(const struct routes *routes)
 {
-    const struct checked_route *first = next(routes, NULL);
+    const struct checked_route *first =
+        hash_table_object(hash_table_next(&routes->checked, NULL), struct checked_route, entry);
 
     return first == NULL || routes->n_working > 0 ? NULL : first->fault;
 }
@@ -275,7 +266,7 @@ void routes_find_bridges(const struct routes *routes, const struct link *link,
 {
     const char *name;
 
-    for (const struct checked_route *i = next(routes, NULL); i != NULL; i = next(routes, i)) {
+    HASH_TABLE_FOR_EACH(const struct checked_route, i, &routes->checked, entry) {
         for (size_t k = 0; (name = get_parent(uplinks, &i->route, k)) != NULL; k++) {
             bridges_add(out, link_find_interface(link, &i->route.subnet, name));
         }
@@ -288,7 +279,7 @@ void routes_find_parents(const struct routes *routes, const struct link *link,
 {
     const char *name;
 
-    for (const struct checked_route *i = next(routes, NULL); i != NULL; i = next(routes, i)) {
+    HASH_TABLE_FOR_EACH(const struct checked_route, i, &routes->checked, entry) {
         for (size_t k = 0; (name = get_parent(uplinks, &i->route, k)) != NULL; k++) {
             entrances_add(out, link_locate(link, &i->route.subnet, name));
         }
@@ -311,7 +302,7 @@ void routes_find_entrances(const struct routes *routes, const struct link *link,
 void routes_write(const struct routes *routes, struct json_writer *w)
 {
     json_write_array_begin(w);
-    for (const struct checked_route *i = next(routes, NULL); i != NULL; i = next(routes, i)) {
+    HASH_TABLE_FOR_EACH(const struct checked_route, i, &routes->checked, entry) {
         char text[IP_TEXT_SIZE];
 
         if (i->fault[0] == '\0') {

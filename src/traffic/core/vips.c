@@ -18,15 +18,17 @@
 
 static void mark_all(struct vips *vips)
 {
-    for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+    HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
         vips_mark(vip);
     }
 }
 
 static void mark_bgp(struct vips *vips)
 {
-    for (struct vip *vip = vips->advertisements.uplinks == NULL ? NULL : vips_next(vips, NULL);
-         vip != NULL; vip = vips_next(vips, vip)) {
+    if (vips->advertisements.uplinks == NULL) {
+        return;
+    }
+    HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
         if (vip->advertisement.is_bgp) {
             vips_mark(vip);
         }
@@ -87,7 +89,7 @@ static void adopt_rank(struct vip *vip, enum offer_rank rank)
  * the offer, is moved to the front of the updates, so that it keeps the offer. */
 static void adopt_route(struct vips *vips, struct vip *anchor, const struct exported_address *shown)
 {
-    for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+    HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
         if (vip->advertisement.is_bgp && vip->advertisement.rank == OFFER_NONE &&
             ip_subnet_contains(&shown->subnet, &vip->address)) {
             adopt_rank(vip, shown->rank);
@@ -314,8 +316,8 @@ static void commit(struct vips *vips)
 {
     uint64_t number = forwarding_commit(vips->forwarding);
 
-    for (struct queue *i = vips->uncommitted.next; i != &vips->uncommitted; i = i->next) {
-        queue_object(i, struct vip, in_commit)->commit = number;
+    QUEUE_FOR_EACH(struct vip, i, &vips->uncommitted, in_commit) {
+        i->commit = number;
     }
     queue_move(&vips->committed, &vips->uncommitted);
     vips->after_move_commit = MIN(vips->after_move_commit, number);
@@ -350,7 +352,7 @@ static void find_bridges(struct vips *vips)
     vips->bridges = (struct bridges){0};
     routes_find_bridges(&vips->routes, vips->link, vips->advertisements.uplinks, &vips->bridges);
     routes_find_entrances(&vips->routes, vips->link, vips->advertisements.uplinks, &entrances);
-    for (const struct vip *i = vips_next(vips, NULL); i != NULL; i = vips_next(vips, i)) {
+    HASH_TABLE_FOR_EACH(const struct vip, i, &vips->table, entry) {
         if (i->health != NULL) {
             target_places_find_bridges(i->plan, vips->link, &entrances, &vips->bridges);
         }
@@ -424,8 +426,7 @@ static void update_speaker(const struct vips *vips)
 static bool hesitates(struct vips *vips)
 {
     if (vips->hesitates_us != 0 && clock_monotonic_us() < vips->hesitates_us) {
-        for (const struct vip *vip = vips_next(vips, NULL); vip != NULL;
-             vip = vips_next(vips, vip)) {
+        HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
             if (vip->health != NULL && health_awaits_probes(vip->health)) {
                 return true;
             }
@@ -520,7 +521,7 @@ void vips_set_member(struct vips *vips, uint64_t member_id)
 void vips_note_flows(struct vips *vips)
 {
     vips->lacks_flows = false;
-    for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+    HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
         if (vip->awaits_flows) {
             vips_mark(vip);
         }
@@ -620,9 +621,8 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
     rv = target_routes_open(loop, vips->link, vips->prober, &vips->target_routes, error);
     rv = rv != ERROR_NONE ? rv : host_path_open(loop, vips, &vips->host_path, error);
     rv = rv != ERROR_NONE ? rv : second_try_open(vips, &vips->second_try, error);
-    for (struct vip *vip = vips_next(vips, NULL); vip != NULL && rv == ERROR_NONE;
-         vip = vips_next(vips, vip)) {
-        if (!vip->advertisement.is_bgp) {
+    HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
+        if (rv == ERROR_NONE && !vip->advertisement.is_bgp) {
             vip_resume(vip);
         }
     }
@@ -645,13 +645,10 @@ void vips_part(struct vips *vips)
 
 void vips_close(struct vips *vips)
 {
-    struct vip *following;
-
     vips_part(vips);
     uplinks_close(vips->advertisements.uplinks);
     protected_addresses_close(vips->protected_addresses);
-    for (struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = following) {
-        following = vips_next(vips, vip);
+    HASH_TABLE_FOR_EACH_SAFE(struct vip, vip, &vips->table, entry) {
         vip_remove(vip);
     }
     hash_table_close(&vips->table);

@@ -181,7 +181,7 @@ struct vips {
 
     /* Private. */
     uv_loop_t *loop;
-    struct hash_table table;
+    struct hash_table table; /* Of struct vip, by ENTRY. */
     struct queue marked;
     struct queue uncommitted; /* Held VIPs whose rules wait for the next commit. */
     struct queue committed;  /* Held VIPs whose commit the kernel hasn't confirmed; oldest first. */
@@ -224,13 +224,6 @@ static inline struct vip *vips_find(const struct vips *vips, const struct ip *ad
 {
     return hash_table_object(hash_table_find(&vips->table, address, sizeof *address), struct vip,
                              entry);
-}
-
-/* Returns the VIP after VIP, or the first one for NULL, in arbitrary order. NULL: no more VIPs. */
-static inline struct vip *vips_next(const struct vips *vips, const struct vip *vip)
-{
-    return hash_table_object(hash_table_next(&vips->table, vip == NULL ? NULL : &vip->entry),
-                             struct vip, entry);
 }
 
 /* Returns a new reference to the plan for RECORD, the record of VIP. If VIP has no plan of that

@@ -393,7 +393,6 @@ int audit_run(struct sync_table *sync_table, struct audited *const *services, si
                         .audit = ret_audit};
     /* Use the peak: connections may have been refused then, even if there is room now. */
     size_t peak = sync_table->n_open_peak;
-    struct hash_entry *next;
 
     sync_table->n_open_peak = sync_table->n_open;
     *ret_audit =
@@ -407,10 +406,7 @@ int audit_run(struct sync_table *sync_table, struct audited *const *services, si
     pass.has_excess = peak > AUDIT_TIGHT && audit_count(sync_table, services, n_services);
     hold_drains(services, n_services, peak);
     sync_table_visit(sync_table, 0, visit, &pass);
-    for (struct hash_entry *i = hash_table_next(&pass.groups, NULL); i != NULL; i = next) {
-        struct group *group = hash_table_object(i, struct group, entry);
-
-        next = hash_table_next(&pass.groups, i);
+    HASH_TABLE_FOR_EACH_SAFE(struct group, group, &pass.groups, entry) {
         count_group(&pass, group);
         free(group);
     }

@@ -92,13 +92,6 @@ static struct barrier *find(const struct barriers *barriers, const struct ip *ad
                              struct barrier, entry);
 }
 
-static struct barrier *next(const struct barriers *barriers, const struct barrier *barrier)
-{
-    return hash_table_object(
-        hash_table_next(&barriers->wanted, barrier == NULL ? NULL : &barrier->entry),
-        struct barrier, entry);
-}
-
 static void forget(struct barriers *barriers, struct barrier *barrier)
 {
     barriers->n_chosen -= barrier->is_chosen;
@@ -205,9 +198,10 @@ static void update_kernel(struct barriers *barriers, bool has_rules, bool renews
     errno_value = review(&socket, barriers);
     barriers->has_strays = errno_value != 0;
     if (renews && has_rules && !barriers->needs_plain_marks) {
-        for (const struct barrier *i = next(barriers, NULL); errno_value == 0 && i != NULL;
-             i = next(barriers, i)) {
-            errno_value = i->is_chosen ? put(&socket, &i->address) : 0;
+        HASH_TABLE_FOR_EACH(const struct barrier, i, &barriers->wanted, entry) {
+            if (errno_value == 0 && i->is_chosen) {
+                errno_value = put(&socket, &i->address);
+            }
         }
     }
     close_socket(socket);
@@ -253,9 +247,11 @@ static void take_change(struct barriers *barriers, const struct load_change *cha
 static bool choose(struct barriers *barriers)
 {
     size_t n_before = barriers->n_chosen;
-    struct barrier *barrier = NULL;
 
-    while (barriers->n_chosen < BARRIERS_MAX && (barrier = next(barriers, barrier)) != NULL) {
+    HASH_TABLE_FOR_EACH(struct barrier, barrier, &barriers->wanted, entry) {
+        if (barriers->n_chosen >= BARRIERS_MAX) {
+            break;
+        }
         barriers->n_chosen += !barrier->is_chosen;
         barrier->is_chosen = true;
     }
@@ -266,7 +262,7 @@ static bool is_any_bypassed(const struct barriers *barriers, const struct entran
 {
     bool has_family[2] = {false, false};
 
-    for (const struct barrier *i = next(barriers, NULL); i != NULL; i = next(barriers, i)) {
+    HASH_TABLE_FOR_EACH(const struct barrier, i, &barriers->wanted, entry) {
         has_family[i->address.family == 6] = true;
     }
     return (has_family[0] && skips_policies(4, entrances)) ||
@@ -318,10 +314,7 @@ enum barriers_gap barriers_get_gap(const struct barriers *barriers)
 
 void barriers_close(struct barriers *barriers)
 {
-    struct barrier *following;
-
-    for (struct barrier *i = next(barriers, NULL); i != NULL; i = following) {
-        following = next(barriers, i);
+    HASH_TABLE_FOR_EACH_SAFE(struct barrier, i, &barriers->wanted, entry) {
         forget(barriers, i);
     }
     hash_table_close(&barriers->wanted);

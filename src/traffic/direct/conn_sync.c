@@ -77,14 +77,6 @@ static struct version *find_version(const struct conn_sync *conn_sync, const str
                              struct version, entry);
 }
 
-static struct version *next_version(const struct conn_sync *conn_sync,
-                                    const struct version *version)
-{
-    return hash_table_object(
-        hash_table_next(&conn_sync->versions, version == NULL ? NULL : &version->entry),
-        struct version, entry);
-}
-
 static void retire(struct conn_sync *conn_sync, struct version *version)
 {
     hash_table_remove(&conn_sync->versions, &version->entry);
@@ -96,9 +88,7 @@ static void free_retired(struct conn_sync *conn_sync)
 {
     struct queue *retired = &conn_sync->retired;
 
-    for (struct queue *i = retired->next, *next = i->next; i != retired; i = next, next = i->next) {
-        struct version *version = queue_object(i, struct version, in_retired);
-
+    QUEUE_FOR_EACH_SAFE(struct version, version, retired, in_retired) {
         plan_unref(version->audited.plan);
         free(version);
     }
@@ -212,8 +202,8 @@ static void run(uv_work_t *work)
         has_read_all(&conn_sync->round)) {
         conn_sync->read_revision = conn_sync->round_revision;
     }
-    for (struct queue *i = conn_sync->answered.next; i != &conn_sync->answered; i = i->next) {
-        write_answer(conn_sync, queue_object(i, struct conn_sync_question, link));
+    QUEUE_FOR_EACH(struct conn_sync_question, i, &conn_sync->answered, link) {
+        write_answer(conn_sync, i);
     }
 }
 
@@ -365,11 +355,9 @@ static void forget_all(struct conn_sync *conn_sync)
 static void on_closed(uv_handle_t *handle)
 {
     struct conn_sync *conn_sync = handle->data;
-    struct version *next;
 
     finish_questions(conn_sync, &conn_sync->questions);
-    for (struct version *version = next_version(conn_sync, NULL); version != NULL; version = next) {
-        next = next_version(conn_sync, version);
+    HASH_TABLE_FOR_EACH_SAFE(struct version, version, &conn_sync->versions, entry) {
         retire(conn_sync, version);
     }
     hash_table_close(&conn_sync->versions);
@@ -402,7 +390,6 @@ static bool list_services(struct conn_sync *conn_sync)
 {
     struct round *round = &conn_sync->round;
     struct audited **services = (void *)calloc(conn_sync->versions.n_entries, sizeof *services);
-    struct version *version = NULL;
 
     if (services == NULL) {
         return false;
@@ -410,7 +397,7 @@ static bool list_services(struct conn_sync *conn_sync)
     free((void *)round->services);
     round->services = services;
     round->n_services = 0;
-    while ((version = next_version(conn_sync, version)) != NULL) {
+    HASH_TABLE_FOR_EACH(struct version, version, &conn_sync->versions, entry) {
         services[round->n_services++] = &version->audited;
     }
     qsort((void *)services, round->n_services, sizeof *services, audited_compare);
@@ -431,8 +418,8 @@ static void rest(struct conn_sync *conn_sync)
     conn_sync->last_revision =
         conn_sync->vips->has_committed ? conn_sync->vips->catalog.revision : 0;
     conn_sync->is_current = false;
-    for (struct queue *i = conn_sync->questions.next; i != &conn_sync->questions; i = i->next) {
-        write_answer(conn_sync, queue_object(i, struct conn_sync_question, link));
+    QUEUE_FOR_EACH(struct conn_sync_question, i, &conn_sync->questions, link) {
+        write_answer(conn_sync, i);
     }
     finish_questions(conn_sync, &conn_sync->questions);
 }

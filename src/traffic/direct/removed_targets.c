@@ -20,14 +20,6 @@ struct removed_target {
     int64_t renew_s;
 };
 
-static struct removed_target *next_target(const struct removed_targets *removed_targets,
-                                          const struct removed_target *removed)
-{
-    return hash_table_object(
-        hash_table_next(&removed_targets->table, removed == NULL ? NULL : &removed->entry),
-        struct removed_target, entry);
-}
-
 static struct removed_target *find(const struct removed_targets *removed_targets,
                                    const struct orphan *name)
 {
@@ -44,11 +36,7 @@ static void forget_target(struct removed_targets *removed_targets, struct remove
 
 void removed_targets_close(struct removed_targets *removed_targets)
 {
-    struct removed_target *next;
-
-    for (struct removed_target *removed = next_target(removed_targets, NULL); removed != NULL;
-         removed = next) {
-        next = next_target(removed_targets, removed);
+    HASH_TABLE_FOR_EACH_SAFE(struct removed_target, removed, &removed_targets->table, entry) {
         forget_target(removed_targets, removed);
     }
     hash_table_close(&removed_targets->table);
@@ -118,8 +106,6 @@ bool removed_targets_note_change(struct removed_targets *removed_targets,
 void removed_targets_note_use(struct removed_targets *removed_targets, const struct buffer *orphans,
                               int64_t now_s)
 {
-    struct removed_target *next;
-
     for (size_t i = 0; i < orphans->size / sizeof(struct orphan); i++) {
         struct removed_target *removed =
             find(removed_targets, (const struct orphan *)(void *)orphans->data + i);
@@ -129,9 +115,7 @@ void removed_targets_note_use(struct removed_targets *removed_targets, const str
             removed->is_used = true;
         }
     }
-    for (struct removed_target *removed = next_target(removed_targets, NULL); removed != NULL;
-         removed = next) {
-        next = next_target(removed_targets, removed);
+    HASH_TABLE_FOR_EACH_SAFE(struct removed_target, removed, &removed_targets->table, entry) {
         removed->is_used &= removed->used_s == now_s;
         if (now_s - removed->used_s >= UNUSED_S) {
             forget_target(removed_targets, removed);
@@ -141,15 +125,14 @@ void removed_targets_note_use(struct removed_targets *removed_targets, const str
 
 void removed_targets_write(const struct removed_targets *removed_targets, struct json_writer *w)
 {
-    const struct removed_target *removed = NULL;
     size_t n = 0;
 
     json_write_array_begin(w);
-    while (n < REMOVED_TARGETS_MAX && (removed = next_target(removed_targets, removed)) != NULL) {
+    HASH_TABLE_FOR_EACH(const struct removed_target, removed, &removed_targets->table, entry) {
         char address[IP_TEXT_SIZE];
         char target[IP_TEXT_SIZE];
 
-        if (removed->is_used) {
+        if (removed->is_used && n < REMOVED_TARGETS_MAX) {
             ip_format(&removed->name.address, address);
             ip_format(&removed->target, target);
             json_write_strings(w, (const char *const[]){address, target}, 2);
@@ -213,9 +196,7 @@ static void add_elements(const struct removed_target *removed, const struct link
 
 void removed_targets_mark_due(struct removed_targets *removed_targets)
 {
-    struct removed_target *removed = NULL;
-
-    while ((removed = next_target(removed_targets, removed)) != NULL) {
+    HASH_TABLE_FOR_EACH(struct removed_target, removed, &removed_targets->table, entry) {
         removed->is_new = true;
     }
     removed_targets->n_new = removed_targets->table.n_entries;
@@ -224,9 +205,7 @@ void removed_targets_mark_due(struct removed_targets *removed_targets)
 void removed_targets_take_due(struct removed_targets *removed_targets, const struct link *link,
                               int64_t now_s, struct elements *out)
 {
-    struct removed_target *removed = NULL;
-
-    while ((removed = next_target(removed_targets, removed)) != NULL) {
+    HASH_TABLE_FOR_EACH(struct removed_target, removed, &removed_targets->table, entry) {
         if (removed->is_new || (removed->is_used && now_s >= removed->renew_s)) {
             removed->is_new = false;
             removed->renew_s = now_s + RENEW_S;

@@ -68,13 +68,6 @@ struct sync_peer {
     bool is_current; /* The member has sent all, and lacks no connections itself. */
 };
 
-static struct sync_peer *next_peer(const struct sync_peers *peers, const struct sync_peer *peer)
-{
-    struct queue *next = peer == NULL ? peers->all.next : peer->link.next;
-
-    return next == &peers->all ? NULL : queue_object(next, struct sync_peer, link);
-}
-
 static bool is_silent(const struct sync_peer *peer)
 {
     return peer->failing_since_us != 0 &&
@@ -125,8 +118,7 @@ static bool lacks_errors(struct sync_peers *peers, uint64_t now_us)
 {
     bool lacks = false;
 
-    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
-         peer = next_peer(peers, peer)) {
+    QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
         if (!peer->is_member || !mtu_relay_is_needed(peers->vips)) {
             peer->relayed_us = now_us;
         }
@@ -190,8 +182,7 @@ static struct sync_peer *get_peer(struct sync_peers *peers, int64_t id)
                                      .done = on_page};
     struct error error;
 
-    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
-         peer = next_peer(peers, peer)) {
+    QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
         if (peer->id == id) {
             return peer;
         }
@@ -220,8 +211,7 @@ static void on_list(void *data, const json_t *metadata)
     /* Also here, because on_page() never runs if there is no other member. */
     missing_backends_compare(peers->vips, NULL, clock_monotonic_us());
     peers->has_list = json_is_array(metadata);
-    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
-         peer = next_peer(peers, peer)) {
+    QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
         peer->is_member &= !peers->has_list;
     }
     for (size_t i = 0; i < json_array_size(metadata); i++) {
@@ -249,8 +239,7 @@ static void ask_due(struct sync_peers *peers, uint64_t now_us)
     while (peers->n_asked < ASKED_MAX && conn_sync_count_waiting(peers->conn_sync) < WAITING_MAX) {
         struct sync_peer *first = NULL;
 
-        for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
-             peer = next_peer(peers, peer)) {
+        QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
             if (peer->is_member && !peer->caller.is_busy && peer->due_us <= now_us &&
                 (first == NULL || peer->due_us < first->due_us)) {
                 first = peer;
@@ -273,8 +262,7 @@ static bool has_heard_all(const struct sync_peers *peers)
 {
     bool are_all_done = peers->has_list;
 
-    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
-         peer = next_peer(peers, peer)) {
+    QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
         if (peer->is_member && peer->is_current) {
             return true;
         }
@@ -287,8 +275,7 @@ static int64_t get_horizon(const struct sync_peers *peers)
 {
     int64_t horizon = peers->has_list ? INT64_MAX : 0;
 
-    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
-         peer = next_peer(peers, peer)) {
+    QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
         if (peer->is_member && !is_silent(peer)) {
             horizon = MIN(horizon, peer->revision);
         }
@@ -301,8 +288,7 @@ static int64_t get_newest(const struct sync_peers *peers)
 {
     int64_t newest = peers->has_list ? 0 : INT64_MAX;
 
-    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
-         peer = next_peer(peers, peer)) {
+    QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
         if (peer->is_member) {
             newest = MAX(newest, peer->newest_revision);
         }
@@ -315,8 +301,7 @@ static void begin_resync(struct sync_peers *peers, uint64_t now_us)
     peers->n_resyncs = peers->vips->n_flow_resyncs;
     peers->resync_us = now_us;
     peers->has_lost_list = false;
-    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
-         peer = next_peer(peers, peer)) {
+    QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
         peer->is_done = false;
         peer->is_current = false;
         peer->due_us = 0;
@@ -328,8 +313,7 @@ static void rest(struct sync_peers *peers)
 {
     peers->asks_flows = false;
     conn_sync_set_horizon(peers->conn_sync, 0);
-    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
-         peer = next_peer(peers, peer)) {
+    QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
         peer->cursor = 0;
     }
 }
@@ -348,8 +332,7 @@ static void set_pace(struct sync_peers *peers, bool asks_often)
     if (asks_often && !peers->asks_often) {
         peers->list_due_us = 0;
         peers->has_list = false;
-        for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
-             peer = next_peer(peers, peer)) {
+        QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
             peer->due_us = 0;
         }
     }
@@ -426,8 +409,7 @@ void sync_peers_close(struct sync_peers *peers)
         return;
     }
     peers->vips = NULL;
-    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL;
-         peer = next_peer(peers, peer)) {
+    QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
         caller_close(&peer->caller);
     }
     caller_close(&peers->lister);
@@ -436,13 +418,10 @@ void sync_peers_close(struct sync_peers *peers)
 
 void sync_peers_free(struct sync_peers *peers)
 {
-    struct sync_peer *next;
-
     if (peers->conn_sync == NULL) {
         return;
     }
-    for (struct sync_peer *peer = next_peer(peers, NULL); peer != NULL; peer = next) {
-        next = next_peer(peers, peer);
+    QUEUE_FOR_EACH_SAFE(struct sync_peer, peer, &peers->all, link) {
         free(peer);
     }
 }

@@ -131,13 +131,8 @@ static void move(struct liveness *liveness, struct liveness_address *entry,
 
 static void divide(struct liveness *liveness, struct liveness_group *group)
 {
-    struct queue *following;
-
     group->kind = get_kind(&get_entry(group->addresses.next)->facts);
-    for (struct queue *i = group->addresses.next; i != &group->addresses; i = following) {
-        struct liveness_address *entry = get_entry(i);
-
-        following = i->next;
+    QUEUE_FOR_EACH_SAFE(struct liveness_address, entry, &group->addresses, in_group) {
         if (!fits(group, &entry->facts)) {
             move(liveness, entry, find_or_add(liveness, &entry->facts));
         }

@@ -29,7 +29,7 @@ static void list_addresses(struct shutdown *shutdown, const struct vips *vips)
         return;
     }
     shutdown->addresses = xcalloc(n_answered, sizeof *shutdown->addresses);
-    for (const struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+    HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
         const struct route *route = NULL;
         const struct interface *interface;
 

@@ -44,11 +44,11 @@ void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vi
 {
     struct hash_table missing = {0};
 
-    for (struct vip *i = vips_next(vips, NULL); i != NULL; i = vips_next(vips, i)) {
+    HASH_TABLE_FOR_EACH(struct vip, i, &vips->table, entry) {
         i->tie.parent = &i->tie;
         i->tie.facts = describe(i);
     }
-    for (struct vip *i = vips_next(vips, NULL); i != NULL; i = vips_next(vips, i)) {
+    HASH_TABLE_FOR_EACH(struct vip, i, &vips->table, entry) {
         struct vip_tie *other =
             i->tie.with.family == 0 ? NULL : find_partner(vips, &missing, &i->tie);
 

@@ -367,8 +367,7 @@ void vip_failover_grant(struct vips *vips)
         ties_gather(vips, describe);
     }
     for (const struct liveness_group *i = vips->liveness.groups; i != NULL; i = i->next) {
-        for (struct queue *k = i->addresses.next; k != &i->addresses; k = k->next) {
-            struct vip *vip = queue_object(k, struct vip, monitored.in_group);
+        QUEUE_FOR_EACH(struct vip, vip, &i->addresses, monitored.in_group) {
             struct tie_facts facts = vips->n_tied > 0 ? ties_get(vip) : describe(vip);
 
             if (!vip_is_wanted(vip) && takes_over(vip, facts)) {
@@ -408,8 +407,7 @@ static void consider(struct vips *vips, const struct liveness_group *group,
     bool is_outdated = line->is_behind && !link_is_confirmed(vips->link);
     bool may_take = !line->is_split && !is_outdated;
 
-    for (struct queue *i = group->addresses.next; i != &group->addresses; i = i->next) {
-        struct vip *vip = queue_object(i, struct vip, monitored.in_group);
+    QUEUE_FOR_EACH(struct vip, vip, &group->addresses, monitored.in_group) {
         struct tie_facts facts = vips->n_tied > 0 ? ties_get(vip) : describe(vip);
 
         if (vip_stands_in(vip)) {
@@ -460,8 +458,7 @@ static void follow_ties(const struct liveness_group *group, const struct silence
     bool may_pull = group->key.member_id == group->key.holder_id && silence->is_private &&
                     !silence->speaker.is_confirmed && !silence->line.is_split;
 
-    for (struct queue *i = group->addresses.next; i != &group->addresses; i = i->next) {
-        struct vip *vip = queue_object(i, struct vip, monitored.in_group);
+    QUEUE_FOR_EACH(struct vip, vip, &group->addresses, monitored.in_group) {
         struct vip_failover *s = &vip->failover;
         struct tie_facts facts = ties_get(vip);
         enum handover_need need = NEED_NONE;
@@ -583,17 +580,14 @@ void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirm
 {
     struct vip_failovers *all = &vips->failovers;
     size_t n_yielded = vips->states.counts[VIP_YIELDED];
-    struct queue *following;
 
     if (!was_confirmed || n_yielded != all->n_yielded) {
         all->takes_back_us = until_us + HAND_OVER_US;
     }
     all->n_yielded = n_yielded;
-    for (struct queue *i = vips->yielded.next; i != &vips->yielded; i = following) {
-        struct vip *vip = queue_object(i, struct vip, in_yielded);
+    QUEUE_FOR_EACH_SAFE(struct vip, vip, &vips->yielded, in_yielded) {
         uint64_t successor = vip->failover.successor;
 
-        following = i->next;
         if (!liveness_is_member(successor) ||
             ((has_unwilling_successor(vip) || until_us >= all->takes_back_us) &&
              !is_better_off(vip))) {

@@ -36,14 +36,6 @@ _Static_assert(ANSWER_S + (FAILOVER_MAX_MS - FAILOVER_SILENT_MS + 999) / 1000 <=
 #define RETRY_US       UINT64_C(5000000)
 #define WARNING_GAP_US UINT64_C(10000000)
 
-/* Returns the first entry for NULL, and NULL after the last entry. */
-static struct floating *next(const struct floats *floats, const struct floating *floating)
-{
-    struct queue *link = floating == NULL ? floats->all.next : floating->link.next;
-
-    return link == &floats->all ? NULL : queue_object(link, struct floating, link);
-}
-
 static unsigned get_answer_s(const struct floating *floating)
 {
     return ANSWER_S + (floating->extra_failover_ms + 999) / 1000;
@@ -373,7 +365,7 @@ static int review(struct vips *vips, enum upkeep upkeep, struct error *error)
     int rv = addresses_list(&all, error);
     const struct placed_address *found = (const void *)all.data;
 
-    for (struct floating *i = next(floats, NULL); i != NULL; i = next(floats, i)) {
+    QUEUE_FOR_EACH(struct floating, i, &floats->all, link) {
         i->is_added &= rv != ERROR_NONE;
     }
     for (size_t i = 0; rv == ERROR_NONE && i < all.size / sizeof *found; i++) {
@@ -399,7 +391,7 @@ static int review(struct vips *vips, enum upkeep upkeep, struct error *error)
 /* The kernel would answer at once, so an unverified address stays off the interface. */
 static void add_missing(struct vips *vips)
 {
-    for (struct floating *i = next(&vips->floats, NULL); i != NULL; i = next(&vips->floats, i)) {
+    QUEUE_FOR_EACH(struct floating, i, &vips->floats.all, link) {
         if (i->interface != 0 && !i->is_added &&
             !link_is_unverified(vips->link, &i->vip->address)) {
             add(i);
@@ -424,12 +416,12 @@ static void take_turn(struct floating *floating, uint64_t now_us)
 
 static bool has_any(const struct floats *floats)
 {
-    const struct floating *floating = next(floats, NULL);
-
-    while (floating != NULL && floating->interface == 0) {
-        floating = next(floats, floating);
+    QUEUE_FOR_EACH(const struct floating, i, &floats->all, link) {
+        if (i->interface != 0) {
+            return true;
+        }
     }
-    return floating != NULL;
+    return false;
 }
 
 void floats_settle(struct vips *vips)
@@ -451,7 +443,7 @@ void floats_settle(struct vips *vips)
     }
     if (is_due) {
         floats->turn_us = now_us + TURN_US;
-        for (struct floating *i = next(floats, NULL); i != NULL; i = next(floats, i)) {
+        QUEUE_FOR_EACH(struct floating, i, &floats->all, link) {
             take_turn(i, now_us);
         }
     }
@@ -466,13 +458,13 @@ void floats_part(struct vips *vips)
     if (!has_any(floats)) {
         return;
     }
-    for (struct floating *i = next(floats, NULL); i != NULL; i = next(floats, i)) {
+    QUEUE_FOR_EACH(struct floating, i, &floats->all, link) {
         i->interface = vips->is_leaving ? 0 : i->interface;
     }
     if (review(vips, UPKEEP_PARTING, &error) != ERROR_NONE) {
         warn(floats, &error);
     }
-    for (struct floating *i = next(floats, NULL); i != NULL; i = next(floats, i)) {
+    QUEUE_FOR_EACH(struct floating, i, &floats->all, link) {
         if (i->interface != 0) {
             stop_vouching(vips, &i->vip->address);
             i->interface = 0;

@@ -56,21 +56,6 @@ static struct watched_target *find_target(const struct capacity_watch *watch, co
                              struct watched_target, entry);
 }
 
-static struct watched_target *next_target(const struct capacity_watch *watch,
-                                          const struct watched_target *target)
-{
-    return hash_table_object(
-        hash_table_next(&watch->targets, target == NULL ? NULL : &target->entry),
-        struct watched_target, entry);
-}
-
-static struct watched_port *next_port(const struct capacity_watch *watch,
-                                      const struct watched_port *port)
-{
-    return hash_table_object(hash_table_next(&watch->ports, port == NULL ? NULL : &port->entry),
-                             struct watched_port, entry);
-}
-
 static void add_total(struct capacity_watch *watch, const struct ip *ip, int64_t n)
 {
     struct watched_target *target = find_target(watch, ip);
@@ -103,18 +88,14 @@ static void add_count(struct capacity_watch *watch, const struct count *count)
 /* Sets each target's total from COUNTS, and forgets the targets that COUNTS lacks. */
 static void take_totals(struct capacity_watch *watch, const struct counts *counts)
 {
-    struct watched_target *next;
-
-    for (struct watched_target *i = next_target(watch, NULL); i != NULL;
-         i = next_target(watch, i)) {
+    HASH_TABLE_FOR_EACH(struct watched_target, i, &watch->targets, entry) {
         i->is_listed = false;
         i->total = 0;
     }
     for (size_t i = 0; i < counts->n; i++) {
         add_count(watch, &counts->all[i]);
     }
-    for (struct watched_target *i = next_target(watch, NULL); i != NULL; i = next) {
-        next = next_target(watch, i);
+    HASH_TABLE_FOR_EACH_SAFE(struct watched_target, i, &watch->targets, entry) {
         i->counted_total = MIN(i->counted_total, i->total);
         if (!i->is_listed) {
             hash_table_remove(&watch->targets, &i->entry);
@@ -152,13 +133,10 @@ static void take_port(struct capacity_watch *watch, const struct port_use *use, 
 /* Updates the watched ports from COUNTS. A port without flows is kept until its warning ends. */
 static void take_ports(struct capacity_watch *watch, const struct counts *counts, uint64_t now_ms)
 {
-    struct watched_port *next;
-
     for (size_t i = 0; i < counts->n_ports; i++) {
         take_port(watch, &counts->ports[i], now_ms);
     }
-    for (struct watched_port *port = next_port(watch, NULL); port != NULL; port = next) {
-        next = next_port(watch, port);
+    HASH_TABLE_FOR_EACH_SAFE(struct watched_port, port, &watch->ports, entry) {
         if (!port->is_listed) {
             port->use.n_lasting = 0;
             capacity_add_sample(&port->capacity, &(struct capacity_sample){0}, now_ms);
@@ -202,7 +180,7 @@ static void report_ports(struct capacity_watch *watch)
     const struct ip *before = (const void *)watch->warned.data;
     struct buffer warned = {0};
 
-    for (struct watched_port *i = next_port(watch, NULL); i != NULL; i = next_port(watch, i)) {
+    HASH_TABLE_FOR_EACH(struct watched_port, i, &watch->ports, entry) {
         const struct vip *vip = i->capacity.warns ? vips_find(watch->vips, &i->use.address) : NULL;
 
         if (vip != NULL && vip->is_held && !has_address(&warned, &vip->address)) {
@@ -232,13 +210,11 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
         return;
     }
     take_totals(watch, counts);
-    for (struct watched_target *i = next_target(watch, NULL); i != NULL;
-         i = next_target(watch, i)) {
+    HASH_TABLE_FOR_EACH(struct watched_target, i, &watch->targets, entry) {
         i->n_used = 0;
     }
     take_ports(watch, counts, get_now_ms());
-    for (struct watched_target *i = next_target(watch, NULL); i != NULL;
-         i = next_target(watch, i)) {
+    HASH_TABLE_FOR_EACH(struct watched_target, i, &watch->targets, entry) {
         i->counted_total = i->total;
     }
     watch->counted_ms = counts->read_ms;
@@ -248,8 +224,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
 
 static bool needs_count(const struct capacity_watch *watch, uint64_t now_ms)
 {
-    for (struct watched_target *i = next_target(watch, NULL); i != NULL;
-         i = next_target(watch, i)) {
+    HASH_TABLE_FOR_EACH(struct watched_target, i, &watch->targets, entry) {
         if (capacity_needs_count(SOURCE_PORTS, i->n_used,
                                  get_increase(i->counted_total, i->total))) {
             return true;
@@ -271,8 +246,7 @@ static void on_sampled(void *data, const struct counts *counts, const char *fail
     }
     take_totals(watch, counts);
     watch->rate = 0;
-    for (struct watched_target *i = next_target(watch, NULL); i != NULL;
-         i = next_target(watch, i)) {
+    HASH_TABLE_FOR_EACH(struct watched_target, i, &watch->targets, entry) {
         const uint64_t n_new =
             watch->sampled_ms == 0 ? 0 : get_increase(i->sampled_total, i->total);
 
@@ -364,11 +338,8 @@ void capacity_watch_stop(struct capacity_watch *watch)
 
 void capacity_watch_free(struct capacity_watch *watch)
 {
-    struct watched_port *port;
-
     take_totals(watch, &(struct counts){0});
-    while ((port = next_port(watch, NULL)) != NULL) {
-        hash_table_remove(&watch->ports, &port->entry);
+    HASH_TABLE_FOR_EACH_SAFE(struct watched_port, port, &watch->ports, entry) {
         free(port);
     }
     hash_table_close(&watch->targets);

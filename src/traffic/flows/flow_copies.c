@@ -160,8 +160,7 @@ static void list_addresses(struct flow_copies *copies)
 
     copies->established_s = read_timeout("tcp_timeout_established", 432000);
     is_lasting_due = is_due(copies, copies->established_s, LASTING_PERIOD_MAX_MS);
-    for (const struct vip *vip = vips_next(copies->vips, NULL); vip != NULL;
-         vip = vips_next(copies->vips, vip)) {
+    HASH_TABLE_FOR_EACH(const struct vip, vip, &copies->vips->table, entry) {
         const struct service *service = get_service(vip);
         struct due due = {.address = vip->address, .has_lasting_tcp = is_lasting_due};
 

@@ -129,12 +129,6 @@ static struct task *find_task(const struct sweeper *sweeper, const struct ip *ad
                              struct task, entry);
 }
 
-static struct task *next_task(const struct sweeper *sweeper, const struct task *task)
-{
-    return hash_table_object(hash_table_next(&sweeper->tasks, task == NULL ? NULL : &task->entry),
-                             struct task, entry);
-}
-
 static void outdate(struct task *task)
 {
     if (task->item != NULL) {
@@ -158,10 +152,8 @@ static void on_timer_closed(uv_handle_t *handle)
     struct sweeper *sweeper = handle->data;
     void (*closed)(void *data) = sweeper->closed;
     void *data = sweeper->closed_data;
-    struct task *next;
 
-    for (struct task *task = next_task(sweeper, NULL); task != NULL; task = next) {
-        next = next_task(sweeper, task);
+    HASH_TABLE_FOR_EACH_SAFE(struct task, task, &sweeper->tasks, entry) {
         remove_task(sweeper, task);
     }
     hash_table_close(&sweeper->tasks);
@@ -633,10 +625,11 @@ static void finish_sweep(uv_work_t *work, int status)
 /* Copies the due tasks to ITEMS. False: out of memory, and some due tasks have no item. */
 static bool make_items(struct sweeper *sweeper)
 {
-    struct task *task = NULL;
-
     sweeper->items = calloc(sweeper->tasks.n_entries + 1, sizeof(*sweeper->items));
-    while (sweeper->items != NULL && (task = next_task(sweeper, task)) != NULL) {
+    if (sweeper->items == NULL) {
+        return false;
+    }
+    HASH_TABLE_FOR_EACH(struct task, task, &sweeper->tasks, entry) {
         struct item *item = &sweeper->items[sweeper->n_items];
         size_t n_backends;
 
@@ -656,21 +649,19 @@ static bool make_items(struct sweeper *sweeper)
         item->is_taken_over = task->is_taken_over && task->is_held;
         sweeper->n_items++;
     }
-    return sweeper->items != NULL;
+    return true;
 }
 
 /* All addresses share the affinity table, so if one with entries is due, all with entries are. */
 static void plan_affinity(struct sweeper *sweeper)
 {
-    struct task *task = NULL;
-
     sweeper->has_affinity = uv_now(sweeper->options.loop) >= sweeper->affinity_ms;
-    while ((task = next_task(sweeper, task)) != NULL) {
+    HASH_TABLE_FOR_EACH(struct task, task, &sweeper->tasks, entry) {
         sweeper->has_affinity |= task->has_entries && task->is_due && !task->is_paused;
     }
     if (sweeper->has_affinity) {
         sweeper->affinity_ms = NEVER_MS;
-        while ((task = next_task(sweeper, task)) != NULL) {
+        HASH_TABLE_FOR_EACH(struct task, task, &sweeper->tasks, entry) {
             task->is_due |= task->has_entries;
         }
     }

@@ -137,7 +137,7 @@ static bool is_confirmed(struct filter_check *check, bool is_suspect)
 
 static bool is_named_for_an_address(const struct vips *vips)
 {
-    for (const struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+    HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
         const struct finding *finding = findings_get(vip->findings, FINDING_PASSAGE);
 
         if (finding != NULL && (finding->code == CODE_RP_FILTER_DROPS_REQUESTS ||

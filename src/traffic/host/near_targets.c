@@ -252,8 +252,7 @@ static void on_timer(uv_timer_t *timer)
 
     /* Without lbstate's rules, the test packets of detours.h would reach their targets. */
     if (vips->has_committed && vips->failure[0] == '\0') {
-        for (const struct vip *vip = vips_next(vips, NULL); vip != NULL;
-             vip = vips_next(vips, vip)) {
+        HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
             visit_vip(&round, vip);
         }
     }

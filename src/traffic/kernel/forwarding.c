@@ -691,7 +691,6 @@ static void queue_work(struct forwarding *forwarding, uv_work_cb run, uv_after_w
 static void start_job(struct forwarding *forwarding)
 {
     struct ruleset_job *job = &forwarding->job;
-    struct frontend *frontend = NULL;
     size_t n = 0;
     bool rebuilds;
 
@@ -739,9 +738,10 @@ static void start_job(struct forwarding *forwarding)
     job->extras.has_barriers &= !forwarding->needs_plain_marks;
     job->extras.own_forwarding = &job->own_forwarding;
     job->extras.timeouts = &job->timeouts;
-    while (job->changes != NULL && rebuilds &&
-           (frontend = ruleset_queue_next(&forwarding->queue, frontend)) != NULL) {
-        add_change(forwarding, frontend);
+    if (job->changes != NULL && rebuilds) {
+        HASH_TABLE_FOR_EACH(struct frontend, frontend, &forwarding->queue.frontends, entry) {
+            add_change(forwarding, frontend);
+        }
     }
     while (job->changes != NULL && !queue_empty(&forwarding->queue.committed)) {
         add_change(forwarding,

@@ -18,14 +18,6 @@ struct frontend *ruleset_queue_find(const struct ruleset_queue *queue, const str
                              struct frontend, entry);
 }
 
-struct frontend *ruleset_queue_next(const struct ruleset_queue *queue,
-                                    const struct frontend *frontend)
-{
-    return hash_table_object(
-        hash_table_next(&queue->frontends, frontend == NULL ? NULL : &frontend->entry),
-        struct frontend, entry);
-}
-
 struct frontend *ruleset_queue_get(struct ruleset_queue *queue, const struct ip *address)
 {
     struct frontend *frontend = ruleset_queue_find(queue, address);
@@ -94,9 +86,7 @@ void ruleset_queue_commit(struct ruleset_queue *queue)
 
 void ruleset_queue_retry_refused(struct ruleset_queue *queue)
 {
-    struct frontend *frontend = NULL;
-
-    while ((frontend = ruleset_queue_next(queue, frontend)) != NULL) {
+    HASH_TABLE_FOR_EACH(struct frontend, frontend, &queue->frontends, entry) {
         if (frontend->is_refused) {
             enqueue(&queue->committed, &frontend->committed_link);
         }
@@ -111,11 +101,7 @@ void ruleset_queue_init(struct ruleset_queue *queue)
 
 void ruleset_queue_close(struct ruleset_queue *queue)
 {
-    struct frontend *next;
-
-    for (struct frontend *frontend = ruleset_queue_next(queue, NULL); frontend != NULL;
-         frontend = next) {
-        next = ruleset_queue_next(queue, frontend);
+    HASH_TABLE_FOR_EACH_SAFE(struct frontend, frontend, &queue->frontends, entry) {
         ruleset_queue_remove(queue, frontend);
     }
     hash_table_close(&queue->frontends);

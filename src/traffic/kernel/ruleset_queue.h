@@ -39,10 +39,6 @@ void ruleset_queue_close(struct ruleset_queue *queue);
 struct frontend *ruleset_queue_find(const struct ruleset_queue *queue, const struct ip *address);
 struct frontend *ruleset_queue_get(struct ruleset_queue *queue, const struct ip *address);
 
-/* Returns the frontend after FRONTEND, or the first for NULL. NULL: there are no more. */
-struct frontend *ruleset_queue_next(const struct ruleset_queue *queue,
-                                    const struct frontend *frontend);
-
 /* Frees FRONTEND. */
 void ruleset_queue_remove(struct ruleset_queue *queue, struct frontend *frontend);
 

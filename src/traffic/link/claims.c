@@ -489,9 +489,7 @@ static void begin_round(struct claims *claims, uint64_t now_us)
     claims->wants_round = false;
     claims->next_round_us = now_us + later(ROUND_GAP_US, claims->n_claims * ROUND_GAP_PER_CLAIM_US);
     for (size_t step = 0; step < CLAIM_STEPS; step++) {
-        for (struct queue *i = claims->steps[step].next; i != &claims->steps[step]; i = i->next) {
-            struct claim *claim = queue_object(i, struct claim, link);
-
+        QUEUE_FOR_EACH(struct claim, claim, &claims->steps[step], link) {
             if (!is_backed(claims, claim, now_us) && queue_empty(&claim->in_round)) {
                 queue_push(&claims->round, &claim->in_round);
             }

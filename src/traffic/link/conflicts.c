@@ -39,12 +39,6 @@ static struct acd *find(const struct conflicts *conflicts, const struct ip *addr
                              struct acd, entry);
 }
 
-static struct acd *next(const struct conflicts *conflicts, const struct acd *acd)
-{
-    return hash_table_object(hash_table_next(&conflicts->acds, acd == NULL ? NULL : &acd->entry),
-                             struct acd, entry);
-}
-
 /* NULL: no address is due for STEP. */
 static struct acd *first_due(const struct conflicts *conflicts, size_t step, uint64_t now_us)
 {
@@ -72,10 +66,7 @@ void conflicts_init(struct conflicts *conflicts)
 
 void conflicts_close(struct conflicts *conflicts)
 {
-    struct acd *following;
-
-    for (struct acd *acd = next(conflicts, NULL); acd != NULL; acd = following) {
-        following = next(conflicts, acd);
+    HASH_TABLE_FOR_EACH_SAFE(struct acd, acd, &conflicts->acds, entry) {
         free(acd);
     }
     hash_table_close(&conflicts->acds);
@@ -132,7 +123,7 @@ const struct acd *conflicts_find(const struct conflicts *conflicts, const struct
 void conflicts_locate(struct conflicts *conflicts, const struct interfaces *interfaces,
                       uint64_t now_us)
 {
-    for (struct acd *acd = next(conflicts, NULL); acd != NULL; acd = next(conflicts, acd)) {
+    HASH_TABLE_FOR_EACH(struct acd, acd, &conflicts->acds, entry) {
         locate(conflicts, acd, interfaces, now_us);
     }
 }
@@ -483,8 +474,10 @@ void conflicts_watch_arp_backends(struct conflicts *conflicts, const struct inte
     uint64_t gone =
         arp_backends_turn(&conflicts->arp_backends, interfaces, &conflicts->outlet, now_us);
 
-    for (struct acd *acd = gone == 0 ? NULL : next(conflicts, NULL); acd != NULL;
-         acd = next(conflicts, acd)) {
+    if (gone == 0) {
+        return;
+    }
+    HASH_TABLE_FOR_EACH(struct acd, acd, &conflicts->acds, entry) {
         if ((acd->arp_backends & gone) != 0) {
             acd->arp_backends &= ~gone;
             hurry(conflicts, acd);

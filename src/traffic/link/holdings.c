@@ -19,12 +19,6 @@ static struct held *find(const struct holdings *holdings, const struct ip *addre
                              struct held, entry);
 }
 
-static struct held *next(const struct holdings *holdings, const struct held *held)
-{
-    return hash_table_object(hash_table_next(&holdings->held, held == NULL ? NULL : &held->entry),
-                             struct held, entry);
-}
-
 static struct claims *claims_of(struct holdings *holdings, const struct held *held)
 {
     return &holdings->claims[held->place.address.family == 6];
@@ -103,10 +97,7 @@ void holdings_init(struct holdings *holdings)
 
 void holdings_close(struct holdings *holdings)
 {
-    struct held *following;
-
-    for (struct held *held = next(holdings, NULL); held != NULL; held = following) {
-        following = next(holdings, held);
+    HASH_TABLE_FOR_EACH_SAFE(struct held, held, &holdings->held, entry) {
         free(held);
     }
     hash_table_close(&holdings->held);
@@ -187,7 +178,7 @@ bool holdings_is_unverified(const struct holdings *holdings, const struct ip *ad
 void holdings_locate(struct holdings *holdings, const struct interfaces *interfaces,
                      uint64_t now_us)
 {
-    for (struct held *held = next(holdings, NULL); held != NULL; held = next(holdings, held)) {
+    HASH_TABLE_FOR_EACH(struct held, held, &holdings->held, entry) {
         locate(holdings, held, interfaces, now_us);
     }
 }

@@ -32,8 +32,8 @@ void lookups_add(struct queue *lookups, struct lookup *lookup, const struct inte
 
 void lookups_locate(struct queue *lookups, const struct interfaces *interfaces)
 {
-    for (struct queue *i = lookups->next; i != lookups; i = i->next) {
-        locate(queue_object(i, struct lookup, link), interfaces);
+    QUEUE_FOR_EACH(struct lookup, i, lookups, link) {
+        locate(i, interfaces);
     }
 }
 
@@ -54,9 +54,7 @@ static void note_mac(struct lookup *lookup, const struct mac *mac)
 
 void lookups_hear(struct queue *lookups, const struct received_frame *received)
 {
-    for (struct queue *i = lookups->next; i != lookups; i = i->next) {
-        struct lookup *lookup = queue_object(i, struct lookup, link);
-
+    QUEUE_FOR_EACH(struct lookup, lookup, lookups, link) {
         if (received->frame.kind == FRAME_CLAIM && !received->frame.is_by_proxy &&
             !received->frame.is_private && !mac_equal(&received->frame.sender, &lookup->proxy) &&
             place_has_frame(&lookup->place, received)) {

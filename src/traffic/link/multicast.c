@@ -25,12 +25,8 @@ struct membership {
 
 void multicast_close(struct multicast *multicast)
 {
-    struct hash_entry *next;
-
-    for (struct hash_entry *at = hash_table_next(&multicast->memberships, NULL); at != NULL;
-         at = next) {
-        next = hash_table_next(&multicast->memberships, at);
-        free(hash_table_object(at, struct membership, entry));
+    HASH_TABLE_FOR_EACH_SAFE(struct membership, each, &multicast->memberships, entry) {
+        free(each);
     }
     hash_table_close(&multicast->memberships);
     while (multicast->sockets != NULL) {

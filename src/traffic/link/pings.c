@@ -59,14 +59,6 @@ struct pinged {
     unsigned n_unproven; /* Answered quick pings since the kernel last answered reliably. */
 };
 
-/* Returns the first entry for NULL, and NULL after the last entry. */
-static struct pinged *next(const struct pings *pings, const struct pinged *pinged)
-{
-    struct queue *link = pinged == NULL ? pings->all.next : pinged->link.next;
-
-    return link == &pings->all ? NULL : queue_object(link, struct pinged, link);
-}
-
 void pings_init(struct pings *pings)
 {
     queue_init(&pings->all);
@@ -74,11 +66,8 @@ void pings_init(struct pings *pings)
 
 void pings_close(struct pings *pings)
 {
-    struct queue *following;
-
-    for (struct queue *i = pings->all.next; i != &pings->all; i = following) {
-        following = i->next;
-        free(queue_object(i, struct pinged, link));
+    QUEUE_FOR_EACH_SAFE(struct pinged, i, &pings->all, link) {
+        free(i);
     }
     queue_init(&pings->all);
 }
@@ -176,7 +165,7 @@ uint64_t pings_get_heard_us(const struct pings *pings, uint64_t member_id)
 {
     uint64_t heard_us = 0;
 
-    for (const struct pinged *i = next(pings, NULL); i != NULL; i = next(pings, i)) {
+    QUEUE_FOR_EACH(const struct pinged, i, &pings->all, link) {
         if (i->member_id == member_id) {
             heard_us = MAX(heard_us, i->heard_us);
         }
@@ -186,7 +175,7 @@ uint64_t pings_get_heard_us(const struct pings *pings, uint64_t member_id)
 
 void pings_locate(struct pings *pings, const struct interfaces *interfaces)
 {
-    for (struct pinged *i = next(pings, NULL); i != NULL; i = next(pings, i)) {
+    QUEUE_FOR_EACH(struct pinged, i, &pings->all, link) {
         if (place_locate(&i->place, interfaces)) {
             restart(i);
         }
@@ -241,7 +230,7 @@ void pings_hear(struct pings *pings, const struct received_frame *received, uint
 {
     const struct frame *frame = &received->frame;
 
-    for (struct pinged *i = next(pings, NULL); i != NULL; i = next(pings, i)) {
+    QUEUE_FOR_EACH(struct pinged, i, &pings->all, link) {
         if (frame->is_private && frame->speaker.history == pings->own->history &&
             frame->speaker.member_id == i->member_id &&
             place_is_on(&i->place, received->interface)) {
@@ -349,7 +338,7 @@ bool pings_tick(struct pings *pings, bool is_turn, const bool has_heard_all[N_FR
 {
     bool has_quick = false;
 
-    for (struct pinged *i = next(pings, NULL); i != NULL; i = next(pings, i)) {
+    QUEUE_FOR_EACH(struct pinged, i, &pings->all, link) {
         bool asks_kernel;
         bool is_quick;
 

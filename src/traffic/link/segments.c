@@ -67,15 +67,6 @@ struct segment {
     struct neighbours neighbours;
 };
 
-/* Returns the first segment for NULL, and NULL after the last segment. */
-static struct segment *next(const struct segments *segments, const struct segment *segment)
-{
-    struct queue *link = segment == NULL ? segments->all.next : segment->link.next;
-
-    assert(link != NULL);
-    return link == &segments->all ? NULL : queue_object(link, struct segment, link);
-}
-
 void segments_init(struct segments *segments)
 {
     queue_init(&segments->all);
@@ -83,18 +74,15 @@ void segments_init(struct segments *segments)
 
 void segments_close(struct segments *segments)
 {
-    struct queue *following;
-
-    for (struct queue *i = segments->all.next; i != &segments->all; i = following) {
-        following = i->next;
-        free(queue_object(i, struct segment, link));
+    QUEUE_FOR_EACH_SAFE(struct segment, i, &segments->all, link) {
+        free(i);
     }
     queue_init(&segments->all);
 }
 
 static struct segment *find(const struct segments *segments, int index)
 {
-    for (struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
+    QUEUE_FOR_EACH(struct segment, i, &segments->all, link) {
         if (i->index == index) {
             return i;
         }
@@ -121,7 +109,7 @@ static struct segment *find_or_add(struct segments *segments, const struct inter
 
 void segments_clear_routes(struct segments *segments)
 {
-    for (struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
+    QUEUE_FOR_EACH(struct segment, i, &segments->all, link) {
         i->has_route = i->has_address = false;
     }
 }
@@ -195,10 +183,7 @@ static const char *name_of(const struct segment *segment)
 
 void segments_locate(struct segments *segments, const struct interfaces *interfaces)
 {
-    struct segment *following;
-
-    for (struct segment *i = next(segments, NULL); i != NULL; i = following) {
-        following = next(segments, i);
+    QUEUE_FOR_EACH_SAFE(struct segment, i, &segments->all, link) {
         i->interface = interfaces_get(interfaces, i->index);
         if (i->interface == NULL) {
             queue_remove(&i->link);
@@ -440,7 +425,7 @@ struct link_survey segments_survey(const struct segments *segments, uint64_t his
 {
     struct link_survey survey = {0};
 
-    for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
+    QUEUE_FOR_EACH(const struct segment, i, &segments->all, link) {
         survey.n_isolated += i->back_name[0] != '\0' && segments_is_isolated(segments, i->index);
         /* On a link without hellos, what is known of the daemons may be outdated. */
         for (size_t k = 0; k < i->n_daemons && needs_hellos(i); k++) {
@@ -469,7 +454,7 @@ bool segments_is_isolated(const struct segments *segments, int interface)
 void segments_judge(struct segments *segments, const char *name, enum split_status verdict,
                     const struct ip *hint)
 {
-    for (struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
+    QUEUE_FOR_EACH(struct segment, i, &segments->all, link) {
         if (is_watched(i) && strcmp(name_of(i), name) == 0) {
             i->verdict = verdict;
             i->verdict_life = VERDICT_LIFE;
@@ -488,7 +473,7 @@ static struct frame make_hello(const struct segment *segment)
 
 void segments_broadcast_hello(const struct segments *segments, const struct outlet *outlet)
 {
-    for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
+    QUEUE_FOR_EACH(const struct segment, i, &segments->all, link) {
         const struct frame hello = make_hello(i);
 
         outlet->send(outlet->data, i->interface, &hello, false);
@@ -562,7 +547,7 @@ bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_S
     struct segment *asker = NULL;
     bool has_changed = false;
 
-    for (struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
+    QUEUE_FOR_EACH(struct segment, i, &segments->all, link) {
         enum segment_fault former = i->fault;
         bool sends_hellos = needs_hellos(i);
 
@@ -597,7 +582,7 @@ bool segments_take_reunion(struct segments *segments)
 {
     bool has_any = false;
 
-    for (struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
+    QUEUE_FOR_EACH(struct segment, i, &segments->all, link) {
         has_any |= i->has_answer_after_loss;
         i->has_answer_after_loss = false;
     }
@@ -620,7 +605,7 @@ bool segments_are_silent(const struct segments *segments, int interface)
 
 bool segments_are_asking(const struct segments *segments, int interface)
 {
-    for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
+    QUEUE_FOR_EACH(const struct segment, i, &segments->all, link) {
         if ((i->neighbours.result != NEIGHBOURS_SILENT || i->index == interface) &&
             neighbours_need_pace(&i->neighbours)) {
             return true;
@@ -665,7 +650,7 @@ void segments_write(const struct segments *segments, struct json_writer *w)
     size_t n = 0;
 
     json_write_array_begin(w);
-    for (const struct segment *i = next(segments, NULL); i != NULL; i = next(segments, i)) {
+    QUEUE_FOR_EACH(const struct segment, i, &segments->all, link) {
         if (is_watched(i) && n++ < LEASE_LINKS_MAX) {
             write_segment(i, segments->extra_failover_ms, w);
         }

@@ -42,14 +42,6 @@ void notifier_init(struct notifier *notifier, struct notifier_options options)
     queue_init(&notifier->lost);
 }
 
-/* Iterates over the addresses: NULL gives the first, and the last gives NULL. */
-static struct notice *next(const struct notifier *notifier, const struct notice *notice)
-{
-    return hash_table_object(
-        hash_table_next(&notifier->addresses, notice == NULL ? NULL : &notice->entry),
-        struct notice, entry);
-}
-
 /* Queues NOTICE if the program must be told. Frees it once the program knows of its loss. */
 static void file(struct notifier *notifier, struct notice *notice)
 {
@@ -131,7 +123,7 @@ static void tell_all(struct notifier *notifier, const char *event)
 {
     struct buffer addresses = {0};
 
-    for (struct notice *i = next(notifier, NULL); i != NULL; i = next(notifier, i)) {
+    HASH_TABLE_FOR_EACH(struct notice, i, &notifier->addresses, entry) {
         if (!notifier->has_begun) {
             i->is_told = true;
             queue_remove(&i->link);
@@ -228,14 +220,11 @@ static void tell_stop(struct notifier *notifier)
 
 void notifier_close(struct notifier *notifier)
 {
-    struct notice *following;
-
     notifier->options.on_result = NULL;
     if (notifier->options.path != NULL) {
         tell_stop(notifier);
     }
-    for (struct notice *i = next(notifier, NULL); i != NULL; i = following) {
-        following = next(notifier, i);
+    HASH_TABLE_FOR_EACH_SAFE(struct notice, i, &notifier->addresses, entry) {
         hash_table_remove(&notifier->addresses, &i->entry);
         free(i);
     }

@@ -414,9 +414,7 @@ int rpcs_open(struct rpcs *rpcs, uv_loop_t *loop, const char *socket,
 
 static void free_all(struct queue *queue)
 {
-    for (struct queue *i = queue->next, *next = i->next; i != queue; i = next, next = i->next) {
-        struct rpc *rpc = queue_object(i, struct rpc, link);
-
+    QUEUE_FOR_EACH_SAFE(struct rpc, rpc, queue, link) {
         if (rpc->ondemand_check != NULL) {
             ondemand_check_cancel(rpc->ondemand_check);
         }

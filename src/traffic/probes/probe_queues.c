@@ -160,17 +160,14 @@ struct queue *probe_queues_pop(struct probe_queues *queues, uint64_t now_ms, boo
 {
     bool is_paced = false;
 
-    for (struct queue *at = queues->busy.next, *next = at->next; at != &queues->busy;
-         at = next, next = at->next) {
-        struct line *line = queue_object(at, struct line, in_busy);
-
+    QUEUE_FOR_EACH_SAFE(struct line, line, &queues->busy, in_busy) {
         if (queue_empty(&line->waiting)) {
-            queue_remove(at);
+            queue_remove(&line->in_busy);
         } else if (line->quota->paced_us >= now_ms * 1000 + LEAD_US) {
             is_paced = true;
         } else if (has_room(queues, line)) {
-            queue_remove(at);
-            queue_push(&queues->busy, at);
+            queue_remove(&line->in_busy);
+            queue_push(&queues->busy, &line->in_busy);
             *ret_is_paced = false;
             return queue_pop(&line->waiting);
         }
@@ -228,9 +225,7 @@ bool probe_queues_vacate(struct probe_queues *queues, uint64_t tenant, enum queu
 void probe_queues_find_behind(const struct probe_queues *queues, uint64_t now_ms,
                               struct usage_counts *out)
 {
-    for (struct queue *at = queues->busy.next; at != &queues->busy; at = at->next) {
-        const struct line *line = queue_object(at, struct line, in_busy);
-
+    QUEUE_FOR_EACH(const struct line, line, &queues->busy, in_busy) {
         if (line->quota->tenant != 0 && !queue_empty(&line->waiting) &&
             now_ms - line->busy_since_ms >= PROBE_QUEUES_BEHIND_MS) {
             usage_counts_add(out, line->quota->tenant, 1);

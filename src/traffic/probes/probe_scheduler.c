@@ -101,9 +101,8 @@ static enum probe_responsiveness get_responsiveness(const struct probe *probe)
 static void tell_subscribers(struct probe *probe)
 {
     queue_remove(&probe->news_link);
-    for (struct queue *at = probe->subscribers.next; at != &probe->subscribers; at = at->next) {
-        probe_state_tell(&probe->state, probe->subject.key.settings,
-                         queue_object(at, struct probe_subscriber, link));
+    QUEUE_FOR_EACH(struct probe_subscriber, each, &probe->subscribers, link) {
+        probe_state_tell(&probe->state, probe->subject.key.settings, each);
     }
     probe->state.has_new_reason = false;
 }
@@ -161,9 +160,7 @@ static void tell_probe_group(const struct probe *probe, const struct probe_resul
     struct probe_group_members *members = probe->in_probe_group->members;
     uint32_t interval_ms = own_interval_ms(probe);
 
-    for (struct queue *at = members->probes.next; at != &members->probes; at = at->next) {
-        struct probe *other = queue_object(at, struct probe, in_probe_group[0].link);
-
+    QUEUE_FOR_EACH(struct probe, other, &members->probes, in_probe_group[0].link) {
         if (other->state.count.status !=
             (effect == PROBE_GROUP_FAILS ? CHECK_ONLINE : CHECK_OFFLINE)) {
             continue;

@@ -36,9 +36,8 @@ void prober_find_behind(const struct prober *prober, struct usage_counts *out)
 
 void prober_hurry(struct prober *prober)
 {
-    for (struct hash_entry *entry = hash_table_next(&prober->probes, NULL); entry != NULL;
-         entry = hash_table_next(&prober->probes, entry)) {
-        probe_hurry(hash_table_object(entry, struct probe, entry));
+    HASH_TABLE_FOR_EACH(struct probe, probe, &prober->probes, entry) {
+        probe_hurry(probe);
     }
 }
 

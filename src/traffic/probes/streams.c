@@ -269,9 +269,7 @@ static void hear_stray(struct streams *streams, const struct tcp_segment *segmen
 {
     struct queue *all = queue_of_port(streams, segment->to.port);
 
-    for (struct queue *i = all->next; i != all; i = i->next) {
-        struct stream *stream = queue_object(i, struct stream, in_port);
-
+    QUEUE_FOR_EACH(struct stream, stream, all, in_port) {
         if (!has_same_ends(stream, segment)) {
             continue;
         }

@@ -363,13 +363,11 @@ static const struct ip *get_address(const struct router_test *test, size_t i)
 /* Unless FORGETS_ALL, an address with a finding is kept until note() has cleared the finding. */
 static void forget_addresses(struct router_test *test, bool forgets_all)
 {
-    for (struct hash_entry *i = hash_table_next(&test->ways, NULL), *next; i != NULL; i = next) {
-        struct tried_address *tried = hash_table_object(i, struct tried_address, entry);
+    HASH_TABLE_FOR_EACH_SAFE(struct tried_address, tried, &test->ways, entry) {
         const struct vip *vip = forgets_all ? NULL : vips_find(test->vips, &tried->address);
 
-        next = hash_table_next(&test->ways, i);
         if (vip == NULL || (tried->way.state != ROUTER_FAILS && !has_self_test(vip))) {
-            hash_table_remove(&test->ways, i);
+            hash_table_remove(&test->ways, &tried->entry);
             free(tried);
         } else if (!vip_is_answered(vip)) {
             tried->has_passed_as_holder = false;
@@ -381,8 +379,7 @@ static void begin_round(struct router_test *test)
 {
     forget_addresses(test, false);
     buffer_reset(&test->addresses);
-    for (const struct vip *vip = vips_next(test->vips, NULL); vip != NULL;
-         vip = vips_next(test->vips, vip)) {
+    HASH_TABLE_FOR_EACH(const struct vip, vip, &test->vips->table, entry) {
         buffer_append(&test->addresses, &vip->address, sizeof vip->address);
     }
     xalloc_check_buffer(&test->addresses);

@@ -197,13 +197,6 @@ static bool has_listen_source(const struct subject *subject)
     return service != NULL && !service->is_direct && service->source == SOURCE_LISTEN;
 }
 
-static struct port_test *next_port(const struct self_test *test, const struct port_test *port)
-{
-    struct queue *link = port == NULL ? test->ports.next : port->link.next;
-
-    return link == &test->ports ? NULL : queue_object(link, struct port_test, link);
-}
-
 static bool is_excused(const struct fault *fault)
 {
     return fault->excuse != EXCUSE_NONE;
@@ -217,8 +210,7 @@ static const struct fault *find_worst(const struct self_test *test, const struct
     const char *worst_port = "";
 
     /* Ties go by the port's name, so that reordering the list can't change the finding. */
-    for (struct port_test *port = next_port(test, NULL); port != NULL;
-         port = next_port(test, port)) {
+    QUEUE_FOR_EACH(struct port_test, port, &test->ports, link) {
         if (port->fault.is_set && ip_compare(&port->address, address) == 0 &&
             (worst == NULL || (is_excused(worst) != is_excused(&port->fault)
                                    ? is_excused(worst)
@@ -408,8 +400,7 @@ static bool make_room(struct self_test *test)
     if (test->n_failing_ports < FAILING_PORTS_MAX) {
         return true;
     }
-    for (struct port_test *port = next_port(test, NULL); port != NULL;
-         port = next_port(test, port)) {
+    QUEUE_FOR_EACH(struct port_test, port, &test->ports, link) {
         if (port->fault.is_set && is_excused(&port->fault)) {
             end_port(port);
             return true;
@@ -486,11 +477,10 @@ static int begin_series(struct port_test *port, const struct subject *subject,
 
 static void follow_failing_ports(struct self_test *test, uint64_t now_us)
 {
-    for (struct port_test *port = next_port(test, NULL), *next; port != NULL; port = next) {
+    QUEUE_FOR_EACH_SAFE(struct port_test, port, &test->ports, link) {
         struct subject subject;
         const struct trial_port *planned;
 
-        next = next_port(test, port);
         if (port->failure_level == FAILURE_LEVEL_NONE) {
             continue;
         }
@@ -506,8 +496,7 @@ static void follow_failing_ports(struct self_test *test, uint64_t now_us)
 static bool is_under_test(const struct self_test *test, const struct ip *address,
                           const struct trial_port *planned)
 {
-    for (struct port_test *port = next_port(test, NULL); port != NULL;
-         port = next_port(test, port)) {
+    QUEUE_FOR_EACH(struct port_test, port, &test->ports, link) {
         if (port->number == planned->number && port->protocol == planned->protocol &&
             ip_compare(&port->address, address) == 0) {
             return true;
@@ -557,8 +546,7 @@ static void begin_round(struct self_test *test, uint64_t now_us)
     size_t n_listen_sources = 0;
 
     buffer_reset(&test->addresses);
-    for (const struct vip *vip = vips_next(test->vips, NULL); vip != NULL;
-         vip = vips_next(test->vips, vip)) {
+    HASH_TABLE_FOR_EACH(const struct vip, vip, &test->vips->table, entry) {
         struct subject subject;
 
         if (is_tester(vip) && find_subject(test, &vip->address, &subject)) {
@@ -730,8 +718,7 @@ void self_test_close(struct self_test *test)
         return;
     }
     end_link_fault(test);
-    for (struct port_test *port = next_port(test, NULL), *next; port != NULL; port = next) {
-        next = next_port(test, port);
+    QUEUE_FOR_EACH_SAFE(struct port_test, port, &test->ports, link) {
         end_port(port);
     }
     assert(test->n_failing_ports == 0);

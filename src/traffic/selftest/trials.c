@@ -69,8 +69,7 @@ static void end(struct trial *trial)
  * counts as TRIAL_WRONG_SOURCE only if no trial expects it, and nothing better follows. */
 static void take_packet(struct trials *trials, const struct ip_packet *packet)
 {
-    for (struct queue *i = trials->open.next; i != &trials->open; i = i->next) {
-        struct trial *trial = queue_object(i, struct trial, link);
+    QUEUE_FOR_EACH(struct trial, trial, &trials->open, link) {
         struct trial_result result = trial_packet_judge(&trial->ends, packet);
 
         if (result.outcome == TRIAL_RETURNED && trial->is_passed_on) {
@@ -83,8 +82,7 @@ static void take_packet(struct trials *trials, const struct ip_packet *packet)
             return;
         }
     }
-    for (struct queue *i = trials->open.next; i != &trials->open; i = i->next) {
-        struct trial *trial = queue_object(i, struct trial, link);
+    QUEUE_FOR_EACH(struct trial, trial, &trials->open, link) {
         struct trial_result result = trial_packet_judge(&trial->ends, packet);
 
         if (result.outcome == TRIAL_WRONG_SOURCE && !trial->is_decided) {
@@ -128,14 +126,11 @@ static void on_tick(uv_timer_t *timer)
 
     queue_init(&ended);
     read_packets(trials);
-    for (struct queue *i = trials->open.next, *next = i->next; i != &trials->open;
-         i = next, next = i->next) {
-        struct trial *trial = queue_object(i, struct trial, link);
-
+    QUEUE_FOR_EACH_SAFE(struct trial, trial, &trials->open, link) {
         trial->waited_ms += TICK_MS;
         if (trial->is_decided || trial->waited_ms >= TRIAL_LIMIT_MS) {
-            queue_remove(i);
-            queue_push(&ended, i);
+            queue_remove(&trial->link);
+            queue_push(&ended, &trial->link);
         } else if (trial->waited_ms % REPEAT_MS == 0) {
             send_request(trial);
         }
@@ -187,8 +182,8 @@ static uint32_t choose_port(const struct trials *trials, const struct trial_opti
     bool is_shared[TRIAL_PORTS] = {false};
     uint32_t shared = 0;
 
-    for (const struct queue *i = trials->open.next; i != &trials->open; i = i->next) {
-        const struct trial_ends *ends = &queue_object(i, struct trial, link)->ends;
+    QUEUE_FOR_EACH(const struct trial, i, &trials->open, link) {
+        const struct trial_ends *ends = &i->ends;
         uint32_t index = ends->from.port - TRIAL_PORT_FIRST;
 
         if (ends->protocol == options->protocol) {

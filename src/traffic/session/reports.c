@@ -134,13 +134,17 @@ void reports_write_health(const struct vips *vips, struct queue *due, struct que
 
 void reports_write_unstored(const struct vips *vips, struct json_writer *w)
 {
-    const struct vip *vip = vips_next(vips, NULL);
+    bool is_complete = true;
 
     json_write_key(w, "reports");
     json_write_array_begin(w);
-    for (; vip != NULL && w->buffer->size < REPORTS_UNSTORED_SIZE; vip = vips_next(vips, vip)) {
+    HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
         const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
 
+        if (w->buffer->size >= REPORTS_UNSTORED_SIZE) {
+            is_complete = false;
+            break;
+        }
         if (record == NULL || vip->health == NULL || vip->health->prober == NULL ||
             vip->health->version != record->version ||
             !health_report_differs(vip->health, vip->plan, record)) {
@@ -154,5 +158,5 @@ void reports_write_unstored(const struct vips *vips, struct json_writer *w)
         json_write_object_end(w);
     }
     json_write_array_end(w);
-    json_write_bool_member(w, "complete", vip == NULL);
+    json_write_bool_member(w, "complete", is_complete);
 }

@@ -203,7 +203,7 @@ bool session_lacks_leader(const struct session *session)
 /* True: an address is still assigned to this node. A stranded one doesn't count: nobody takes it. */
 static bool awaits_moves(struct vips *vips)
 {
-    for (const struct vip *vip = vips_next(vips, NULL); vip != NULL; vip = vips_next(vips, vip)) {
+    HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
         if (vip->is_assigned) {
             const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
 

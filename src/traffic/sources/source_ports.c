@@ -14,11 +14,6 @@ struct counted_port {
     struct port_use use;
 };
 
-static struct counted_port *get_port(struct hash_entry *entry)
-{
-    return hash_table_object(entry, struct counted_port, entry);
-}
-
 void source_ports_add(struct source_ports *ports, const struct flow *flow)
 {
     const struct port_use first = {.key = {flow->source, flow->target, flow->protocol},
@@ -30,7 +25,8 @@ void source_ports_add(struct source_ports *ports, const struct flow *flow)
         (flow->protocol != IPPROTO_TCP && flow->protocol != IPPROTO_UDP)) {
         return;
     }
-    port = get_port(hash_table_find(&ports->ports, &first, KEY_WITH_PORT_SIZE));
+    port = hash_table_object(hash_table_find(&ports->ports, &first, KEY_WITH_PORT_SIZE),
+                             struct counted_port, entry);
     if (port == NULL) {
         port = malloc(sizeof *port);
         if (port == NULL) {
@@ -81,13 +77,10 @@ static size_t keep_fullest(struct port_use *uses, size_t n)
 
 bool source_ports_finish(struct source_ports *ports, struct buffer *out)
 {
-    struct counted_port *next;
     bool is_complete;
 
     assert(out->size == 0);
-    for (struct counted_port *port = get_port(hash_table_next(&ports->ports, NULL)); port != NULL;
-         port = next) {
-        next = get_port(hash_table_next(&ports->ports, &port->entry));
+    HASH_TABLE_FOR_EACH_SAFE(struct counted_port, port, &ports->ports, entry) {
         buffer_append(out, &port->use, sizeof port->use);
         hash_table_remove(&ports->ports, &port->entry);
         free(port);

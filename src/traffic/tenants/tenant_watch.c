@@ -99,8 +99,7 @@ static uint64_t find_largest(const struct tenant_watch *watch, size_t n_flows)
     uint64_t largest = 0;
 
     count_tenants(watch, &counts);
-    for (const struct usage_counts_item *i = usage_counts_next(&counts, NULL); i != NULL;
-         i = usage_counts_next(&counts, i)) {
+    HASH_TABLE_FOR_EACH(const struct usage_counts_item, i, &counts.table, entry) {
         if (i->n > n_flows) {
             n_flows = i->n;
             largest = i->key;
@@ -199,8 +198,7 @@ static void finish_count(uv_work_t *work, int status)
 
 static void list_addresses(struct tenant_watch *watch)
 {
-    for (const struct vip *vip = vips_next(watch->vips, NULL); vip != NULL;
-         vip = vips_next(watch->vips, vip)) {
+    HASH_TABLE_FOR_EACH(const struct vip, vip, &watch->vips->table, entry) {
         const uint64_t tenant = vip->health == NULL ? 0 : vip->health->service->tenant;
 
         if (tenant != 0) {

@@ -20,16 +20,16 @@ void tenants_set(struct tenants *tenants, enum tenant_bound bound, struct usage_
     struct usage_counts *before = &tenants->at[bound];
     bool has_changed = before->table.n_entries != at->table.n_entries;
 
-    for (const struct usage_counts_item *i = usage_counts_next(at, NULL); i != NULL;
-         i = usage_counts_next(at, i)) {
+    HASH_TABLE_FOR_EACH(const struct usage_counts_item, i, &at->table, entry) {
         has_changed |= !has(before, i->key);
     }
-    for (struct vip *vip = has_changed ? vips_next(vips, NULL) : NULL; vip != NULL;
-         vip = vips_next(vips, vip)) {
-        const uint64_t tenant = vip->health == NULL ? 0 : vip->health->service->tenant;
+    if (has_changed) {
+        HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
+            const uint64_t tenant = vip->health == NULL ? 0 : vip->health->service->tenant;
 
-        if (has(before, tenant) != has(at, tenant)) {
-            vips_mark(vip);
+            if (has(before, tenant) != has(at, tenant)) {
+                vips_mark(vip);
+            }
         }
     }
     usage_counts_close(before);
@@ -43,8 +43,7 @@ void tenants_judge(struct tenants *tenants, enum tenant_bound bound,
     const size_t most = usage_counts_bound(size, n_used);
     struct usage_counts at = {0};
 
-    for (const struct usage_counts_item *i = usage_counts_next(counts, NULL); i != NULL;
-         i = usage_counts_next(counts, i)) {
+    HASH_TABLE_FOR_EACH(const struct usage_counts_item, i, &counts->table, entry) {
         if (i->n > (has(&tenants->at[bound], i->key) ? most - most / 8 : most)) {
             usage_counts_add(&at, i->key, 1);
         }

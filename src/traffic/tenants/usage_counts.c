@@ -6,24 +6,16 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-static struct usage_counts_item *count_of(struct hash_entry *entry)
-{
-    return hash_table_object(entry, struct usage_counts_item, entry);
-}
-
 static struct usage_counts_item *find(const struct usage_counts *usage_counts, uint64_t key)
 {
-    return count_of(hash_table_find(&usage_counts->table, &key, sizeof key));
+    return hash_table_object(hash_table_find(&usage_counts->table, &key, sizeof key),
+                             struct usage_counts_item, entry);
 }
 
 void usage_counts_close(struct usage_counts *usage_counts)
 {
-    struct hash_entry *next;
-
-    for (struct hash_entry *at = hash_table_next(&usage_counts->table, NULL); at != NULL;
-         at = next) {
-        next = hash_table_next(&usage_counts->table, at);
-        free(count_of(at));
+    HASH_TABLE_FOR_EACH_SAFE(struct usage_counts_item, item, &usage_counts->table, entry) {
+        free(item);
     }
     hash_table_close(&usage_counts->table);
 }
@@ -57,12 +49,6 @@ size_t usage_counts_get(const struct usage_counts *usage_counts, uint64_t key)
     const struct usage_counts_item *count = find(usage_counts, key);
 
     return count == NULL ? 0 : count->n;
-}
-
-const struct usage_counts_item *usage_counts_next(const struct usage_counts *usage_counts,
-                                                  const struct usage_counts_item *count)
-{
-    return count_of(hash_table_next(&usage_counts->table, count == NULL ? NULL : &count->entry));
 }
 
 size_t usage_counts_bound(size_t size, size_t n_used)

@@ -16,12 +16,12 @@ struct usage_counts_item {
     uint64_t key;
     size_t n; /* At least 1. */
 
-    struct hash_entry entry; /* Private. */
+    struct hash_entry entry;
 };
 
 /* A map from a key, such as a tenant's number, to a count. A zeroed struct is empty. */
 struct usage_counts {
-    struct hash_table table; /* Read-only: N_ENTRIES is the number of keys. */
+    struct hash_table table; /* Read-only: a struct usage_counts_item for each key. */
 };
 
 /* Frees all counts. USAGE_COUNTS is then empty, and can be used again. */
@@ -34,10 +34,6 @@ void usage_counts_add(struct usage_counts *usage_counts, uint64_t key, size_t n)
 void usage_counts_remove_one(struct usage_counts *usage_counts, uint64_t key);
 
 size_t usage_counts_get(const struct usage_counts *usage_counts, uint64_t key);
-
-/* Iterates in no order: returns the item after COUNT, or the first item for NULL. NULL: no more. */
-const struct usage_counts_item *usage_counts_next(const struct usage_counts *usage_counts,
-                                                  const struct usage_counts_item *count);
 
 /* Returns a tenant's quota in a table with N_USED of SIZE entries: the number of free entries, but
  * at least SIZE / USAGE_COUNTS_QUOTAS. So one tenant can fill a half, and two a third each. */

@@ -156,7 +156,7 @@ static void what_is_malformed_is_left_out(void **state)
         json_object_update_new(json_array_get(told, 0), json_loads(changes[i], 0, NULL));
         answered_ports_read(&there, told, SECOND_US);
         json_decref(told);
-        assert_int_equal(answered_ports_next(&there, NULL) != NULL, i == n - 1);
+        assert_int_equal(!queue_empty(&there.turns), i == n - 1);
     }
 }
 

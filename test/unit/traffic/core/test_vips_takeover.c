@@ -98,7 +98,7 @@ static void test_a_yielded_address_follows_its_successor(void **state)
 
     (void)state;
     start_and_yield();
-    vip = vips_next(&vips, NULL);
+    vip = hash_table_object(hash_table_next(&vips.table, NULL), struct vip, entry);
     findings_set(vip->findings, OWNER_HOST_PATH, CODE_CONNTRACK_FULL, NULL);
     assert_false(findings_fail_clients(vips.findings));
     expect_in_lease("conntrack_full", false);
