@@ -20,12 +20,12 @@ enum set_id {
     SET_UDP_TARGETS,
     SET_HOSTS, /* A slot -> the address of a target that gets the client's destination port. */
     SET_DEFAULTS,
-    SET_GUARDED_DEFAULTS, /* With traffic.allow: an address -> its default's slot table. */
-    SET_ALLOWED,  /* The allowed subnets: the address in TARGET, the prefix length in SLOT. */
-    SET_DENIED,   /* Counts the denied clients of each service with traffic.allow. */
+    SET_GUARDED_DEFAULTS, /* Replaces SET_DEFAULTS with traffic.allow: leads to a slot table. */
+    SET_ALLOWED,          /* traffic.allow's subnets: address in TARGET, prefix length in SLOT. */
+    SET_DENIED,           /* Counts the denied clients of each service with traffic.allow. */
     SET_VISITORS, /* Addresses that another node holds, and that have a target on this node. */
     SET_NODE_SOURCE,
-    SET_LENT_SOURCES,     /* A listen address -> node_facts.lent_source. */
+    SET_LENT_SOURCES,     /* A listen address -> its IPv6 source on unnumbered links. */
     SET_SOURCE_POOLS,     /* The services that use a source pool (source_slots.h). */
     SET_SOURCE_SLOTS,     /* A slot of a source pool -> a source address. */
     SET_SOURCE_ADDRESSES, /* The source pools' addresses that this node holds, in ADDRESS. */
@@ -33,7 +33,7 @@ enum set_id {
     SET_HAIRPINS,   /* Clients that are their own target, and so can't keep their source address. */
     SET_SENT_PORTS, /* This set and the next count each target's connections (nat_counter()). */
     SET_SENT_HOSTS,
-    SET_UNCHECKED,      /* Held addresses without service_trusts_checks(), for trace.h. */
+    SET_UNCHECKED,      /* Held addresses whose probes may miss a failure, for trace.h. */
     SET_RETRIED,        /* The individual TCP ports with a second try (waiting_targets.h). */
     SET_RETRIED_RANGES, /* The addresses whose port ranges have a second try. */
     SET_SECOND_TRIES,   /* Counts the resets that the second try hides, for each address. */
@@ -41,21 +41,21 @@ enum set_id {
     SET_RESET_HOSTS,
     SET_SPARES,        /* A slot table with silent targets -> the slot table for repeated SYNs. */
     SET_SPARED,        /* The addresses that have an element in SET_SPARES. */
-    SET_PARENTS,       /* Tells the next daemon on which interface to answer. No rule uses it. */
-    SET_FLOATING,      /* Floating addresses, for trace.h. */
-    SET_TRIAL_PORTS,   /* The checked UDP ports, whose answers may belong to a trial. */
+    SET_PARENTS,       /* A held address -> its interface. Only the next daemon reads it. */
+    SET_FLOATING,      /* Floating addresses; trace.h watches their clients. */
+    SET_TRIAL_PORTS,   /* UDP listen ports whose answers may be for the self-test. */
     SET_PASSED,        /* The addresses with direct return. */
     SET_IDLE_TIMEOUTS, /* An address -> its rounded idle timeout in seconds (timeouts.h). */
-    SET_LONG_LIVED,    /* The long-lived ports, for connection_events.h. */
+    SET_LONG_LIVED,    /* Ports with few new connections, for connection_events.h. */
     SET_USABLE_PORTS,  /* Usable TCP targets, with the listen port in SLOT (reconnects.h). */
     SET_USABLE_HOSTS,  /* The usable hosts of port ranges and default targets (reconnects.h). */
 
     /* The sets of affinity_rules.h. */
     SET_AFFINITY_SLOT_TABLES, /* A slot table's lower three bytes -> its affinity slot table. */
     SET_AFFINITY_SLOTS,       /* A slot of an affinity slot table -> a target's id. */
-    SET_AFFINITY_TCP, /* A listen port in SLOT and an id in CLASSID -> an address and port. */
+    SET_AFFINITY_TCP,         /* A listen port (SLOT) and a target's id (CLASSID) -> the target. */
     SET_AFFINITY_UDP,
-    SET_AFFINITY_INTERVALS, /* 256 listen ports and an id -> the target's address. */
+    SET_AFFINITY_INTERVALS, /* 256 listen ports and a target's id -> the target's address. */
     SET_AFFINITY_TIMEOUTS,  /* The rounded affinity timeout in seconds, in SLOT. */
 
     /* The next sets are in the table for direct return, and work like their namesakes above.
@@ -70,20 +70,21 @@ enum set_id {
     SET_DIRECT_PORTS,
     SET_DIRECT_INTERVALS,
     SET_DIRECT_SLOTS,   /* A slot of a slot table -> a target's id. */
-    SET_DIRECT_SPARES,  /* A slot table -> the slot table for the flows of its empty slots. */
+    SET_DIRECT_SPARES,  /* A slot table -> the slot table to use if a flow's slot is empty. */
     SET_DIRECT_HOSTS,   /* A target's id -> its address. */
     SET_DIRECT_DEVICES, /* A target's id -> the index of its interface, in SLOT. */
     SET_DIRECT_RETRIED, /* The ports with a second try; of a range, only the first port. */
     SET_DIRECT_OWN,     /* Targets on this node. */
     SET_DIRECT_AWAY,    /* Targets on no link of this node. */
-    SET_DIRECT_STANDBY, /* Other holders' addresses that this node has as a backend. */
+    SET_DIRECT_STANDBY, /* Addresses that another node holds, with this node as a backend. */
 
-    /* The hosts, devices and own targets that an edit has removed. These elements expire. */
+    /* Expiring copies of removed targets' elements in SET_DIRECT_HOSTS, _DEVICES and _OWN. */
     SET_FORMER_HOSTS,
     SET_FORMER_DEVICES,
     SET_FORMER_OWN,
 
-    /* In the table inet: addresses that have just diverted a target. These elements expire, too. */
+    /* In the table inet: addresses that have just diverted a target. The rules then hide a client's
+     * second reset, too (waiting_targets.nft). These elements expire. */
     SET_EXCUSED,
     SET_ID_MAX
 };
@@ -129,7 +130,7 @@ struct element {
     uint32_t slot;
     uint16_t port;
     uint8_t protocol;
-    uint8_t set; /* An enum set_id. */
+    uint8_t set; /* The set that has the element: an enum set_id. */
 };
 
 /* A growing array; zeroed, it is empty. After a lack of memory, elements_failed() stays true. */
@@ -163,7 +164,7 @@ void elements_subtract(const struct elements *a, const struct elements *b, struc
 void elements_select(const struct elements *elements, const struct ip *address,
                      struct elements *out);
 
-/* ELEMENTS must be sorted. */
+/* True: some element has the listen ADDRESS. ELEMENTS must be sorted. */
 bool elements_have_address(const struct elements *elements, const struct ip *address);
 
 #endif

@@ -12,11 +12,11 @@ struct foreign_changes {
 
     /* Private. */
     uint32_t ticks;          /* A bit for each second with a change; bit 0 is the current one. */
-    bool has_event;          /* An event has come since the last rebuild began. */
+    bool has_event;          /* nftables has reported a change since the last rebuild began. */
     bool had_event_at_start; /* The value of HAS_EVENT when that rebuild began. */
 };
 
-/* Call it once a second. */
+/* Updates ARE_FREQUENT, and begins the next second. Call it once a second. */
 void foreign_changes_tick(struct foreign_changes *changes);
 
 /* Counts a change that an event of nftables has reported. */

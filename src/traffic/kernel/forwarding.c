@@ -1,4 +1,4 @@
-/* One job at a time takes the committed states of ruleset_queue.h to the kernel. */
+/* Loads the committed changes (ruleset_queue.h) into the kernel, one pool job at a time. */
 #include "traffic/kernel/forwarding.h"
 
 #include "base/log.h"
@@ -50,7 +50,7 @@ struct forwarding {
     struct own_forwarding own_forwarding;
     bool must_configure_interfaces;
     bool must_check_filter;
-    bool has_filter; /* The kernel has own_forwarding's filter. The checking thread writes this. */
+    bool has_filter; /* Written by run_filter_check(): the kernel has the chain own_forwarding. */
     struct entrances entrances;
     bool has_new_entrances;
     struct timeouts timeouts;
@@ -60,7 +60,7 @@ struct forwarding {
     struct mute mute;
     bool has_mute; /* The last rebuild has loaded the rules of mute.h. */
     bool needs_rebuild;
-    bool may_rebuild; /* Set once a tick, so that two programs can't fight at full speed. */
+    bool may_rebuild; /* Rate limit, set each tick: another program may keep deleting the rules. */
     unsigned n_spare_rebuilds;
     unsigned n_failed_rebuilds; /* The rebuilds that have failed in a row. */
     struct foreign_changes foreign_changes;
@@ -71,7 +71,7 @@ struct forwarding {
     bool is_running;
     struct ruleset_job job;
     struct barriers barriers;       /* While a job runs, its thread owns the barriers. */
-    enum barriers_gap barriers_gap; /* A copy from after the last job, like NEEDS_PLAIN_MARKS. */
+    enum barriers_gap barriers_gap; /* Copied from BARRIERS after each job, as is the next. */
     bool needs_plain_marks;
 
     bool is_closing;
@@ -110,8 +110,8 @@ static void on_handle_closed(uv_handle_t *handle)
     release(handle->data);
 }
 
-/* Only br_netfilter needs the rules for bridges. They are left out otherwise, because their hooks
- * name interfaces, so older kernels refuse a saved ruleset with them at boot. */
+/* Adds the rules for bridges once the module br_netfilter is loaded. Only that module needs them,
+ * and older kernels refuse a saved ruleset at boot if its hooks name missing interfaces. */
 static void follow_br_netfilter(struct forwarding *forwarding)
 {
     if (!forwarding->has_br_netfilter && sysctl_read("bridge/bridge-nf-call-iptables") >= 0) {
@@ -131,7 +131,7 @@ static void on_tick(uv_timer_t *timer)
     follow_br_netfilter(forwarding);
     if (++forwarding->n_ticks % ALIVE_TICKS == 0) {
         forwarding->needs_keep_alive = true;
-        /* Redo the interfaces' settings: one undone just after the last job causes no event. */
+        /* Set the forwarding sysctls again: a change just after the last job causes no event. */
         forwarding->must_configure_interfaces |= forwarding->own_forwarding.n > 0;
         ruleset_queue_retry_refused(&forwarding->queue);
     }
@@ -164,8 +164,8 @@ static void request_limited_rebuild(struct forwarding *forwarding)
     }
 }
 
-/* Schedules a check of own_forwarding's filter. Before the first load, the previous daemon may have
- * left interfaces switched on. */
+/* Schedules a check that the kernel still has the chain own_forwarding. The check is also needed
+ * before the first load, because the previous daemon may have left forwarding switched on. */
 static void doubt_filter(struct forwarding *forwarding)
 {
     forwarding->must_check_filter |=
@@ -198,7 +198,8 @@ static void on_events(uv_poll_t *handle, int status, int events)
     }
 }
 
-/* Each adopted address gets a frontend, so that its flows are swept if its record is gone. */
+/* Reads the addresses that the previous daemon held into HELD. Each gets a frontend, so that its
+ * flows are deleted if its record is gone. */
 static int adopt(struct forwarding *forwarding, struct elements *held, struct error *error)
 {
     int code = loader_read_held(forwarding->loader, held, error);
@@ -217,7 +218,7 @@ static int adopt(struct forwarding *forwarding, struct elements *held, struct er
     return code;
 }
 
-/* HELD is sorted, so each address' element of SET_HELD comes before its other elements. */
+/* Calls on_adopted() and on_adopted_source(). HELD is sorted, so SET_HELD leads each address. */
 static void report_adopted(const struct forwarding_options *options, const struct elements *held)
 {
     const size_t n = elements_count(held);
@@ -309,7 +310,7 @@ int forwarding_open(const struct forwarding_options *options, struct forwarding 
     *ret_forwarding = forwarding;
     report_adopted(options, &held);
     elements_close(&held);
-    (void)own_forwarding_check_filter(); /* The first load switches the interfaces on again. */
+    (void)own_forwarding_check_filter(); /* Switches forwarding off if its filter is gone. */
     return ERROR_NONE;
 }
 
@@ -342,7 +343,7 @@ void forwarding_unobserve(struct forwarding *forwarding)
     release(forwarding);
 }
 
-/* The first floating address adds the rules that trace such addresses; the last removes them. */
+/* Notes STATE for the next commit. The rules that trace floating addresses exist only with one. */
 static void note(struct forwarding *forwarding, struct frontend *frontend,
                  struct address_state state)
 {
@@ -480,7 +481,7 @@ void forwarding_expect_floating(struct forwarding *forwarding)
     }
 }
 
-/* Vouch even without HAS_MUTE, because the previous daemon's rules may still be loaded. */
+/* Vouches even without has_mute, because the previous daemon's mute rules may still be loaded. */
 bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, unsigned vouch_s)
 {
     return mute_vouch(&forwarding->mute, address, vouch_s) && forwarding->has_mute;
@@ -514,7 +515,7 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
     }
     frontend->is_refused = change->refusal != NULL;
     if (frontend->is_refused) {
-        /* A refused service keeps its flows, because another node may take them over. */
+        /* Count a refused service as not held, so its flows stay for another node to take over. */
         frontend->loading.is_held = false;
     }
     for (enum sweeper_job job = 0; job < N_SWEEPER_JOBS && code == ERROR_NONE; job++) {
@@ -588,7 +589,8 @@ static void finish_job(uv_work_t *work, int status)
 
         forwarding->lacks_bridges = left_out->bridges.code != ERROR_NONE;
         forwarding->n_flushes += was_flushed;
-        /* The deletion's event may be lost. After a failure, the table may never have existed. */
+        /* Count the deletion, whose event may be lost. After a failure no table may have
+         * existed. */
         if (was_flushed && forwarding->n_failed_rebuilds == 0) {
             foreign_changes_note_missing_table(&forwarding->foreign_changes);
         }
@@ -697,13 +699,13 @@ static void start_job(struct forwarding *forwarding)
     if (forwarding->is_running || forwarding->is_closing) {
         return;
     }
-    /* Check the filter first: a rebuild is slow, and may wait for a tick or for the records. */
+    /* Check own_forwarding's filter first: without it the host routes, and a rebuild may wait. */
     if (forwarding->must_check_filter) {
         forwarding->must_check_filter = false;
         queue_work(forwarding, run_filter_check, finish_filter_check);
         return;
     }
-    /* Changes wait for a needed rebuild, but not for one that is only a precaution. */
+    /* Changes wait for needs_rebuild, but not for a rebuild after uncertain transactions. */
     rebuilds = forwarding->last_number != 0 && forwarding->may_rebuild &&
                (forwarding->needs_rebuild ||
                 transactions_are_uncertain(loader_get_transactions(forwarding->loader)));

@@ -40,10 +40,10 @@ struct forwarding_options {
      * return, only the node's own clients count. */
     void (*on_drained)(void *data, const struct ip *address, int64_t tag, size_t backend);
 
-    /* The client of FLOW has waited for a diverted target. Its next SYN goes to another target. */
+    /* FLOW was deleted because its SYN waited for a diverted target. The next SYN gets another. */
     void (*on_diverted)(void *data, const struct flow *flow);
 
-    /* The plan with the switch_number NUMBER is loaded, and the old targets' flows have ended. */
+    /* Single ports have switched targets (node_facts.switch_number); the old flows have ended. */
     void (*on_switched)(void *data, const struct ip *address, uint32_t number);
 
     /* Optional. Called after all ON_ADOPTED, at least once for each SOURCE from a source pool that
@@ -51,16 +51,17 @@ struct forwarding_options {
     void (*on_adopted_source)(void *data, const struct ip *address, const struct ip *source);
 };
 
-/* An existing table stays as it is until the first commit, which replaces its contents at once.
+/* Opens the module. An existing table stays until the first commit replaces its contents at once.
  * ERROR_FORBIDDEN: the process lacks CAP_NET_ADMIN. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int forwarding_open(const struct forwarding_options *options,
                                struct forwarding **ret_forwarding, struct error *error);
 
-/* Until the first commit, the adopted rules translate the node's own clients. This call ends that
- * within RULESET_ALIVE_S. Call it when another machine has one of the addresses. */
+/* Until the first commit, the previous daemon's rules translate the clients on this node. This call
+ * ends that within RULESET_ALIVE_S. Call it when another machine has one of the addresses. */
 void forwarding_distrust_adopted(struct forwarding *forwarding);
 
-/* Leaves the rules in the kernel, but removes the barriers (barriers.h). Only CLOSED follows. */
+/* Closes FORWARDING, and later calls CLOSED, but no other callback. The rules stay in the kernel;
+ * the IPsec policies of barriers.h are removed. */
 void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data), void *data);
 
 /* These functions note a change for the next commit. The module takes a reference to PLAN. Only
@@ -101,13 +102,14 @@ unsigned forwarding_count_flushes(const struct forwarding *forwarding);
 /* True: another program keeps changing or deleting the tables. Clients fail until each rebuild. */
 bool forwarding_keeps_losing_rules(const struct forwarding *forwarding);
 
-/* Returns why some address lacks its barrier (barriers.h), as of the last load. */
+/* Returns why some address lacks its protecting IPsec policy (barriers.h), as of the last load. */
 enum barriers_gap forwarding_get_barriers_gap(const struct forwarding *forwarding);
 
-/* Call it when a floating address is known. The rules of mute.h come within a second, and stay. */
+/* Loads the rules of mute.h within a second, for good. Call it when a floating address is known. */
 void forwarding_expect_floating(struct forwarding *forwarding);
 
-/* Lets the kernel claim a floating ADDRESS for VOUCH_S (mute.h). True: the limit is enforced. */
+/* Lets the kernel send ARP or ND from the floating ADDRESS for VOUCH_S more seconds (mute.h). True:
+ * the rules will drop such packets afterwards. */
 bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, unsigned vouch_s);
 
 /* Schedules the noted changes as one transaction; thousands of elements go in several, without
@@ -122,8 +124,8 @@ struct forwarding_observer {
     /* PLAN is NULL if ADDRESS has no rules any more. The callback may return ERROR_NO_MEMORY. */
     int (*on_loaded)(void *data, const struct ip *address, const struct plan *plan, bool is_held,
                      struct error *error);
-    /* Called after ON_LOADED if the table for direct return may be new. Its rules drop unknown
-     * segments until the observer has restored the flows (MAPS_RESTORING_SET). */
+    /* Called after ON_LOADED if the table for direct return may be new. Its rules drop segments of
+     * unknown flows until the observer has restored the flows (MAPS_RESTORING_SET). */
     void (*on_direct_rules)(void *data);
 };
 

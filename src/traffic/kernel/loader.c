@@ -17,7 +17,7 @@
  * the largest send buffer that a process in a user namespace gets. */
 #define PART_ELEMENTS 4096
 
-/* Beyond this many changes, the targets' counters are postponed: they take a fifth of the time. */
+/* With more changed services, the targets' counters are added later: they take 20% of the time. */
 #define POSTPONING_CHANGES 1000
 
 /* A loaded plan with postponed elements. The elements aren't kept but made again later, because
@@ -33,7 +33,7 @@ struct loader {
     struct transactions *transactions;
 
     size_t n_keeping_source; /* The loaded services that keep the client's source address. */
-    bool screens_targets;    /* The rules may still drop some targets' invalid segments. */
+    bool screens_targets; /* The kernel may still list targets whose invalid segments it drops. */
     struct buffer postponed; /* An array of struct postponed. */
     struct left_out_rules left_out;
     bool has_found_table; /* The table existed when the last rebuild began. */
@@ -47,7 +47,7 @@ struct loader {
 /* The working memory of one loader_change() or loader_rebuild(). */
 struct load {
     struct loader *loader;
-    const struct elements *found; /* The kernel's elements. NULL: the old plans are trusted. */
+    const struct elements *found; /* The kernel's elements. NULL: derive them from the old plans. */
     struct elements old;
     struct elements new;
     struct elements deleted;
@@ -151,7 +151,7 @@ static size_t count_pending(const struct load *load)
     return elements_count(&load->deleted) + elements_count(&load->added);
 }
 
-/* A failure costs only the connections of removed targets, so it doesn't hold up the change. */
+/* A failure is only logged: it breaks just the connections of removed targets. */
 void loader_keep_former(struct loader *loader, struct mnl_socket *socket,
                         const struct elements *former)
 {
@@ -195,7 +195,7 @@ static int flush(struct load *load, struct error *error)
     return code;
 }
 
-/* True: the elements of SET can be postponed. NAT for direct return serves only local clients. */
+/* True: SET may be filled later. A new direct-return service needs NAT only for local clients. */
 static bool can_wait(enum set_id set, bool is_new_direct)
 {
     switch (set) {
@@ -354,8 +354,8 @@ static int refuse(struct load *load, struct load_change *change, struct error *e
     return apply_alone(load, change, NULL, error);
 }
 
-/* A failed transaction takes milliseconds. So the search for the refused service halves the number
- * of services in a transaction, and doubles it again after a success. */
+/* Loads CHANGES. A failed transaction takes milliseconds, so to find a service that the kernel
+ * refuses, this halves the services in a transaction, and doubles them again after a success. */
 static int apply(struct load *load, struct load_change *changes, size_t n_changes,
                  struct error *error)
 {
@@ -409,7 +409,7 @@ void loader_set_entrances(struct loader *loader, const struct entrances *entranc
     }
 }
 
-/* Interfaces that have vanished since loader_set_entrances() are left out. */
+/* Loads the table for direct return, without the interfaces that have vanished meanwhile. */
 static int run_direct_rules(struct loader *loader, bool replaces, struct error *error)
 {
     struct entrances present = {0};
@@ -486,8 +486,8 @@ static int finish_direct(struct loader *loader, const struct load_change *change
                                                  ruleset_delete_direct(loader->socket, error));
 }
 
-/* The rules drop invalid segments from targets that have seen a client's address. That must end
- * with the last such service: keepalived may take over, and all answers to IPVS are invalid. */
+/* Stops the dropping of targets' invalid segments once no service keeps its clients' addresses.
+ * keepalived may take the targets over, and conntrack sees all answers to IPVS as invalid. */
 static int finish_screening(struct loader *loader, const struct load_change *changes,
                             size_t n_changes, struct error *error)
 {

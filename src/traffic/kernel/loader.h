@@ -24,10 +24,9 @@ struct load_change {
     char *refusal;
 };
 
-/* Call it early (ruleset_open()). ERROR_FORBIDDEN: no CAP_NET_ADMIN. ERROR_IO, ERROR_NO_MEMORY. */
+/* Call it while few descriptors are open (ruleset_open()). The errors are forwarding_open()'s. */
 MUST_CHECK int loader_open(struct loader **ret_loader, struct error *error);
 
-/* LOADER may be NULL. */
 void loader_close(struct loader *loader);
 
 /* Appends the kernel's elements of SET_HELD, SET_PARENTS and SET_SOURCE_SLOTS to OUT. */
@@ -64,7 +63,7 @@ const struct left_out_rules *loader_get_left_out(const struct loader *loader);
 /* Renews the elements of RULESET_ALIVE_SET. A rebuild does so, too. */
 MUST_CHECK int loader_keep_alive(struct loader *loader, struct error *error);
 
-/* Fills or empties TOO_BIG_CLAMP_SET. The table must have the rules for BGP. */
+/* Switches the MSS clamp (TOO_BIG_CLAMP_SET) on or off. The table must have the rules for BGP. */
 MUST_CHECK int loader_clamp(struct loader *loader, bool clamps, struct error *error);
 
 /* True: a call with over a thousand changes has postponed elements that clients don't need: new

@@ -43,7 +43,7 @@ static uint32_t make_slot_table(const struct service *service, unsigned picker, 
     return picker << NAT_PICKER_SHIFT | (uint32_t)protocol << 16 | port;
 }
 
-/* Appends the slots of SPREAD, and returns the slot table's number, which contains PROTOCOL. */
+/* Appends a slot table for the targets of SPREAD. Returns its number, which contains PROTOCOL. */
 static uint32_t add_slot_table(const struct spread *spread, uint8_t protocol, struct elements *out)
 {
     const struct service *service = spread->plan->service;
@@ -151,7 +151,7 @@ void nat_add_allowed(const struct service *service, enum set_id set, struct elem
     }
 }
 
-/* With direct return, only the node's own clients and its guests are translated. */
+/* Returns the source for NAT, which with direct return serves only the node itself and guests. */
 static enum service_source get_source(const struct service *service)
 {
     return service->is_direct ? SOURCE_NODE : service->source;
@@ -409,8 +409,8 @@ bool nat_flow_goes_to(const struct flow *flow, const struct target *target)
            ip_compare(&flow->target, &target->address) == 0;
 }
 
-/* An established flow outlives its target. An opening flow must not: a client that reuses its
- * source port would be sent to the same target again. */
+/* True: FLOW is TCP and has an answer. Such a flow outlives its target. An opening flow must not,
+ * or a client that reuses its source port would be sent to the same target again. */
 static bool is_established(const struct flow *flow)
 {
     return flow->protocol == IPPROTO_TCP && !flow->is_opening;
@@ -429,7 +429,7 @@ static bool is_superseded(const struct port_choice *choice, const struct flow *f
     return choice->target != NULL ? !nat_flow_goes_to(flow, choice->target) : choice->is_switching;
 }
 
-/* For a FLOW whose listen port an edit has removed. Any switching port may be the replacement. */
+/* For a FLOW whose listen port was removed. True: a single port is switching to another host. */
 static bool is_superseded_without_port(const struct plan *plan, const struct flow *flow)
 {
     for (size_t i = 0; plan->node.switch_number != 0 && i < plan->service->n_ports; i++) {
@@ -453,7 +453,7 @@ bool nat_supersedes_flow(const struct plan *plan, const struct flow *flow)
                         : is_superseded_without_port(plan, flow);
 }
 
-/* Several backends may have the same target. An active one decides before a drained one. */
+/* As nat_keeps_flow(), for a flow of PORT. If backends share a target, an active one decides. */
 static bool port_keeps_flow(const struct plan *plan, const struct service_port *port,
                             const struct flow *flow, bool *busy_backends)
 {
@@ -563,7 +563,8 @@ bool nat_keeps_flow(const struct plan *plan, const struct flow *flow, bool *busy
         return false;
     }
     if (plan != NULL && flow->is_unanswered && has_former_source(plan, flow)) {
-        /* The old source may be why the flow has no answer, and a busy client would keep it. */
+        /* The old source may be why the flow has no answer, and a busy client would keep it
+         * alive. */
         return false;
     }
     port = plan == NULL ? NULL : nat_find_port(plan->service, flow);
@@ -610,7 +611,7 @@ size_t nat_count_backends(const struct service *service)
     return n;
 }
 
-/* Both ports must have only the targets in use, sorted by address and port. */
+/* As nat_loses_target(), for one port. Both ports have only targets in use, in sorted order. */
 static bool port_loses_target(const struct plan *before, const struct service_port *old_port,
                               const struct plan *after, const struct service_port *new_port)
 {
@@ -678,7 +679,7 @@ bool nat_loses_target(const struct plan *before, const struct plan *after)
 
 bool nat_has_datagrams(const struct service *service)
 {
-    /* The ports are sorted with TCP first, so the last port tells. */
+    /* TCP ports are sorted first, so a service with UDP ports has one at the end. */
     return service->has_default ||
            (service->n_ports > 0 && service->ports[service->n_ports - 1].protocol != IPPROTO_TCP);
 }

@@ -19,7 +19,7 @@
 /* Added to the picker's number for a port with an affinity timeout (affinity_rules.h). */
 #define NAT_REMEMBERS 0x40U
 
-/* A slot table's lower bytes are its protocol and first port. Repeated SYNs have this protocol. */
+/* Replaces the protocol byte in the number of a port's second slot table, for repeated SYNs. */
 #define NAT_SPARE_PROTOCOL 0xff
 
 /* An allowed subnet is split into at most 16 subnets whose prefix length is a multiple of this
@@ -41,8 +41,8 @@ void nat_add_allowed(const struct service *service, enum set_id set, struct elem
 /* True: PLAN has allowed subnets, and admits the node's own clients from any source address. */
 bool nat_admits_own_clients(const struct plan *plan);
 
-/* Returns the element that counts the hidden resets of the TCP target with CHECK. All port ranges
- * of a host share one element. */
+/* Returns the element that counts the resets that the second try hides from clients, for the TCP
+ * target with CHECK. All port ranges of a host share one element. */
 struct element nat_reset_counter(const struct service *service, const struct service_check *check);
 
 /* Returns the element that counts the connections to TARGET of PORT. The element depends on nothing
@@ -59,19 +59,19 @@ struct flow {
     bool is_translated;
     struct ip target;
     uint16_t target_port;
-    bool is_open;    /* False: a trial, or a TCP connection that is closed or in TIME_WAIT. */
-    bool is_opening; /* A TCP connection whose SYN has no answer. */
+    bool is_open;             /* False: a self-test flow, or TCP that is closed or in TIME_WAIT. */
+    bool is_opening;          /* A TCP connection whose SYN has no answer. */
     bool is_closed_by_target; /* The target sent the first FIN. The flow may still be open. */
     uint16_t client_port;
     struct ip source; /* The source address that the target sees. */
     uint16_t source_port;
     bool awaits_client; /* A TCP connection whose client hasn't completed the handshake. */
     bool is_unanswered;
-    bool is_assured;   /* The kernel won't evict the flow when its table is full. */
-    bool is_trial;     /* The flow has a port of trial_mark.h, and isn't established TCP. */
+    bool is_assured; /* The kernel won't evict the flow when its table is full. */
+    bool is_trial; /* A self-test flow: it has a port of trial_mark.h, and isn't established TCP. */
     uint32_t left_s;   /* The time until the flow expires. */
     bool is_offloaded; /* The flow is in a flowtable, so packets don't renew LEFT_S. */
-    bool is_admitted;  /* traffic.allow doesn't apply; see nat_admits_own_clients(). */
+    bool is_admitted;  /* The client is exempt from traffic.allow (nat_admits_own_clients()). */
 };
 
 /* Returns the port of SERVICE to which the client of FLOW has connected, or NULL. */
@@ -104,8 +104,8 @@ bool nat_loses_target(const struct plan *before, const struct plan *after);
 /* True: SERVICE translates other protocols than TCP. */
 bool nat_has_datagrams(const struct service *service);
 
-/* True: the port of the translated FLOW has an exclusive method, and has chosen another target.
- * Also true if the flow's port is gone, and such a port is switching to another host. */
+/* True: the translated FLOW is for a single port (traffic.balance=single) that has chosen another
+ * target. Also true if the flow's port is gone, and a single port is switching to another host. */
 bool nat_supersedes_flow(const struct plan *plan, const struct flow *flow);
 
 #endif

@@ -10,9 +10,9 @@
 /* The most that the kernel puts into one datagram of a dump. */
 #define RECEIVE_SIZE 32768
 
-/* A shorter message of a set's dump has reached the end of the set. The kernel ends the dump only
- * when a further walk finds no new elements, which may be never. For a set that doesn't change, the
- * dump ends with the second short message. */
+/* A set's dump has reached the end of the set when a message is shorter than SHORT_SIZE. The kernel
+ * goes on until it finds no new elements, which may be never. So the reader stops after SHORT_MAX
+ * short messages, which is all that an unchanging set gives. */
 #define SHORT_SIZE 2048
 #define SHORT_MAX  2
 
@@ -95,7 +95,7 @@ struct response {
     bool has_ended;
 };
 
-/* mnl_cb_run() isn't used, because it abandons a dump at each commit to any table. */
+/* Sends REQUEST and reads the response. mnl_cb_run() would abandon a dump at any table's commit. */
 static int exchange(struct mnl_socket *socket, const struct nlmsghdr *request,
                     struct response *response, struct error *error)
 {
@@ -151,7 +151,7 @@ int nfnetlink_dump_set(struct mnl_socket **socket, const struct nlmsghdr *reques
     return nfnetlink_open(socket, error);
 }
 
-/* A batch must fit the send buffer as one datagram. A user namespace allows only SO_SNDBUF. */
+/* Enlarges the send buffer for a batch of SIZE bytes. A user namespace allows only SO_SNDBUF. */
 static int make_room(int fd, size_t size)
 {
     int room = size > INT_MAX / 2 ? INT_MAX / 2 : (int)size;

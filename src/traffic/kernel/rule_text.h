@@ -24,7 +24,7 @@
 #include "base/buffer.h"
 #include "base/error.h"
 
-/* embed_rules.sh writes both arrays: a `define` for each file, then `include` of tables.nft. */
+/* The lines of all .nft files, from embed_rules.sh: a `define` for each file, then tables.nft. */
 extern const struct rule_line {
     int depth; /* The indentation. -1 ends the array. */
     enum { RULE_TEXT, RULE_DEFINE, RULE_INCLUDE, RULE_IF, RULE_IF_NOT, RULE_FOR } kind;
@@ -38,7 +38,8 @@ extern const struct rule_number {
     long long value;
 } rule_numbers[];
 
-/* Adds the placeholder NAME to VALUES. Further appends extend TEXT, which is never expanded. */
+/* Appends the placeholder NAME with the value TEXT to VALUES. Until the next call, the caller may
+ * extend the value with buffer_printf() on VALUES. Placeholders in a value aren't expanded. */
 void rule_text_define(struct buffer *values, const char *name, const char *text);
 
 /* Appends the expansion of LINES to OUT. ERROR_NOT_FOUND: a name is unknown. ERROR_NO_MEMORY. */

@@ -56,9 +56,9 @@ static int set_nft_error(const char *output, struct error *error)
     return error_set(error, ERROR_IO, "nftables: %.*s", (int)strcspn(reason, "\n"), reason);
 }
 
-/* The rules go in one datagram, which exceeds the default send buffer. In a user namespace nft
- * 1.0.6 fails to enlarge the buffer, and it hides its socket. So this predicts the socket as the
- * lowest free descriptor. If the guess is wrong, loading the rules fails with a message. */
+/* Returns a libnftables context with a larger send buffer, because the rules go in one datagram. In
+ * a user namespace nft 1.0.6 fails to enlarge the buffer, and it hides its socket. So this takes
+ * the lowest free descriptor for the socket. After a wrong guess, loads fail with a message. */
 static struct nft_ctx *new_context(void)
 {
     const int size = SEND_BUFFER_SIZE;
@@ -120,8 +120,8 @@ static int run(struct nft_ctx *context, enum table table, struct buffer *text, s
     return status == 0 ? ERROR_NONE : set_nft_error(nft_ctx_get_error_buffer(context), error);
 }
 
-/* Sets are deleted first, because a map may jump to a chain. If a deletion fails, the rules load
- * without deletions; after an error the caller would replace the table, and lose its elements. */
+/* Runs TEXT, and deletes the sets and then the chains that it doesn't declare; a map may jump to a
+ * chain. If that fails, TEXT runs alone: an error would make the caller replace the table. */
 static int run_with_deletions(const struct ruleset *ruleset, enum table table, struct buffer *text,
                               struct error *error)
 {
@@ -187,7 +187,7 @@ static bool kernel_accepts(struct table_variant variant)
     return is_accepted;
 }
 
-/* libnftables doesn't tell its version. Dry runs delay the start, so earlier results count. */
+/* True: libnftables refuses numbers in keys. Slow dry runs tell, unless an earlier one passed. */
 static bool is_library_too_old(const struct ruleset *ruleset)
 {
     return !ruleset->has_log && !ruleset->has_labels &&
@@ -322,7 +322,7 @@ static size_t put_deletion(char *out, uint8_t family)
     return size;
 }
 
-/* libnftables can't delete safely: a deleted table has no set for run() to list. */
+/* Deletes tables over netlink. libnftables may crash here, as no set is left for run() to list. */
 static int delete_tables(struct mnl_socket *socket, bool only_direct, struct error *error)
 {
     alignas(struct nlmsghdr) char batch[NFNETLINK_REQUEST_SIZE] = {0};

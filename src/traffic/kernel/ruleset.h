@@ -31,9 +31,9 @@ struct own_forwarding;
 
 /* The optional rules. They cost packets some time, so a node that doesn't need them omits them. */
 struct ruleset_extras {
-    bool has_own_targets;       /* The rules that use SET_VISITORS. */
-    bool has_floating;          /* The rules that use SET_FLOATING. */
-    bool has_bgp;               /* The rules that shield offered addresses, and too_big.h's. */
+    bool has_own_targets;       /* The rules for targets on this node (SET_VISITORS). */
+    bool has_floating;          /* The rules that trace the clients of floating addresses. */
+    bool has_bgp;               /* The chains for addresses behind BGP, and too_big.h's rules. */
     bool has_mute;              /* The rules of mute.h. */
     bool has_barriers;          /* The rules of barriers.h. */
     bool has_source_pools;      /* The rules of source_slots.h. */
@@ -54,7 +54,6 @@ struct ruleset;
  * libnftables is too old. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int ruleset_open(struct ruleset **ret_ruleset, struct error *error);
 
-/* RULESET may be NULL. */
 void ruleset_close(struct ruleset *ruleset);
 
 /* Creates the inet table, or replaces its rules in one transaction. Sets and chains that the new
@@ -66,7 +65,7 @@ MUST_CHECK int ruleset_load(struct ruleset *ruleset, const struct bridges *bridg
 MUST_CHECK int ruleset_replace(struct ruleset *ruleset, const struct bridges *bridges,
                                struct ruleset_extras extras, struct error *error);
 
-/* Loads the table for direct return. The maps of flows keep their elements, unless REPLACES. */
+/* Loads the table for direct return. Its maps of flows keep their elements, unless REPLACES. */
 MUST_CHECK int ruleset_load_direct(struct ruleset *ruleset, const struct entrances *entrances,
                                    bool replaces, struct error *error);
 

@@ -33,7 +33,7 @@ static int run_with_timeouts(const struct ruleset_fallback *rules, bool replaces
         code = run_ruleset(rules, replaces, bridges, extras, error);
     }
     if (code == ERROR_IO && existing.size > 0 && !sets_have_table(rules->socket, NFPROTO_INET)) {
-        /* Another program has deleted the table since the listing. */
+        /* Another program has deleted the table with those objects, so declare them all. */
         error_clear(error);
         code = run_ruleset(rules, replaces, bridges, rules->extras, error);
     }
@@ -41,7 +41,7 @@ static int run_with_timeouts(const struct ruleset_fallback *rules, bool replaces
     return code;
 }
 
-/* A kernel may be built without per-flow timeouts. The flows then get the host's timeouts. */
+/* Loads the rules, without per-flow timeouts if the kernel lacks them; the host's then apply. */
 static int try_timeouts(const struct ruleset_fallback *rules, bool replaces,
                         const struct bridges *bridges, struct error *error)
 {
@@ -61,7 +61,7 @@ static int try_timeouts(const struct ruleset_fallback *rules, bool replaces,
     return code;
 }
 
-/* Most hosts work without the rules for bridges, so a failure leads to a load without them. */
+/* Loads the rules, and after a failure again without those for bridges, which few hosts need. */
 static int try_bridges(const struct ruleset_fallback *rules, bool replaces,
                        const struct bridges *bridges, struct error *error)
 {
@@ -88,7 +88,7 @@ int ruleset_fallback_load(const struct ruleset_fallback *rules, const struct bri
     error_clear(&rules->errors->timeouts);
     code = try_bridges(rules, false, bridges, error);
     if (code == ERROR_IO) {
-        /* The existing table may have sets or chains of the same name and another type. */
+        /* Replace the table: it may have sets or chains of the same name and another type. */
         error_clear(error);
         code = try_bridges(rules, true, bridges, error);
     }

@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-/* The order of the steps ensures that no interface forwards without own_forwarding's filter. */
+/* Loads the rules. An interface's forwarding is on only while own_forwarding's filter covers it. */
 static int load(struct loader *loader, struct ruleset_job *job)
 {
     struct error error = ERROR_INIT;

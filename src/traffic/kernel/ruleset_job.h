@@ -29,7 +29,7 @@ struct ruleset_job {
     struct error error;
 };
 
-/* Blocks. The result is in job->error, with the codes of loader.h and own_forwarding.h. */
+/* Runs JOB, and blocks. job->error gets the result: a code of loader.h or own_forwarding.h. */
 void ruleset_job_run(struct ruleset_job *job, struct loader *loader, struct barriers *barriers);
 
 #endif

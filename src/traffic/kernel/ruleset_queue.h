@@ -1,5 +1,5 @@
-/* ruleset_queue.h - the addresses of forwarding.h. The state of an address passes four stages on
- * its way to the kernel: noted, committed, loading and loaded. On the loop; no I/O. */
+/* ruleset_queue.h - the changes that wait for the kernel. The state of each address passes four
+ * stages: noted, committed, loading and loaded. On the loop; no I/O. */
 #ifndef LBSTATE_TRAFFIC_RULESET_QUEUE_H
 #define LBSTATE_TRAFFIC_RULESET_QUEUE_H
 

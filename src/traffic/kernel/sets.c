@@ -139,7 +139,7 @@ static void batch_end_message(struct batch *batch)
     }
 }
 
-/* TYPE is NFNL_MSG_BATCH_BEGIN or NFNL_MSG_BATCH_END. */
+/* Appends the begin or the end of a transaction: NFNL_MSG_BATCH_BEGIN or NFNL_MSG_BATCH_END. */
 static void batch_put_mark(struct batch *batch, unsigned type)
 {
     char *room;
@@ -175,7 +175,7 @@ static void put_data(struct nlmsghdr *message, uint16_t type, const uint8_t *byt
     }
 }
 
-/* A deletion or a lookup sends only the element's key. */
+/* Appends ELEMENT to MESSAGE. Without IS_ADDED, for a deletion or a lookup, only its key. */
 static void put_element(struct nlmsghdr *message, const struct raw_element *element, bool is_added)
 {
     struct nlattr *nest = mnl_attr_nest_start(message, NFTA_LIST_ELEM);
@@ -190,7 +190,7 @@ static void put_element(struct nlmsghdr *message, const struct raw_element *elem
     mnl_attr_nest_end(message, nest);
 }
 
-/* If the batch has an open message, that message must be of TYPE, and for SET. */
+/* Appends ELEMENT to a new message, or to the open one, which must be of TYPE and for SET. */
 static void batch_put_element(struct batch *batch, unsigned type, struct set_name set,
                               const struct raw_element *element)
 {
@@ -326,9 +326,8 @@ static int replace_former(struct mnl_socket *socket, const struct elements *form
     return code;
 }
 
-/* An addition doesn't restart a timeout, and a deletion fails without the element; so this adds,
- * deletes and adds. That fails if an element has another value, as after its interface was
- * recreated. */
+/* Adds, deletes and adds FORMER: an addition restarts no timeout, and a deletion needs the element.
+ * If an element has another value, as for a recreated interface, that fails and it is replaced. */
 int sets_renew(struct mnl_socket *socket, const struct elements *former, struct error *error)
 {
     struct batch batch = {0};
@@ -374,7 +373,7 @@ bool sets_have_direct_table(struct mnl_socket *socket)
     return sets_have_table(socket, NFPROTO_NETDEV);
 }
 
-/* The kernel dumps the chains of all tables. The first attribute of any object names its table. */
+/* Collects the name of a dumped object, unless its first attribute names another table. */
 static void add_name(void *data, const struct nlmsghdr *message)
 {
     const bool is_chain = NFNL_MSG_TYPE(message->nlmsg_type) == NFT_MSG_NEWCHAIN;
@@ -571,7 +570,7 @@ static void batch_put_raw(struct batch *batch, unsigned type, struct set_name se
     }
 }
 
-/* A deletion follows an addition, so that it can't fail; see sets_renew(). */
+/* Each element is added before it is deleted, because deleting a missing element would fail. */
 struct buffer sets_make_raw_batch(bool is_direct, const char *name, enum raw_change change,
                                   const struct raw_element *elements, size_t n)
 {

@@ -19,7 +19,7 @@ MUST_CHECK int sets_flush_screened_targets(struct mnl_socket *socket, struct err
 MUST_CHECK int sets_renew(struct mnl_socket *socket, const struct elements *former,
                           struct error *error);
 
-/* FAMILY is an NFPROTO_ constant. */
+/* True: the kernel has lbstate's table of FAMILY, which is an NFPROTO_ constant. */
 bool sets_have_table(struct mnl_socket *socket, uint8_t family);
 bool sets_have_direct_table(struct mnl_socket *socket);
 
@@ -92,7 +92,7 @@ enum raw_change {
     RAW_DELETE, /* RAW_DELETE and RAW_RENEW also work for an element that has just expired. */
     RAW_RENEW,
     RAW_REFILL,         /* Adds the elements, and deletes all others in both families. */
-    RAW_DELETE_PRESENT, /* Needs no room and no values, but fails for a missing element. */
+    RAW_DELETE_PRESENT, /* Deletes by key, even in a full set, but fails for a missing element. */
 };
 
 /* Returns a transaction for loader_send() that changes the set NAME; the caller closes the buffer.

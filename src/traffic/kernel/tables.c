@@ -13,7 +13,7 @@ static void define_flag(struct buffer *values, const char *name, bool is_set)
     rule_text_define(values, name, is_set ? "yes" : "");
 }
 
-/* Defines NAME as two words for each picker: the top byte of its slot tables, and its chain. */
+/* Defines NAME as a list of pairs: each picker's top byte in slot table numbers, and its chain. */
 static void define_pickers(struct buffer *values, const char *name, unsigned flags)
 {
     rule_text_define(values, name, "");
@@ -25,7 +25,7 @@ static void define_pickers(struct buffer *values, const char *name, unsigned fla
     }
 }
 
-/* Defines NAME as two words for each picker of a kind, largest first: its slots and its number. */
+/* Defines NAME as a list of pairs, largest first: each picker's count of slots, and its number. */
 static void define_sizes(struct buffer *values, const char *name, bool is_by_client)
 {
     rule_text_define(values, name, "");
@@ -88,7 +88,7 @@ static void append_hook(struct buffer *values, int index, const char *name)
     buffer_printf(values, " %s ", name);
 }
 
-/* The lists have only names that interface_has_plain_name() accepts, so nothing needs escaping. */
+/* Defines the lists of interfaces. The names need no escaping: see interface_has_plain_name(). */
 static void define_interfaces(struct buffer *values, const struct bridges *bridges,
                               const struct entrances *entrances, const struct own_forwarding *own)
 {

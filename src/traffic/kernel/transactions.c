@@ -130,7 +130,7 @@ int transactions_get_event_fd(const struct transactions *transactions)
     return mnl_socket_get_fd(transactions->events);
 }
 
-/* The first attribute of every object names its table. */
+/* True: the event is about one of lbstate's tables. An object's first attribute names its table. */
 static bool is_about_table(const struct nlmsghdr *message)
 {
     return NFNL_MSG_TYPE(message->nlmsg_type) != NFT_MSG_NEWGEN &&
