@@ -2,8 +2,8 @@
 
 #define PROBE_GAP_US UINT64_C(1000000)
 
-/* A backend counts as gone after so many unanswered probes. A backend that has only sent requests
- * gets the higher limit, because its next request may take longer. */
+/* A backend is removed from the table after so many unanswered probes. One that has never answered,
+ * but only sent requests, gets the higher limit: its next request may take longer. */
 #define GONE_AFTER      3
 #define MUTE_GONE_AFTER 10
 
@@ -12,7 +12,7 @@ static uint64_t bit(size_t index)
     return UINT64_C(1) << index;
 }
 
-/* Returns ARP_BACKENDS_MAX if no backend has MAC in FAMILY. */
+/* Returns the index of the backend with MAC in FAMILY, or ARP_BACKENDS_MAX if there is none. */
 static size_t find(const struct arp_backends *arp_backends, const struct mac *mac, int family)
 {
     for (size_t i = 0; i < ARP_BACKENDS_MAX; i++) {

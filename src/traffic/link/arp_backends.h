@@ -1,9 +1,9 @@
 /* arp_backends.h - tracks the backends of direct server return (DSR) that wrongly answer ARP or
  * neighbour discovery for their listen address.
  *
- * Such a backend must have the address, so it is no conflicting host (conflicts.h). It lacks a
- * sysctl that concerns all its addresses. So each backend is probed for only one address, until it
- * no longer answers. The module has no socket and no clock. */
+ * A DSR backend must have that address, so this is no address conflict (conflicts.h). The cause is
+ * a missing sysctl, which affects all addresses of the backend. So each backend is probed for only
+ * one address, until it no longer answers. The module has no socket and no clock. */
 #ifndef LBSTATE_TRAFFIC_ARP_BACKENDS_H
 #define LBSTATE_TRAFFIC_ARP_BACKENDS_H
 
@@ -22,22 +22,22 @@ struct arp_backend {
     uint64_t due_us;
 };
 
-/* The known backends. A zeroed struct is empty. Read-only for other modules. */
+/* The backends that wrongly answer. A zeroed struct is empty. Read-only for other modules. */
 struct arp_backends {
     uint64_t used;
     struct arp_backend all[ARP_BACKENDS_MAX];
 };
 
-/* Returns a set that holds only the sender of FRAME. The set is empty if the sender is no known
- * backend in the frame's address family. */
+/* Returns a bit mask with the bit of the backend that has sent FRAME. Returns 0 if the sender is no
+ * known backend in the frame's address family. */
 uint64_t arp_backends_find(const struct arp_backends *arp_backends, const struct frame *frame);
 
-/* Notes that the backend with MAC has answered for the address of PLACE, or has sent from it.
- * Returns a set that holds only that backend, or an empty set if the table is full. */
+/* Notes that the backend with MAC has answered for the address of PLACE (IS_ANSWER), or has sent a
+ * request from it. Returns a bit mask with that backend's bit, or 0 if the table is full. */
 uint64_t arp_backends_note(struct arp_backends *arp_backends, const struct place *place,
                            const struct mac *mac, bool is_answer, uint64_t now_us);
 
-/* Probes one backend that is due, if the ARP rate limit allows. Returns the set of the backends
+/* Probes one backend that is due, if the ARP rate limit allows. Returns a bit mask of the backends
  * that were removed, because they no longer answer or their interface is gone. */
 uint64_t arp_backends_turn(struct arp_backends *arp_backends, const struct interfaces *interfaces,
                            const struct outlet *outlet, uint64_t now_us);

@@ -9,25 +9,25 @@
 #define MS     UINT64_C(1000)
 #define SECOND (1000 * MS)
 
-#define DEFENCE_GAP_US         SECOND        /* Between two defences of one address. */
-#define FOREIGN_DEFENCE_GAP_US (10 * SECOND) /* RFC 5227, 2.4. */
+#define DEFENCE_GAP_US         SECOND        /* Between two defences against other daemons. */
+#define FOREIGN_DEFENCE_GAP_US (10 * SECOND) /* Against a foreign machine (RFC 5227, 2.4). */
 #define CHALLENGE_GAP_US       SECOND
 #define REMINDER_GAP_US        (10 * MS) /* Between two periodic announcements of any addresses. */
 
-/* The least time between two refreshes of all addresses. Any host on the link can cause one. */
+/* The least time between two re-announcements of all addresses, which any host can trigger. */
 #define REFRESH_GAP_US           SECOND
 #define REFRESH_GAP_PER_CLAIM_US (4 * MS)
 
-/* The least time between two rounds of private challenges. */
+/* The least time between two rounds, in which each unconfirmed address gets a private challenge. */
 #define ROUND_GAP_US           (200 * MS)
 #define ROUND_GAP_PER_CLAIM_US (MS / 4)
 
-/* So many frames may be sent at once. A reaction to a frame gets one more, to pass a backlog. */
+/* The rate limit lets so many ARP frames pass at once. A reaction gets one more, to go first. */
 #define BURST          3
 #define REACTION_BURST 4
 
-/* After more first announcements than this in one second, the rate limit no longer helps: either
- * the switch doesn't limit ARP, or its limit is exceeded already. */
+/* More first announcements than this in one second are a flood. The rate limit then no longer
+ * helps: either the switch doesn't limit ARP, or its limit is exceeded already. */
 #define FLOOD 15
 
 static const struct {
@@ -94,8 +94,8 @@ static void take_all(struct claims *claims, struct queue *all)
     }
 }
 
-/* CLAIM_ANNOUNCE is exempt from the rate limit, so only an address that clients wait for gets
- * it. */
+/* Returns the step that begins the announcements of CLAIM. CLAIM_ANNOUNCE is exempt from the rate
+ * limit, so it is only for an address that was never announced: clients wait for that one. */
 static enum claim_step first_announcement(const struct claim *claim)
 {
     return claim->is_announced ? CLAIM_REFRESH : CLAIM_ANNOUNCE;
@@ -205,8 +205,8 @@ void claims_verify_again(struct claims *claims, uint64_t now_us)
     }
 }
 
-/* A ping is always answered, because that attracts no traffic. An answer to a probe keeps the
- * stored holder from the address, so only a stand-in or a confirmed holder gives it. */
+/* A ping is always answered, because that attracts no traffic. An answer to an ACD probe keeps the
+ * prober from using the address, so a holder that isn't confirmed gives none. */
 bool claims_may_answer(const struct claims *claims, const struct claim *claim,
                        const struct frame *frame, uint64_t now_us)
 {
@@ -233,9 +233,9 @@ static bool may_react(const struct claims *claims, uint64_t now_us)
     return now_us >= pace_due_us(&claims->pace, REACTION_BURST);
 }
 
-/* Above the rate limit, a challenge is sent as a private frame, which some links drop. The
- * challenge of an unverified claim is urgent. Other challenges must leave room for announcements,
- * or frequent requests would delay the announcements for ever. */
+/* Asks whether another daemon has the address of CLAIM. False: the challenge wasn't sent. Above the
+ * ARP rate limit it is a private frame, which some links drop. Only an unverified claim may use the
+ * whole rate, or frequent challenges would delay the announcements for ever. */
 static bool challenge(struct claims *claims, struct claim *claim, uint64_t now_us)
 {
     unsigned burst = claims_is_unverified(claim) ? REACTION_BURST : BURST - 1;
@@ -251,8 +251,8 @@ void claims_answered(struct claims *claims, struct claim *claim, const struct fr
 {
     if (frame->kind != FRAME_PING && !is_backed(claims, claim, now_us) &&
         now_us >= claim->next_challenge_us) {
-        /* A second holder doesn't see the unicast answer. It does see a challenge, and its reaction
-         * corrects the cache of the neighbour that has asked. */
+        /* Another daemon with this address doesn't see the unicast answer. It does see a challenge,
+         * and its reaction corrects the cache of the neighbour that has asked. */
         challenge(claims, claim, now_us);
     }
 }
@@ -301,7 +301,7 @@ static void defend(struct claims *claims, struct claim *claim, uint64_t now_us)
     claims_repeat(claims, claim, now_us);
 }
 
-/* Neighbours may have cached the loser's MAC address, so the winner announces at once. */
+/* Tells the loser to yield, and announces the address if neighbours may have cached the loser. */
 static void win(struct claims *claims, struct claim *claim, enum claim_priority loser,
                 uint64_t now_us)
 {
@@ -311,7 +311,8 @@ static void win(struct claims *claims, struct claim *claim, enum claim_priority 
     }
 }
 
-/* Decides a contest by priority, then by MAC address, as the other daemon does. False: lost. */
+/* Decides whether this node or the sender of FRAME keeps the address: the higher priority wins,
+ * then the lower MAC address. The sender decides in the same way. False: this node has lost. */
 static bool compare_priorities(struct claims *claims, struct claim *claim,
                                const struct frame *frame, const struct contest *contest,
                                uint64_t now_us)
@@ -339,9 +340,9 @@ static bool compare_priorities(struct claims *claims, struct claim *claim,
     return false;
 }
 
-/* An announcement carries no priority, so this node challenges the announcer to learn it. An
- * announcer that doesn't answer can't hear this node, so this node then announces the address.
- * False: this node yields, because the claim is unverified or no private frames arrive. */
+/* Handles another daemon's announcement of the address, which carries no priority. Challenges that
+ * daemon to learn its priority, and schedules an announcement in case it can't hear this node.
+ * False: this node yields, because CLAIM is unverified or the daemon sends no private frames. */
 static bool ask_for_priority(struct claims *claims, struct claim *claim,
                              const struct contest *contest, uint64_t now_us)
 {
@@ -355,9 +356,9 @@ static bool ask_for_priority(struct claims *claims, struct claim *claim,
     return true;
 }
 
-/* True: FRAME may have been sent before this stand-in's announcement arrived, so it is ignored.
- * Such frames are answers to pings, and all frames of the predecessor. If the sender does keep the
- * address, the repeated announcement starts a new contest. */
+/* True: this stand-in ignores FRAME, because its sender may not have seen the new announcement yet.
+ * Such frames are answers to pings, and those of the daemon that has asked for the hand-over. If
+ * the sender does keep the address, the repeated announcement starts a new contest. */
 static bool may_be_outdated(const struct claim *claim, const struct frame *frame)
 {
     return claim->is_stand_in &&
@@ -390,7 +391,7 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
     if (frame->kind == FRAME_CLAIM) {
         return ask_for_priority(claims, claim, contest, now_us);
     }
-    /* Two holders that challenge each other must not both defend, because both would yield. */
+    /* If two daemons challenge each other, only the lower MAC announces, or both would yield. */
     loses_tie =
         now_us < claim->next_challenge_us && memcmp(&frame->sender, &contest->own, MAC_SIZE) < 0;
     if (!claims_is_unverified(claim) && !loses_tie) {
@@ -399,8 +400,8 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
     return true;
 }
 
-/* True: STEP doesn't wait for the rate limit. Clients wait for first announcements, and a flood of
- * them may overflow a queue, so it is repeated at once. challenge() limits its own rate. */
+/* True: STEP is exempt from the rate limit. That holds for first announcements, which clients wait
+ * for; for their repetition after a flood, which may overflow a queue; and for challenge steps. */
 static bool is_rushed(const struct claims *claims, size_t step, uint64_t due_us)
 {
     return step <= CLAIM_CHALLENGE ||
@@ -425,7 +426,7 @@ static bool must_stay_quiet(const struct claims *claims, const struct claim *cla
            claims->is_unanswered != NULL && claims->is_unanswered(claims->data, claim);
 }
 
-/* False: the frame wasn't sent, and the step will be taken again. */
+/* Sends the frame of CLAIM's step, and schedules the next. False: not sent; the step repeats. */
 static bool take_step(struct claims *claims, struct claim *claim, uint64_t now_us)
 {
     enum claim_step next = steps[claim->step].next;
@@ -468,8 +469,8 @@ static uint64_t step_due_us(const struct claims *claims, size_t step)
                  step == CLAIM_REST ? claims->next_reminder_us : 0);
 }
 
-/* Reschedules only resting claims, because the others will be announced soon anyway. The round of
- * challenges removes a claim with the lower priority before it is announced. */
+/* Schedules an announcement for each claim in CLAIM_REST; the others are announced soon anyway.
+ * Unconfirmed claims wait a second, so that a challenge can first reveal a better claim. */
 static void refresh(struct claims *claims, uint64_t now_us)
 {
     struct claim *claim;

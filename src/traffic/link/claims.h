@@ -8,7 +8,7 @@
 #include "traffic/link/frame.h"
 #include "traffic/link/pace.h"
 
-/* claims_run() sends at most CLAIMS_BURST frames, and should run once in each period. */
+/* claims_run() sends a burst of at most so many frames. Leave CLAIMS_PERIOD_MS between calls. */
 #define CLAIMS_BURST     32
 #define CLAIMS_PERIOD_MS 4
 
@@ -29,15 +29,15 @@ enum claim_step {
 
 /* The circumstances under which this node begins to answer for an address. */
 struct claim_terms {
-    bool is_stand_in;  /* The store names another holder, so it doesn't confirm the claim. */
-    bool is_announced; /* An earlier run has announced the address, so announcing isn't urgent. */
-    bool is_urgent;    /* The holder has just fallen silent, so the challenges are skipped. */
-    bool is_pulled;    /* The stand-in claims with PRIORITY_PULLED. */
+    bool is_stand_in;  /* The store names another node as the holder of the address. */
+    bool is_announced; /* An earlier run of lbtrafficd has announced it, so that isn't urgent. */
+    bool is_urgent;    /* The holder has just fallen silent: announce without first challenging. */
+    bool is_pulled;    /* Taken only because it is tied to another address; see PRIORITY_PULLED. */
     /* For a stand-in: the daemon that has asked to hand the address over. Zeroed: none. */
     struct mac predecessor;
 };
 
-/* This node's claim to a held address with a working interface. Embedded in its owner. Private. */
+/* This node's claim to a held address with a working interface. Part of struct held. Private. */
 struct claim {
     struct queue link;
     struct queue in_round;
@@ -47,7 +47,7 @@ struct claim {
     struct mac predecessor; /* Cleared when the announcement is first repeated. */
     bool is_announced;
     uint64_t due_us;
-    uint64_t next_defence_us; /* The earliest times for the next frame of each kind. */
+    uint64_t next_defence_us; /* The earliest times to defend the address or to challenge again. */
     uint64_t next_foreign_defence_us;
     uint64_t next_challenge_us;
 };
@@ -57,7 +57,7 @@ struct claims {
     void *data;
     /* Broadcasts an announcement (FRAME_CLAIM) or a challenge. False: the frame wasn't sent. */
     bool (*send)(void *data, struct claim *claim, enum frame_kind kind, bool is_private);
-    /* True: nobody answers this node's requests on the link of CLAIM. May be NULL. */
+    /* True: no machine on the link of CLAIM answers this node. The pointer may be NULL. */
     bool (*is_unanswered)(void *data, const struct claim *claim);
     /* Called when CLAIM is added, and when claims_is_unverified() changes. May be NULL. */
     void (*on_verification_changed)(void *data, struct claim *claim);
@@ -68,26 +68,26 @@ struct claims {
     size_t n_claims;
     uint64_t confirmed_until_us;
     bool wants_refresh;
-    uint64_t next_refresh_us; /* The earliest times for the next refresh and the next reminder. */
+    uint64_t next_refresh_us; /* The earliest times for refresh() and a periodic announcement. */
     uint64_t next_reminder_us;
     struct pace pace;
     uint64_t rush_start_us; /* The start of the second that N_RUSHED counts. */
-    unsigned n_rushed;      /* First announcements, which are exempt from the rate limit. */
+    unsigned n_rushed;      /* First announcements in that second. They bypass the rate limit. */
     uint64_t flood_until_us;
     struct queue round; /* The claims for which claims_compare() has yet to send a challenge. */
     bool wants_round;
     uint64_t next_round_us;
 };
 
-/* The facts that decide between two daemons that claim one address, besides the other's frame. */
+/* What claims_contest() needs besides the frame, when another daemon claims a held address. */
 struct contest {
     struct mac own;      /* The MAC address of this node's interface. */
     bool is_isolated;    /* This node is isolated; see segments_is_isolated(). */
-    bool tells_priority; /* The sender's private frames arrive, and they carry its priority. */
-    bool is_deaf;        /* The sender doesn't hear this node. */
+    bool tells_priority; /* That daemon's private frames arrive, so its priority can be learnt. */
+    bool is_deaf;        /* That daemon doesn't hear this node: it answers no hello. */
 };
 
-/* The caller has set the public members of CLAIMS, and zeroed the others. */
+/* Initializes CLAIMS. The caller has set the public members, and zeroed the others. */
 void claims_init(struct claims *claims);
 
 void claims_add(struct claims *claims, struct claim *claim, struct claim_terms terms,
@@ -111,7 +111,7 @@ void claims_refresh(struct claims *claims);
 /* Notes that the store confirms this node's addresses until UNTIL_US; see link_confirm(). */
 void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us);
 
-/* Makes all claims unverified, unless the store confirms them. Call it after a freeze. */
+/* Makes all claims unverified, unless they are confirmed. Call it after the process was frozen. */
 void claims_verify_again(struct claims *claims, uint64_t now_us);
 
 /* True: the node should answer FRAME, which is a request, a probe or a ping for the address of
@@ -121,13 +121,13 @@ bool claims_may_answer(const struct claims *claims, const struct claim *claim,
 void claims_answered(struct claims *claims, struct claim *claim, const struct frame *frame,
                      uint64_t now_us);
 
-/* True: the claim still waits whether another holder answers its challenges. */
+/* True: the node has yet to learn by challenges whether another daemon has the address of CLAIM. */
 bool claims_is_unverified(const struct claim *claim);
 
 /* Announces the address of CLAIM again, because a foreign machine has claimed it. */
 void claims_defend(struct claims *claims, struct claim *claim, uint64_t now_us);
 
-/* Ends the wait of claims_defend(). Call it when the foreign machine turns out to be a daemon. */
+/* Ends the 10 s that claims_defend() waits, when a foreign machine turns out to be a daemon. */
 void claims_hurry_defences(struct claims *claims, uint64_t now_us);
 
 /* Schedules one more announcement of CLAIM. Call it when a foreign machine has given the address

@@ -11,14 +11,14 @@
 #define ROUND_GAP_US       (1000 * MS) /* Between two periodic probes of any addresses. */
 #define MOVE_US            (3000 * MS)
 #define RECHECKS_PER_TURN  32
-#define QUESTIONS_PER_TURN 32 /* Calls of is_backend(), each of which asks the kernel. */
+#define QUESTIONS_PER_TURN 32 /* The most calls of is_backend() in a turn; each asks the kernel. */
 
 /* A conflicting host counts as gone after so many unanswered probes. A host that has never answered
  * gets the higher limit, because its next request may take longer. */
 #define GONE_AFTER      3
 #define MUTE_GONE_AFTER 6
 
-#define DECOYS_AGAIN_AFTER 10 /* Answered probes until the test for a proxy is repeated. */
+#define DECOYS_AGAIN_AFTER 10 /* A host is tested again for being a proxy after so many answers. */
 
 static const uint64_t delays_us[ACD_STEPS] = {[ACD_PROBE_AGAIN] = FAILOVER_PROBE_GAP_MS * MS,
                                               [ACD_DECIDE] = FAILOVER_PROBE_GAP_MS * MS,
@@ -39,7 +39,6 @@ static struct acd *find(const struct conflicts *conflicts, const struct ip *addr
                              struct acd, entry);
 }
 
-/* NULL: no address is due for STEP. */
 static struct acd *first_due(const struct conflicts *conflicts, size_t step, uint64_t now_us)
 {
     const struct queue *queue = &conflicts->steps[step];
@@ -139,7 +138,8 @@ static bool probe(const struct conflicts *conflicts, const struct acd *acd, bool
     return send_frame(conflicts, acd, place_make_frame(&acd->place, FRAME_PROBE), is_paced);
 }
 
-/* A router may be a proxy for the decoys, and yet own the address. It then answers the echo. */
+/* Tests whether the conflicting host is only an ARP proxy: a proxy answers the probes for both
+ * decoys, but not the echo request. A router that also owns the address answers the echo. */
 static void test_for_proxy(const struct conflicts *conflicts, const struct acd *acd)
 {
     place_send_echo(&acd->place, &acd->conflict.mac, &conflicts->outlet);
@@ -173,8 +173,8 @@ static void note_arp_backend(struct conflicts *conflicts, struct acd *acd, const
     }
 }
 
-/* True: FRAME is from a backend of the address. A sender that runs lbtrafficd may answer as a
- * holder instead, so it is taken for a backend only if its conflict lasts. */
+/* True: FRAME is from a direct-return backend of ACD's address. A new sender that runs lbtrafficd
+ * may answer as a holder instead, so only keeps_conflict() can later take it for a backend. */
 static bool is_from_arp_backend(struct conflicts *conflicts, struct acd *acd,
                                 const struct frame *frame, bool is_daemon)
 {
@@ -201,8 +201,8 @@ static void note_conflict(struct conflicts *conflicts, struct acd *acd, const st
         note_arp_backend(conflicts, acd, &frame->sender, is_answer, now_us);
         return;
     }
-    /* claims.c settles the announcements of daemons. If the link drops private frames, the former
-     * holder isn't known as a daemon, so all announcements are ignored just after a move. */
+    /* Ignore a known proxy's answers, and a daemon's announcements, which claims.c handles. Just
+     * after a move ignore all announcements: the former holder may not be known as a daemon. */
     if (is_answer ? mac_equal(&frame->sender, &acd->proxy)
                   : frame->kind == FRAME_CLAIM && (is_daemon || now_us < acd->moved_until_us)) {
         return;
@@ -288,7 +288,7 @@ void conflicts_hear(struct conflicts *conflicts, const struct received_frame *re
     if (frame->kind == FRAME_CLAIM && !frame->is_private && !frame->is_by_proxy) {
         note_conflict(conflicts, acd, frame, is_daemon, now_us);
     } else if (frame->kind == FRAME_REQUEST && acd->arp_backends != 0) {
-        /* The asker may cache a backend, whose answer this node doesn't see. */
+        /* A backend may answer this request unseen, so the address must be announced again. */
         conflicts->on_changed(conflicts->outlet.data, acd);
     } else if (frame->kind == FRAME_ECHO_REPLY) {
         acd->conflict.is_owner = true;
@@ -302,7 +302,8 @@ void conflicts_hear(struct conflicts *conflicts, const struct received_frame *re
     }
 }
 
-/* On a link on which nobody answers, a probe can't show that an address is free. */
+/* True: the address must stay unused, because no machine on its link answers this node. An
+ * unanswered probe then doesn't show that the address is free. */
 static bool waits_for_link(const struct conflicts *conflicts, const struct acd *acd)
 {
     return !acd->is_free && segments_are_silent(conflicts->segments, acd->place.interface->index);
@@ -346,7 +347,8 @@ static bool keeps_conflict(struct conflicts *conflicts, struct acd *acd, uint64_
     return true;
 }
 
-/* An ARP backend may have hidden a real conflict, so a new address is probed from the start. */
+/* Frees the address. If the host was only a backend, which may have hidden a real conflict, an
+ * address that isn't in use yet is probed from the start instead. */
 static void end_conflict(struct conflicts *conflicts, struct acd *acd, uint64_t now_us)
 {
     if (acd->has_conflict && acd->conflict.is_arp_backend && !acd->is_free) {
@@ -358,10 +360,10 @@ static void end_conflict(struct conflicts *conflicts, struct acd *acd, uint64_t 
     }
 }
 
-/* Rechecks sooner if a node may have just released the address: clients fail after 3 s without ARP.
- * - A daemon that has answered only once may be the former holder.
- * - A host that misses a probe while its daemon answers is neither frozen nor cut off. So it has
- *   released the address, as keepalived does in a migration. */
+/* Chooses when to probe a conflicting host again: soon, if it is a node that may have just released
+ * the address, because clients fail after 3 s without ARP. The signs of a release are:
+ * - The host has answered only one probe, so it may be the former holder.
+ * - It misses a probe while its daemon answers hellos, as in a migration from keepalived. */
 static enum acd_step choose_recheck(const struct conflicts *conflicts, const struct acd *acd)
 {
     const struct conflict *conflict = &acd->conflict;
@@ -373,12 +375,12 @@ static enum acd_step choose_recheck(const struct conflicts *conflicts, const str
     return may_be_released ? ACD_RECHECK_SOON : ACD_RECHECK;
 }
 
-/* False: the frame wasn't sent, and the step will be taken again. */
+/* Takes the due step of a new address. False: the first probe wasn't sent, and is tried again. */
 static bool take_step(struct conflicts *conflicts, struct acd *acd, uint64_t now_us)
 {
     if (acd->step == ACD_PROBE) {
         if (!probe(conflicts, acd, false)) {
-            schedule(conflicts, acd, ACD_PROBE, now_us); /* Last, so that other interfaces go on. */
+            schedule(conflicts, acd, ACD_PROBE, now_us); /* To the queue's end, so others go on. */
             return false;
         }
         schedule(conflicts, acd, ACD_PROBE_AGAIN, now_us);
@@ -467,7 +469,7 @@ void conflicts_hurry(struct conflicts *conflicts, const struct ip *address)
     hurry(conflicts, find(conflicts, address));
 }
 
-/* A backend that is gone may have given up only one address, so its other ones are probed again. */
+/* A backend that no longer answers for one address may for others, so those are probed again. */
 void conflicts_watch_arp_backends(struct conflicts *conflicts, const struct interfaces *interfaces,
                                   uint64_t now_us)
 {

@@ -7,7 +7,7 @@
  *   other addresses (the decoys), and doesn't answer an echo request.
  * - An lbtrafficd that announces the address, or answers only one probe. It may be giving it up.
  *
- * A lone daemon that starts behind a dead port, and knows no neighbour, finds no conflict. */
+ * A daemon that starts behind a dead switch port, and knows no machine there, finds no conflict. */
 #ifndef LBSTATE_TRAFFIC_CONFLICTS_H
 #define LBSTATE_TRAFFIC_CONFLICTS_H
 
@@ -18,11 +18,11 @@
 
 /* What ACD does next for an address. */
 enum acd_step {
-    ACD_PROBE, /* A new address passes the first three steps. */
+    ACD_PROBE, /* A new address is probed twice, and then found free or in conflict. */
     ACD_PROBE_AGAIN,
     ACD_DECIDE,
-    ACD_RECHECK_SOON, /* The conflicting host lives, and may have released the address. */
-    ACD_RECHECK,      /* The address has a conflict, or waits until a neighbour answers. */
+    ACD_RECHECK_SOON, /* Probe again soon: the conflicting node may have released the address. */
+    ACD_RECHECK,      /* Check again in 1 s: there is a conflict, or the whole link seems dead. */
     ACD_REST,
     ACD_STEPS
 };
@@ -34,11 +34,11 @@ struct conflict {
 
     /* Private. */
     bool is_daemon;      /* The host runs lbtrafficd, and may just be giving the address up. */
-    bool is_owner;       /* The host itself has the address, so it is no proxy. */
+    bool is_owner;       /* The host has shown that it has the address, so it is no ARP proxy. */
     bool is_arp_backend; /* The host has turned out to be a backend (arp_backends.h). */
-    unsigned decoys;     /* A bit for each decoy that the host has answered for. */
-    bool was_heard;      /* The host has used the address since the last probe. */
-    bool has_answered;   /* The host has answered since the last probe. */
+    unsigned decoys;   /* A bit for each address of test_for_proxy() that the host answered for. */
+    bool was_heard;    /* The host has used the address since the last probe. */
+    bool has_answered; /* The host has answered since the last probe. */
     unsigned n_answered; /* The probes that the host has answered. */
     unsigned n_missed;   /* Probes in a row after which the host was silent. */
 };
@@ -46,11 +46,11 @@ struct conflict {
 /* The state of ACD for an address that is assigned to this node. Read-only. */
 struct acd {
     struct place place;
-    bool is_free; /* The node may use the address. Once true, this stays true. */
+    bool is_free; /* No conflict was found, so the node may use the address. This stays true. */
     bool has_conflict;
     struct conflict conflict;
     struct mac proxy;      /* A known proxy, whose answers are ignored. Zeroed: none. */
-    uint64_t arp_backends; /* The set of the backends that wrongly answer for this address. */
+    uint64_t arp_backends; /* A bit mask of the backends that wrongly answer for this address. */
 
     /* Private. */
     struct hash_entry entry;
@@ -63,8 +63,8 @@ struct acd {
 struct conflicts {
     struct outlet outlet;
     const struct segments *segments; /* Borrowed. */
-    /* Called when IS_FREE, the reported conflict or the ARP backends have changed, and when a
-     * neighbour may have cached such a host. Gets OUTLET's data, and may remove no address. */
+    /* Called when an address becomes free, its reported conflict or ARP backends change, or a
+     * neighbour may have cached a backend's MAC. Gets OUTLET's data, and may remove no address. */
     void (*on_changed)(void *data, const struct acd *acd);
     /* True: MAC is a backend of ADDRESS with direct return. Gets OUTLET's data. May be NULL. */
     bool (*is_backend)(void *data, const struct ip *address, const struct mac *mac);
@@ -79,16 +79,16 @@ struct conflicts {
     uint64_t next_round_us;        /* The earliest time to probe the next address in ACD_REST. */
 };
 
-/* The caller has set the public members of CONFLICTS, and zeroed the others. */
+/* Initializes CONFLICTS. The caller has set the public members, and zeroed the others. */
 void conflicts_init(struct conflicts *conflicts);
 void conflicts_close(struct conflicts *conflicts);
 
-/* Starts ACD for ADDRESS; see link_start_acd(). */
+/* Starts to watch for foreign machines that have ADDRESS. link_start_acd() has the details. */
 void conflicts_add(struct conflicts *conflicts, const struct interfaces *interfaces,
                    const struct ip *address, const char *parent, bool is_new, uint64_t now_us);
 void conflicts_remove(struct conflicts *conflicts, const struct ip *address);
 
-/* NULL: ADDRESS isn't under ACD. */
+/* Returns the state of conflict detection for ADDRESS, or NULL if ADDRESS wasn't added. */
 const struct acd *conflicts_find(const struct conflicts *conflicts, const struct ip *address);
 
 /* Finds the interface of each address again. Call it after the interfaces have changed. */
@@ -99,20 +99,21 @@ void conflicts_locate(struct conflicts *conflicts, const struct interfaces *inte
 void conflicts_hear(struct conflicts *conflicts, const struct received_frame *received,
                     bool is_daemon, uint64_t now_us);
 
-/* Advances at most BURST new addresses in each step. Read the frames that have arrived first. */
+/* Sends the due probes for new addresses, or declares them free: at most BURST addresses in each
+ * step. First pass the frames that have arrived to conflicts_hear(). */
 void conflicts_run(struct conflicts *conflicts, unsigned burst, uint64_t now_us);
 
 /* Returns when conflicts_run() has work, or CLOCK_NEVER_US if there is none. */
 uint64_t conflicts_due_us(const struct conflicts *conflicts);
 
-/* Probes the addresses that aren't new, within the ARP rate limit. Call it in each turn. */
+/* Sends the periodic probes, within the ARP rate limit, and judges conflicts. Call it each turn. */
 void conflicts_turn(struct conflicts *conflicts, uint64_t now_us);
 
-/* Checks whether the ARP backends still answer. Call it in each turn. */
+/* Probes whether the backends that wrongly answer ARP or ND still do so. Call it in each turn. */
 void conflicts_watch_arp_backends(struct conflicts *conflicts, const struct interfaces *interfaces,
                                   uint64_t now_us);
 
-/* Moves ADDRESS to the front of the periodic probes. ADDRESS must be under ACD. */
+/* Makes ADDRESS the next address to get a periodic probe. ADDRESS must have been added. */
 void conflicts_hurry(struct conflicts *conflicts, const struct ip *address);
 
 #endif

@@ -45,7 +45,7 @@ enum {
 
     AT_PRIVATE_KIND = 18,
     AT_PRIVATE_FAMILY = 19,
-    AT_PRIVATE_SENDER = 20, /* Repeated here, because a bond may rewrite the Ethernet header. */
+    AT_PRIVATE_SENDER = 20, /* The sender's MAC again: a bond may rewrite the Ethernet header. */
     AT_PRIVATE_ADDRESS = 26,
     AT_PRIVATE_FLAGS = 42,
     AT_PRIVATE_PRIORITY = 43,
@@ -61,7 +61,7 @@ enum {
     AT_ROUTER_REPORT_MINUTES = 79,
     AT_ROUTER_REPORT_END = 81,
 
-    AT_CHOICE_TARGET_PORT = 79, /* A choice has its listen port and protocol at AT_REPORT_*. */
+    AT_CHOICE_TARGET_PORT = 79, /* FRAME_SINGLE_TARGET reuses AT_REPORT_* for its listen port. */
     AT_CHOICE_TARGET = 81,
     AT_CHOICE_GENERATION = 97,
     AT_CHOICE_END = 101,
@@ -95,7 +95,7 @@ enum {
 /* Begins each private frame, because other protocols may use the same EtherType. */
 static const uint8_t private_header[] = {'l', 'b', 's', 't'};
 
-/* The numbers of the kinds in private frames. 0: the kind is never private. */
+/* The wire code of each kind in a private frame. 0: the kind is never sent as a private frame. */
 static const uint8_t private_kinds[] = {
     [FRAME_PING] = 1,           [FRAME_CHALLENGE] = 2,      [FRAME_CLAIM] = 3,
     [FRAME_BLOCKED] = 4,        [FRAME_HELLO] = 5,          [FRAME_HELLO_REPLY] = 6,
@@ -112,7 +112,7 @@ static const uint8_t arp_header[] = {0, ARPHRD_ETHER, 0x08, 0x00, MAC_SIZE, 4};
 
 static const struct ip all_nodes = {.family = 6, .bytes = {0xff, 0x02, [15] = 1}};
 
-/* The marks of pings, challenges and probes. Each is a valid, locally administered MAC address. */
+/* Locally administered MACs that tell pings, challenges and probes from ordinary ARP or ND. */
 static const struct mac marks[] = {
     [FRAME_REQUEST] = {{0}},
     [FRAME_PING] = {{0x02, 'l', 'b', 's', 't', 1}},
@@ -178,7 +178,7 @@ static enum frame_kind kind_of_request(const uint8_t *mark)
     return FRAME_REQUEST;
 }
 
-/* Returns the checksum of RFC 1071, which continues SUM. SIZE is even. */
+/* Returns the Internet checksum (RFC 1071) of DATA, added to the partial SUM. SIZE is even. */
 static unsigned checksum(size_t sum, const uint8_t *data, size_t size)
 {
     for (size_t at = 0; at < size; at += 2) {

@@ -9,8 +9,8 @@
 
 #define FRAME_SIZE_MAX 101 /* The size of the largest frame that frame_write() makes. */
 
-/* As public frames, pings, challenges and probes are ordinary requests. They carry a mark in a
- * field that other software ignores: the target hardware address, or a nonce option. */
+/* The meaning of a frame. Sent as ARP or ND, pings, challenges and probes are ordinary requests
+ * with a mark in a field that other software ignores: the target hardware address, or a nonce. */
 enum frame_kind {
     FRAME_REQUEST,   /* A neighbour asks who has the address. Never private. */
     FRAME_PING,      /* A member asks whether the holder's daemon is alive. */
@@ -21,8 +21,8 @@ enum frame_kind {
     /* The kinds from here to FRAME_HELLO_REPLY exist only as private frames. */
     FRAME_BLOCKED,  /* The address is assigned to the sender, but the sender may not use it. */
     FRAME_HANDOVER, /* The sender's clients fail, so it asks another node to take the address. */
-    FRAME_FAILURE_REPORT, /* The sender's self-test fails, and lbstated can't tell the holder. */
-    FRAME_ROUTER_REPORT,  /* The router has brought routed clients of the address to a holder. */
+    FRAME_FAILURE_REPORT, /* Tells the holder of a failed self-test, when lbstated can't. */
+    FRAME_ROUTER_REPORT,  /* A holder has seen clients of the address arrive through the router. */
     FRAME_SINGLE_TARGET,  /* The target that a port with traffic.balance=single has chosen. */
     FRAME_HELLO,          /* Asks daemons whether they hear the sender. Has no address. */
     FRAME_HELLO_REPLY,    /* The answer to a hello. Has no address. */
@@ -35,13 +35,13 @@ enum frame_kind {
 /* The strength of a daemon's claim to an address. Of two daemons that have the address, the one
  * with the lower priority yields. */
 enum claim_priority {
-    PRIORITY_UNVERIFIED_STAND_IN, /* Unverified: the daemon hasn't answered a neighbour yet. */
+    PRIORITY_UNVERIFIED_STAND_IN, /* Unverified: the daemon still challenges, and serves nobody. */
     PRIORITY_UNVERIFIED_HOLDER,
     PRIORITY_ISOLATED_STAND_IN, /* Isolated: nobody on the link has answered the daemon lately. */
     PRIORITY_ISOLATED_HOLDER,
     PRIORITY_STAND_IN,
     PRIORITY_HOLDER,
-    PRIORITY_PULLED, /* A stand-in that also has an address to which this one is tied. */
+    PRIORITY_PULLED, /* A stand-in that also has an address which traffic.with ties to this one. */
     PRIORITY_CONFIRMED,
 };
 
@@ -51,7 +51,7 @@ struct speaker {
     uint64_t history;   /* A hash that identifies the sender's database. 0: it has no records. */
     uint64_t member_id; /* 0: the sender doesn't know its id. */
     uint64_t revision;  /* The revision of the sender's records. */
-    uint64_t whole_revision; /* That of its newest record on a bgp-routes network, or 0. */
+    uint64_t whole_revision; /* The revision of its newest record on a bgp-routes network, or 0. */
     bool is_failing;         /* Clients of one of the sender's addresses fail. */
     bool is_willing;         /* The sender would stand in for a holder. */
     bool is_stopping;        /* The sender's daemon is stopping, and expects to be back soon. */
@@ -73,7 +73,7 @@ struct frame {
     bool is_router;      /* Sets the flag Router in an IPv6 claim. Read only by frame_write(). */
     struct speaker speaker;       /* Only in a private frame. */
     enum claim_priority priority; /* Only in a private claim or challenge. */
-    bool needs_gateway; /* In a hand-over: only a successor that reaches its gateway would help. */
+    bool needs_gateway; /* FRAME_HANDOVER: only a node that reaches its gateway should take over. */
     uint8_t protocol;   /* With PORT: what a failure or router report concerns. 0: no port. */
     uint16_t port;
     uint16_t minutes;            /* How long a router report stays valid. */

@@ -37,9 +37,9 @@ union source {
     struct sockaddr_in6 ipv6;
 };
 
-/* Drops frames for other hosts, and those of VLANs without an interface here: the kernel marks both
- * as PACKET_OTHERHOST. An ETH_P_ALL socket gets a frame earlier, with its VLAN tag, so the filter
- * for ND checks the tag itself. A tag with the VLAN 0 only carries a priority. */
+/* Attaches a BPF filter that drops frames for other hosts, and for VLANs without an interface here.
+ * The kernel marks both as PACKET_OTHERHOST. An ETH_P_ALL socket gets a frame earlier, with its
+ * VLAN tag, so the filter for ND checks the tag itself. The VLAN id 0 only carries a priority. */
 static int attach_filter(int fd, enum socket_kind kind)
 {
     struct sock_filter all[] = {LOAD_PACKET_TYPE, DROP_IF(BPF_JGE, PACKET_OTHERHOST), ACCEPT};
@@ -68,7 +68,7 @@ static int attach_filter(int fd, enum socket_kind kind)
     return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
 }
 
-/* SO_RCVBUFFORCE fails in a user namespace, so net.core.rmem_max applies there. */
+/* Enlarges the receive buffer. In a user namespace SO_RCVBUFFORCE fails, and rmem_max applies. */
 static int enlarge_queue(int fd)
 {
     int size = QUEUE_SIZE;

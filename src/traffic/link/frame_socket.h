@@ -46,8 +46,8 @@ MUST_CHECK int frame_socket_receive(int fd, struct frame_batch *ret_batch, struc
 /* True: the queue of the packet socket FD has overflowed since the last call. */
 bool frame_socket_has_dropped(int fd);
 
-/* FD is any packet socket. ERROR_UNAVAILABLE: the interface is busy, down or gone. ERROR_IO,
- * ERROR_NO_MEMORY. */
+/* Sends FRAME on INTERFACE through FD, which is any packet socket. ERROR_UNAVAILABLE: the interface
+ * is busy, down or gone. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int frame_socket_send(int fd, int interface, const struct frame *frame,
                                  struct error *error);
 

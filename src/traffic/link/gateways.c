@@ -14,7 +14,7 @@
 /* One lost request is no fault: a gateway may lose one, or ignore all unicast requests. */
 #define LOST_MAX 1
 
-/* The turns for which PEERS_BETTER outlasts its cause, since nodes notice its end one by one. */
+/* Turns to keep PEERS_BETTER after all peers lose their gateway: they notice that one by one. */
 #define BETTER_LINGERS (500 / PINGS_INTERVAL_MS)
 
 _Static_assert(LOST_MAX + 2 < GATEWAY_MOVE_AFTER,
@@ -119,7 +119,7 @@ static void follow_default_routes(struct gateways *gateways)
     }
 }
 
-/* A lost carrier has its own finding. Requests from before the loss don't count after it. */
+/* Restarts the check of GATEWAY when its interface goes down or up, which has its own finding. */
 static void follow_interface(struct gateway *gateway, const struct interface *interface)
 {
     bool is_asked = (gateway->n_users > 0 || gateway->is_default) && interface != NULL &&
@@ -159,8 +159,8 @@ static bool judge(struct gateway *gateway, const struct gateways_turn *turn)
            gateway->has_clients != before.has_clients;
 }
 
-/* The request carries the node's address, because some routers ignore it otherwise. After a lost
- * request the next ones are broadcast, in case another router has taken over. False: not sent. */
+/* Sends an ARP or ND request to GATEWAY. False: not sent. It carries the node's address, or some
+ * routers ignore it. After a lost request it is broadcast, in case another router took over. */
 static bool ask(const struct gateway *gateway, const struct interface *interface,
                 const struct gateways_turn *turn)
 {
@@ -176,8 +176,8 @@ static bool ask(const struct gateway *gateway, const struct interface *interface
            turn->outlet->send(turn->outlet->data, interface, &frame, false);
 }
 
-/* Some routers limit their ARP answers, so served clients excuse the silence. Only clients after a
- * lost request count, so that those from before a router's death delay no move. */
+/* Excuses a silent gateway if clients are still served through it: some routers limit their ARP
+ * answers. Only clients since a lost request count, so that a dead router isn't excused. */
 static void look_for_clients(const struct gateways *gateways, struct gateway *gateway)
 {
     gateway->n_excused -= gateway->n_excused > 0;
@@ -187,7 +187,8 @@ static void look_for_clients(const struct gateways *gateways, struct gateway *ga
     }
 }
 
-/* A missing route counts as an unanswered request, so replacing the route moves no address. */
+/* Counts the last request to GATEWAY if it is unanswered, and sends the next. A missing default
+ * route counts only as one more unanswered request, so replacing the route moves no address. */
 static void begin_request(struct gateways *gateways, struct gateway *gateway,
                           const struct gateways_turn *turn)
 {

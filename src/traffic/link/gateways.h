@@ -8,12 +8,12 @@
 
 #include "traffic/link/segments.h"
 
-/* In unanswered requests, one a second. GATEWAY_SILENT_AFTER outlasts a VRRP failover. An address
- * moves later, so that the other nodes have time to report the same fault. */
+/* Numbers of unanswered requests, one a second. The first makes a gateway silent, and outlasts a
+ * VRRP failover. An address moves only at the second, so other nodes can report the same fault. */
 #define GATEWAY_SILENT_AFTER 4
 #define GATEWAY_MOVE_AFTER   6
 
-/* A served routed client excuses a silent gateway for so many further requests. */
+/* A client served through a silent gateway shows for so many more requests that it forwards. */
 #define GATEWAY_CLIENT_COUNTS_FOR 10
 
 enum gateway_state {
@@ -22,18 +22,18 @@ enum gateway_state {
     GATEWAY_UNROUTED, /* The node has no default route of the family at all. */
 };
 
-/* While this node's gateway fails: whether another willing daemon on the link reaches its own. */
+/* While this node's gateway fails: whether another willing daemon on the link has a working one. */
 enum gateway_peers {
     PEERS_NO_BETTER,
     PEERS_BETTER,
-    PEERS_BETTER_FOR_LONG, /* It has, during each of the last GATEWAY_MOVE_AFTER requests. */
+    PEERS_BETTER_FOR_LONG, /* Another daemon has, for the last GATEWAY_MOVE_AFTER requests. */
 };
 
 struct default_route {
     bool exists;       /* The family has a default route, through any interface. */
     bool is_backup;    /* The node prefers a route through another interface. */
     int interface;     /* The index of the interface that leads to GATEWAY. */
-    struct ip gateway; /* The family 0: none. An IPv4 route may have an IPv6 gateway. */
+    struct ip gateway; /* Its family is 0 if there is none. It may be IPv6 for an IPv4 route. */
 };
 
 /* The state of the default gateway of one address family on one interface. */
@@ -42,7 +42,7 @@ struct gateway {
     struct gateway *next;
     int interface;
     int family;
-    struct ip address; /* The family 0: the interface has no gateway. */
+    struct ip address; /* Its family is 0 if the interface has no gateway. */
     enum gateway_state state;
     enum gateway_peers peers;
     bool has_worked;   /* This gateway or an earlier one has answered on the interface. */
@@ -57,12 +57,12 @@ struct gateway {
     bool awaits_answer;
     bool answers; /* The gateway answers from MAC; it has missed at most the last request. */
     struct mac mac;
-    uint64_t epoch;       /* The epoch of the interface. 0: the gateway isn't asked. */
-    unsigned n_turns;     /* Turns since the last request. */
-    unsigned n_missed;    /* Unanswered requests in a row. */
-    unsigned n_worse;     /* Of those, the latest ones during which another daemon had answers. */
-    unsigned n_excused;   /* The further requests for which HAS_CLIENTS holds. */
-    unsigned n_lingering; /* Turns for which PEERS_BETTER outlasts the better daemon. */
+    uint64_t epoch;     /* The interface's epoch (interfaces.h), or 0 while no requests are sent. */
+    unsigned n_turns;   /* Turns since the last request. */
+    unsigned n_missed;  /* Unanswered requests in a row. */
+    unsigned n_worse;   /* The latest of those, during which another daemon reached its gateway. */
+    unsigned n_excused; /* HAS_CLIENTS stays true for so many more unanswered requests. */
+    unsigned n_lingering; /* Turns left to keep PEERS_BETTER, though no peer is better now. */
 };
 
 /* All gateways of the node. The owner zeroes the struct, and sets the first three members. */
@@ -94,8 +94,8 @@ struct gateways_turn {
 /* Frees all gateways, also those that are in use. */
 void gateways_close(struct gateways *gateways);
 
-/* Releases BEFORE, which may be NULL, and returns the gateway of FAMILY on the interface with
- * INDEX, or NULL for the INDEX 0. The result is checked, and stays valid, until it is released. */
+/* Starts to use the gateway of FAMILY on the interface INDEX, and stops using BEFORE, which may be
+ * NULL. Returns that gateway, or NULL if INDEX is 0. It is probed, and valid, while it is used. */
 struct gateway *gateways_use(struct gateways *gateways, struct gateway *before, int index,
                              int family);
 
@@ -104,7 +104,8 @@ bool gateways_answer(const struct gateways *gateways, int index, int family);
 
 void gateways_hear(struct gateways *gateways, const struct received_frame *received);
 
-/* Call it in each turn. True: a gateway answers again, and may have missed announcements. */
+/* Sends the requests that are due, and updates the gateways' states. Call it in each turn. True: a
+ * gateway answers again, and may have missed announcements. */
 bool gateways_turn(struct gateways *gateways, const struct gateways_turn *turn);
 
 #endif

@@ -9,7 +9,7 @@ struct held {
     struct hash_entry entry;
     struct place place;
     struct claim claim;            /* Valid while the address has an interface. */
-    struct membership *membership; /* IPv6: joined at the first frame, which spreads the joins. */
+    struct membership *membership; /* IPv6: the solicited-node group, joined at the first send. */
     struct claim_terms terms;      /* The terms for the next claim to the address. */
 };
 
@@ -63,7 +63,8 @@ static bool send_for_claim(void *data, struct claim *claim, enum frame_kind kind
                                  : place_make_frame(&held->place, kind));
 }
 
-/* Only a node that has neighbours to ask may go quiet: no other would notice its link's repair. */
+/* True: this node is isolated on the link of CLAIM, and its neighbours are silent. The second part
+ * needs neighbours to ask: without any, the node wouldn't notice the repair of its link. */
 static bool is_unanswered(void *data, const struct claim *claim)
 {
     const struct segments *segments = ((const struct holdings *)data)->segments;
@@ -189,8 +190,8 @@ static void answer(struct holdings *holdings, struct held *held, const struct fr
     struct claims *claims = claims_of(holdings, held);
     struct frame reply = frame_answer(frame, &held->place.interface->mac);
 
-    /* This sender's private pings are answered, so its public ones need no answer. Many of them may
-     * have queued up while this process was frozen. */
+    /* Skip the ARP or ND ping of a daemon whose private pings arrive, because those are answered.
+     * Many such pings may have queued up while this process was frozen. */
     if (frame->kind == FRAME_PING && !frame->is_private && sender == SENDER_REACHED) {
         return;
     }
@@ -203,14 +204,14 @@ static void answer(struct holdings *holdings, struct held *held, const struct fr
         send_frame(holdings, held, reply);
     }
     claims_answered(claims, &held->claim, frame, now_us);
-    /* A member broadcasts its pings when it has lost this node. The neighbours may have, too. */
+    /* A member broadcasts pings when it can't reach this node. Neighbours may have lost it too. */
     if (frame->kind == FRAME_PING && !frame->is_unicast) {
         holdings_refresh(holdings);
     }
 }
 
-/* An unknown machine that announces in reaction to this node's first challenges counts as a daemon:
- * release 0.2.0 sends no other sign. A kernel would have answered by unicast. */
+/* True: an announcement of HELD is from a daemon. An unknown sender counts as one while this node
+ * challenges: release 0.2.0 reacts only by announcing, and a kernel would use unicast. */
 static bool is_from_daemon(const struct held *held, enum sender sender)
 {
     return sender == SENDER_UNKNOWN ? claims_is_unverified(&held->claim) : sender != SENDER_FOREIGN;
@@ -224,13 +225,13 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
     struct held *held = frame_has_asker(frame) ? find(holdings, &frame->asker) : NULL;
 
     holdings->now_us = now_us;
-    /* A daemon that was cut off since this node's start may announce before it says hello. */
+    /* The machine that has announced a held address is a daemon after all, so defend at once. */
     if (frame->is_private && mac_equal(&frame->sender, &holdings->stranger)) {
         holdings->stranger = (struct mac){0};
         claims_hurry_defences(&holdings->claims[0], now_us);
         claims_hurry_defences(&holdings->claims[1], now_us);
     }
-    /* Neighbours cache the sender of a request, so a request from a held address is a claim. */
+    /* A request from a held address makes neighbours cache its sender, so defend the address. */
     if (held != NULL && place_is_on(&held->place, received->interface)) {
         claims_defend(claims_of(holdings, held), &held->claim, now_us);
     }

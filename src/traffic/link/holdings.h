@@ -35,7 +35,7 @@ enum sender {
     SENDER_REACHED, /* A daemon that also answers this node's hellos. */
 };
 
-/* The caller has set the public members of HOLDINGS, and zeroed the others. */
+/* Initializes HOLDINGS. The caller has set the public members, and zeroed the others. */
 void holdings_init(struct holdings *holdings);
 void holdings_close(struct holdings *holdings);
 
@@ -60,7 +60,7 @@ void holdings_locate(struct holdings *holdings, const struct interfaces *interfa
 bool holdings_hear(struct holdings *holdings, const struct received_frame *received,
                    enum sender sender, uint64_t now_us);
 
-/* Each of these calls the function of claims.h with the same ending, for one address or for all. */
+/* holdings_X() applies claims_X() of claims.h to the claim of ADDRESS, or else to all claims. */
 void holdings_repeat(struct holdings *holdings, const struct ip *address, uint64_t now_us);
 void holdings_compare(struct holdings *holdings);
 void holdings_refresh(struct holdings *holdings);

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #define WARNING_GAP_US  UINT64_C(10000000)
-#define RELOAD_DELAY_MS 10 /* Waits for the rest of a burst of notifications. */
+#define RELOAD_DELAY_MS 10 /* The interfaces are reread this long after a change, once per burst. */
 #define RELOAD_RETRY_MS 200
 
 #define PACE_BURST 2
@@ -30,7 +30,7 @@ struct link {
     struct link_options options;
     struct interfaces *interfaces;
     int fds[N_FRAME_SOCKETS];
-    /* Limits all ARP requests except those of the claims, which have their own. */
+    /* The rate limit of all ARP requests, except those of claims.c, which has its own. */
     struct pace pace;
 
     struct holdings holdings;
@@ -43,7 +43,7 @@ struct link {
 
     /* The time until the next turn. With quick pings, the timer ticks several times in a turn. */
     unsigned turn_left_ms;
-    bool has_missed[N_FRAME_SOCKETS]; /* In this turn, a frame wasn't read in time. */
+    bool has_missed[N_FRAME_SOCKETS]; /* In this turn, the socket dropped or left a frame. */
 
     uint64_t last_awake_us;
     uint64_t next_burst_us; /* The earliest times for the next burst and the next warning. */
@@ -152,7 +152,8 @@ static bool is_listen_address(void *data, const struct ip *address)
            link->options.is_listen_address(link->options.data, address);
 }
 
-/* Returns the time. After a freeze, the claims are verified before queued requests get answers. */
+/* Returns the monotonic time. If the process was frozen, first makes its claims unverified, because
+ * another node may have taken the addresses meanwhile. */
 static uint64_t wake_up(struct link *link)
 {
     uint64_t now_us = clock_monotonic_us();
@@ -186,7 +187,8 @@ static enum sender identify(const struct link *link, struct received_frame *rece
                                                                                   : SENDER_UNKNOWN;
 }
 
-/* A public unicast answer doesn't count: it may come from the kernel of the daemon's machine. */
+/* Passes a daemon's FRAME to ON_USAGE if it tells who has an address, or is a report. A unicast ARP
+ * or ND answer isn't passed: it may come from the kernel of the daemon's machine. */
 static void note_usage(struct link *link, const struct frame *frame)
 {
     if (frame->kind == FRAME_BLOCKED || frame->kind == FRAME_HANDOVER ||
@@ -197,8 +199,8 @@ static void note_usage(struct link *link, const struct frame *frame)
     }
 }
 
-/* Answers a ping for an address that has left this node, which the asker may not know yet. The
- * hello reply keeps the asker from taking this node for dead. */
+/* Sends a hello reply in answer to a PING for an address that this node no longer holds. The asker
+ * may not know of the move yet, and would otherwise take this node for dead. */
 static void excuse(struct link *link, const struct interface *interface, const struct frame *ping)
 {
     const struct frame hello = {
@@ -279,8 +281,8 @@ static void schedule_burst(struct link *link)
     }
 }
 
-/* The first health checks of new addresses keep the loop busy. A late burst is larger, so that the
- * other addresses are still probed at the full rate. */
+/* Returns how many new addresses this burst may probe for conflicts. A late burst gets more, to
+ * keep the rate up while the first health checks of other new addresses keep the loop busy. */
 static unsigned count_probes(const struct link *link, uint64_t now_us)
 {
     uint64_t late_us = now_us - MIN(now_us, link->next_burst_us);
@@ -328,7 +330,7 @@ static void ask_gateways(struct link *link, bool has_heard_all)
     }
 }
 
-/* The modules share one ARP rate limit, so their order here is their priority. */
+/* Runs the modules' periodic work. They share one ARP rate limit, so the first has priority. */
 static void on_tick(uv_timer_t *timer)
 {
     struct link *link = timer->data;

@@ -30,7 +30,7 @@ struct link_options {
     void (*on_interfaces)(void *data);
 
     /* Called when this node has yielded the address of FRAME to a daemon with a better claim. Here
-     * and below, a public frame has its sender's member id, too, if that is known. */
+     * and in ON_USAGE, even an ARP or ND frame has SPEAKER.MEMBER_ID, if that is known. */
     void (*on_yielded)(void *data, const struct frame *frame);
 
     /* Called when link_inspect() changes for ADDRESS. The callback may call no link function. */
@@ -81,14 +81,15 @@ MUST_CHECK int link_check_route(struct link *link, const struct ip_subnet *route
                                 const char *parent, struct error *error);
 void link_forget_routes(struct link *link);
 
-/* Extends the time for which a silent daemon is still listed in the "links" of a lease. */
+/* Sets how much longer than FAILOVER_SILENT_MS this node's leases list a silent daemon as heard. */
 void link_set_extra_failover_ms(struct link *link, unsigned extra_failover_ms);
 
 /* Says for which families link_check_route() accepts an interface that doesn't forward. Not every
  * record needs the host's forwarding. */
 void link_excuse_forwarding(struct link *link, bool for_ipv4, bool for_ipv6);
 
-/* Returns the forwarding fault that was accepted for ADDRESS, or NULL. PARENT may be "". */
+/* Returns why the interface of ADDRESS doesn't forward, if link_excuse_forwarding() has made that
+ * acceptable. Otherwise returns NULL. PARENT may be "". */
 const char *link_find_excused_fault(const struct link *link, const struct ip *address,
                                     const char *parent);
 
@@ -103,15 +104,15 @@ void link_note_routes(struct link *link);
 /* Returns the node's interfaces. The result is valid until link_close(), and always up to date. */
 const struct interfaces *link_get_interfaces(const struct link *link);
 
-/* For whole BGP routes, which need only the hellos. The result is valid until link_close(). */
+/* Returns the daemons heard on each link, for bgp-routes networks. Valid until link_close(). */
 struct segments *link_get_segments(struct link *link);
 
 /* Says whether the interface with INDEX, which leads to backends, is cut off. The node sends hellos
  * there from now on. False: out of memory. */
 MUST_CHECK bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off);
 
-/* link_write_segments() writes the array "links" of a lease. link_judge() takes the leader's
- * verdict on the link with NAME; see segments_judge(). */
+/* link_write_segments() writes whom this node hears on each link, as the array "links" of a lease.
+ * link_judge() passes on what the leader concludes from that; see segments_judge(). */
 void link_write_segments(const struct link *link, struct json_writer *w);
 void link_judge(struct link *link, const char *name, enum split_status verdict,
                 const struct ip *hint);
@@ -133,7 +134,7 @@ const struct interface *link_next_interface(const struct link *link,
 /* Notes that a machine with ADDRESS should answer on the interface INDEX; see segments_expect(). */
 void link_expect_neighbour(struct link *link, int index, const struct ip *address);
 
-/* NULL: no interface has INDEX. The result is valid until the loop goes on. */
+/* Returns the interface with INDEX, or NULL. The result is valid until the loop goes on. */
 const struct interface *link_get_interface(const struct link *link, int index);
 
 /* Returns this node's address on the link of ADDRESS (interfaces_find_own()). PARENT may be "". */
@@ -161,7 +162,7 @@ void link_inspect(const struct link *link, const struct ip *address,
 size_t link_get_arp_backends(const struct link *link, const struct ip *address,
                              struct mac out[ARP_BACKENDS_MAX]);
 
-/* Makes ADDRESS the next address that is probed. ADDRESS must be under ACD. */
+/* Makes ADDRESS the next one to be probed for conflicts. It must be under link_start_acd(). */
 void link_probe_soon(struct link *link, const struct ip *address);
 
 /* Answers for ADDRESS from now on, whenever the address has an interface, and announces it several
@@ -200,7 +201,7 @@ void link_send_single_target(struct link *link, const struct ip *address, int in
  * just before, they are announced again, because a neighbour may remember another holder. */
 void link_confirm(struct link *link, uint64_t until_us);
 
-/* Returns UNTIL_US of the last link_confirm(), or 0. */
+/* Returns until when the store confirms this node's addresses (monotonic), or 0 if it never has. */
 uint64_t link_get_confirmed_until_us(const struct link *link);
 
 static inline bool link_is_confirmed(const struct link *link)
@@ -211,8 +212,8 @@ static inline bool link_is_confirmed(const struct link *link)
 /* Sets what private frames say of this node, except for IS_CONFIRMED and REACHES_GATEWAY. */
 void link_set_speaker(struct link *link, const struct speaker *speaker);
 
-/* Pings an address regularly, to learn whether its holder is alive. *PINGED is NULL in the first
- * call; later calls change the order. The link owns *PINGED. */
+/* Pings ORDER's address regularly, to learn whether its holder is alive. *PINGED is NULL in the
+ * first call, which sets it. Later calls update it from ORDER. The link owns *PINGED. */
 void link_observe(struct link *link, struct pinged **pinged, const struct ping_order *order);
 
 /* Stops the pings, and frees PINGED, which may be NULL. */

@@ -63,7 +63,7 @@ void lookups_hear(struct queue *lookups, const struct received_frame *received)
     }
 }
 
-/* Sends this turn's request. False: a routine lookup couldn't send, so it waits another turn. */
+/* Sends LOOKUP's request, if one is due. False: a routine lookup must retry in the next turn. */
 static bool ask(const struct lookup *lookup, const struct outlet *outlet)
 {
     struct frame frame = place_make_frame(&lookup->place, FRAME_REQUEST);

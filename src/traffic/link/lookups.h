@@ -1,4 +1,4 @@
-/* lookups.h - asks the link who has an address, as a client would. No socket and no clock. */
+/* lookups.h - asks by ARP or ND who has an address, as a client would. Has no socket or clock. */
 #ifndef LBSTATE_TRAFFIC_LOOKUPS_H
 #define LBSTATE_TRAFFIC_LOOKUPS_H
 
@@ -7,7 +7,7 @@
 
 #define LOOKUP_MACS_MAX 4
 
-/* One lookup. The caller owns the struct, and sets the first four members. */
+/* One query for who answers for an address. The caller owns it, and sets the first four members. */
 struct lookup {
     void *data;
     void (*done)(struct lookup *lookup);

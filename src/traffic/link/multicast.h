@@ -12,7 +12,6 @@
 
 struct membership;
 
-/* All members are private. */
 struct multicast {
     struct hash_table memberships;
     struct multicast_socket *sockets;

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#define ROUND_MIN          10 /* In turns. So long that two members' rounds overlap. */
+#define ROUND_MIN          10 /* A round's fewest turns, so that members' rounds overlap. */
 #define ROUND_REQUESTS_MIN 4
 #define ROUND_HINTS_MAX    2
 
@@ -71,8 +71,8 @@ static bool ask_neighbour(const struct neighbours *all, const struct interface *
     return outlet->send(outlet->data, interface, &frame, true);
 }
 
-/* A node may have heard no neighbour yet, or only neighbours that have left. The node then asks for
- * the leader's hint, or for an expected machine. A machine that answers becomes a neighbour. */
+/* Asks for an address that the leader has suggested, or for an expected machine, while no known
+ * neighbour answers. A machine that answers becomes a neighbour. True: a request was sent. */
 static bool ask_hint(struct neighbours *all, const struct interface *interface,
                      const struct outlet *outlet)
 {
@@ -121,7 +121,7 @@ bool neighbours_ask(struct neighbours *all, const struct interface *interface,
 
         end_round(all, has_asked ? NEIGHBOURS_SILENT : NEIGHBOURS_NONE);
     } else if (all->result == NEIGHBOURS_NONE || all->result == NEIGHBOURS_SILENT) {
-        /* After a switch's return, one round has no result, so that all members can notice. */
+        /* The link works again. Report that one round later, when all members have noticed it. */
         end_round(all, NEIGHBOURS_UNASKED);
     } else {
         end_round(all, NEIGHBOURS_ANSWERING);

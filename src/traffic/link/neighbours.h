@@ -23,7 +23,7 @@ struct neighbours {
 
     /* A neighbour has answered in this round. The owner sets this and HINT. */
     bool has_round_answer;
-    struct ip hint; /* An address from the leader to ask for. The family 0: none. */
+    struct ip hint; /* Another member's neighbour, to ask next. Its family is 0 if there is none. */
 
     /* Private. */
     struct ip expected[NEIGHBOURS_EXPECTED_MAX]; /* The most recently added comes first. */
@@ -45,8 +45,8 @@ void neighbours_expect(struct neighbours *all, const struct ip *address);
 /* True: FRAME is the answer of an expected machine. */
 bool neighbours_is_from_expected(const struct neighbours *all, const struct frame *frame);
 
-/* In each turn, call one of these. neighbours_ask() continues the round, and returns true if it has
- * sent a request. neighbours_rest() ends the round, because nobody needs a result. */
+/* In each turn, call one of these. neighbours_ask() goes on testing the link, and returns true if
+ * it has sent a request. neighbours_rest() stops the test, when nobody needs its result. */
 bool neighbours_ask(struct neighbours *all, const struct interface *interface,
                     const struct outlet *outlet);
 void neighbours_rest(struct neighbours *all);
@@ -54,7 +54,7 @@ void neighbours_rest(struct neighbours *all);
 /* True: the neighbours were asked, and none has answered lately. */
 bool neighbours_are_silent(const struct neighbours *all);
 
-/* True: the round has requests left to send. */
+/* True: the running test of the link has requests left to send, which need the ARP rate. */
 bool neighbours_need_pace(const struct neighbours *all);
 
 #endif

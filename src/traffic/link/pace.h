@@ -1,5 +1,5 @@
 /* pace.h - limits the rate of ARP frames. Switches that inspect ARP shut a port that sends more
- * than 15 a second. Claims and all other requests each have a pace, so that neither starves.
+ * than 15 a second. claims.c has one limit, and the other modules share one, so neither starves.
  *
  * What a client waits for is exempt: answers, the first probe of a new address, the first public
  * ping to a holder that has never answered, and the first announcement of a new or moved address.
@@ -14,7 +14,7 @@
 
 /* One rate limit. A zeroed struct allows a frame at once. */
 struct pace {
-    uint64_t free_us; /* Each sent frame moves this time PACE_GAP_US into the future. */
+    uint64_t free_us; /* When the sent frames stop counting. Each frame adds PACE_GAP_US. */
 };
 
 /* Returns the earliest time of the next frame, if BURST frames may be sent at once. */

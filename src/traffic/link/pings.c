@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* After these times without an answer, the pings change. */
+/* How the pings to a holder change after it has been silent for these times. */
 #define PUBLIC_AFTER_MS      200  /* Add public pings: the holder may get no private frames. */
 #define ASK_ALL_AFTER_MS     500  /* Broadcast: the holder's MAC address may have changed. */
 #define PUBLIC_GAP_MS        1000 /* Between two public pings to a holder that stays silent. */
@@ -13,10 +13,10 @@
 #define KERNEL_RARE_GAP_MS   5000
 
 /* Limits that decide whether the holder's kernel answers echo requests reliably. */
-#define KERNEL_PROOF    8 /* Reliable after so many replies in a row, above a firewall's burst. */
+#define KERNEL_PROOF    8 /* Reliable after so many replies in a row: above a firewall's burst. */
 #define KERNEL_FILTERED 3 /* Filtered after so many lost replies while the daemon answers. */
 
-#define KERNEL_LACKING 200 /* Reported after so many answered quick pings without reliability. */
+#define KERNEL_LACKING 200 /* Report missing echo replies after so many answered quick pings. */
 
 /* Only so many nodes send echo requests to each holder, because the holder's kernel checks the MAC
  * addresses of all askers by ARP in the same second. */
@@ -46,17 +46,17 @@ struct pinged {
     struct mac mac;
 
     struct question daemon;
-    struct question voice;  /* As DAEMON, but any private frame is an answer. */
+    struct question voice;  /* As DAEMON, the pings, but any private frame counts as an answer. */
     enum way way;           /* How the daemon has last answered. */
     struct speaker speaker; /* The holder's state in its last answer. */
     bool was_asked_publicly;
     uint64_t next_public_ms; /* The next public ping is due when the silence reaches this. */
 
     struct question kernel;
-    bool is_translated;  /* The daemon has said that it holds the address, so its kernel answers. */
+    bool is_translated;  /* The daemon has said that it holds the address, so echoes should work. */
     uint64_t n_echoes;   /* Echo replies in a row. */
     uint64_t skipped_ms; /* The time since the last echo request. */
-    unsigned n_unproven; /* Answered quick pings since the kernel last answered reliably. */
+    unsigned n_unproven; /* Quick pings answered while the echo replies were unreliable. */
 };
 
 void pings_init(struct pings *pings)
@@ -72,7 +72,7 @@ void pings_close(struct pings *pings)
     queue_init(&pings->all);
 }
 
-/* The pinged address has changed, and earlier answers may be from its new holder. */
+/* Forgets what the holder has answered, because those answers may be from another machine now. */
 static void forget_answers(struct pinged *pinged)
 {
     pinged->has_mac = false;
@@ -125,7 +125,8 @@ void pings_remove(struct pinged *pinged)
     }
 }
 
-/* A holder with another history was recovered or restored, so this node's records are outdated. */
+/* Returns this node's position among the possible stand-ins for PINGED's holder. A holder with
+ * another history was recovered or restored, so this node's records then count as outdated. */
 static struct line get_line(const struct pings *pings, const struct pinged *pinged)
 {
     int index = pinged->place.interface->index;
@@ -188,7 +189,8 @@ static void hear_kernel(struct pinged *pinged)
     pinged->kernel = (struct question){0};
 }
 
-/* IS_STOPPING lasts until a ping is answered: a starting daemon sends other frames first. */
+/* Notes that the holder's daemon has sent FRAME, so it is alive. IS_STOPPING is cleared only by the
+ * answer to a ping, because a starting daemon sends other frames first. */
 static void hear_voice(struct pinged *pinged, const struct frame *frame)
 {
     pinged->voice = (struct question){0};
@@ -248,9 +250,9 @@ void pings_hear(struct pings *pings, const struct received_frame *received, uint
     }
 }
 
-/* Chooses unicast or broadcast. A private ping is broadcast until it is answered, because the
- * public answers may be from another machine. A stand-in broadcasts its public pings, because only
- * those make a holder without private frames announce that it is back. */
+/* Sends the ping FRAME, by unicast while the holder answers. A private ping is broadcast until one
+ * is answered, because public answers may be from another machine. A stand-in broadcasts its public
+ * pings: only those make a holder without private frames announce that it is back. */
 static bool send_ping(const struct pinged *pinged, struct frame frame, bool is_paced,
                       const struct outlet *outlet)
 {
@@ -260,8 +262,8 @@ static bool send_ping(const struct pinged *pinged, struct frame frame, bool is_p
     return outlet->send(outlet->data, pinged->place.interface, &frame, is_paced);
 }
 
-/* Public pings to a daemon that answers only those aren't paced: it sends ten a second itself, so
- * the switch allows that rate. */
+/* Pings by ARP or ND, if private pings go unanswered. While the daemon answers only such pings,
+ * they bypass the rate limit: it sends ten a second itself, so the switch allows that rate. */
 static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
 {
     uint64_t silent_ms = pinged->daemon.silent_ms;
@@ -282,7 +284,7 @@ static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
     }
 }
 
-/* Counts an open request as unanswered. The interval may have changed since it was sent. */
+/* Adds the last request to the silence if it is unanswered, with at most the present interval. */
 static void count_silence(struct question *question, unsigned interval_ms)
 {
     question->n_unanswered += question->awaited_ms > 0;

@@ -19,10 +19,10 @@ struct pings {
 struct pinged;
 
 struct ping_order {
-    uint64_t member_id; /* The expected holder. Above INT64_MAX: whoever has the address. */
+    uint64_t member_id; /* The expected holder. Above INT64_MAX: any member's answer counts. */
     struct ip address;
     const char *parent; /* The name of the interface. NULL: chosen by subnet. */
-    bool is_quick;    /* Ping every PINGS_QUICK_MS, if this node is among the first two in line. */
+    bool is_quick;    /* Ping every PINGS_QUICK_MS, if this node is the first or second stand-in. */
     bool is_taken;    /* This node stands in for some of the member's addresses. */
     bool restarts;    /* The member has just claimed the address, so its silence is over. */
     bool is_floating; /* The member's kernel answers public pings, even without its daemon. */
@@ -35,7 +35,7 @@ struct silence {
     /* The holder's kernel has answered reliably, so no firewall explains its silence. */
     bool asks_kernel;
     uint64_t kernel_ms; /* With ASKS_KERNEL: how long the kernel hasn't answered. */
-    bool lacks_kernel;  /* For seconds, only the daemon has answered quick pings reliably. */
+    bool lacks_kernel;  /* For seconds the daemon has answered, but echoes were unreliable. */
 
     bool is_private; /* The last answer was private, and came after the last loss of the carrier. */
     struct speaker speaker; /* With IS_PRIVATE: what the last answer said of the holder. */
@@ -45,7 +45,7 @@ struct silence {
     struct mac mac; /* With HAS_MAC: the sender of the daemon's last answer. */
 };
 
-/* The caller has set the public members of PINGS. */
+/* Initializes PINGS. The caller has set the public members. */
 void pings_init(struct pings *pings);
 void pings_close(struct pings *pings);
 
@@ -63,9 +63,9 @@ void pings_locate(struct pings *pings, const struct interfaces *interfaces);
 
 void pings_hear(struct pings *pings, const struct received_frame *received, uint64_t now_us);
 
-/* Sends the quick pings, and with IS_TURN all pings. Ticks are at least PINGS_QUICK_MS apart, and
+/* Sends the quick pings, and with IS_TURN all pings. Calls are at least PINGS_QUICK_MS apart, and
  * turns PINGS_INTERVAL_MS. HAS_HEARD_ALL says for each socket that all its frames since the last
- * turn were passed to pings_hear(). False: no tick is needed before the next turn. */
+ * turn were passed to pings_hear(). False: no call is needed before the next turn. */
 bool pings_tick(struct pings *pings, bool is_turn, const bool has_heard_all[N_FRAME_SOCKETS],
                 const struct outlet *outlet);
 

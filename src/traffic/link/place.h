@@ -7,7 +7,7 @@
 
 struct place {
     struct ip address;
-    /* One byte longer, so that a truncated name matches none. */
+    /* The configured interface, or "". One byte longer, so that a truncated name matches none. */
     char parent[INTERFACE_NAME_SIZE + 1];
     const struct interface *interface; /* NULL: the address has no working interface. */
     uint64_t epoch;                    /* The epoch of INTERFACE, or 0. */
@@ -29,7 +29,6 @@ void place_set_parent(struct place *place, const char *parent);
  * place has another interface now, or its interface was interrupted. */
 bool place_locate(struct place *place, const struct interfaces *interfaces);
 
-/* True: the interface of PLACE has that index. */
 bool place_is_on(const struct place *place, int interface);
 
 /* True: the frame is about the address of PLACE, and has arrived on its interface. An echo reply

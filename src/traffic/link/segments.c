@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* In turns: the gaps between hellos and between broadcast hellos, and the life of a verdict. */
+/* In turns: the time between hellos, between broadcast hellos, and until a verdict expires. */
 #define HELLO_GAP     2
 #define BROADCAST_GAP 4
 #define VERDICT_LIFE  20 /* A verdict outlasts the election of a leader. */
@@ -20,7 +20,8 @@
     (((UINT32_C(1) << FAILOVER_ISOLATED_MS / PINGS_INTERVAL_MS) - 1)                               \
      << FAILOVER_ISOLATED_SKIP_MS / PINGS_INTERVAL_MS)
 
-/* A daemon counts as deaf, silent, quiet or gone after so many hellos without an answer. */
+/* Counts of hellos. After so many, a daemon is deaf (it sends frames, but no answers), silent (no
+ * answers), quiet (no frames at all) or gone (no answers for long). */
 #define DEAF_AFTER   2 /* One hello isn't enough: the link may have been repaired just after it. */
 #define SILENT_AFTER (FAILOVER_SILENT_MS / (HELLO_GAP * PINGS_INTERVAL_MS))
 #define QUIET_AFTER  (BROADCAST_GAP / HELLO_GAP + 1) /* A deaf daemon only broadcasts. */
@@ -47,23 +48,23 @@ struct segment {
     /* A bit for each turn without an answer. The lowest bit is the present turn. */
     uint32_t unanswered_turns;
 
-    /* The segment is named after its first route, IPv4 first, so that all members use one name. */
+    /* NAME is that of the link's lowest route, IPv4 first, so that all members use the same one. */
     bool has_route;
     char name[LEASE_LINK_NAME_SIZE];
-    /* The name of a segment that has no route, but backends. "": it has had no backends. */
+    /* The link's name in leases if it has no route, but leads to backends. "": it never did. */
     char back_name[LEASE_LINK_NAME_SIZE];
-    bool has_address; /* The node answers for an address here, or the interface is an uplink. */
+    bool has_address; /* The node holds an address here, or this is an uplink: send hellos. */
 
     struct daemon daemons[LEASE_HEARD_MAX];
     size_t n_daemons;
     bool has_lost_daemon;       /* A daemon has fallen silent, and nobody has answered since. */
-    bool has_answer_after_loss; /* The next result of segments_take_reunion(). */
+    bool has_answer_after_loss; /* Someone has answered since; see segments_take_reunion(). */
 
     enum split_status verdict;
     unsigned verdict_life; /* Turns until VERDICT lapses. */
     enum segment_fault fault;
 
-    /* The neighbours are asked while the link has a verdict or a fault, or no daemon answers. */
+    /* Tests the link by ARP or ND while it has a verdict or a fault, or no daemon answers. */
     struct neighbours neighbours;
 };
 
@@ -90,7 +91,6 @@ static struct segment *find(const struct segments *segments, int index)
     return NULL;
 }
 
-/* NULL: out of memory. */
 static struct segment *find_or_add(struct segments *segments, const struct interface *interface)
 {
     struct segment *segment = find(segments, interface->index);
@@ -197,7 +197,7 @@ static bool is_reached(const struct daemon *daemon)
     return daemon->n_unanswered < SILENT_AFTER;
 }
 
-/* Returns the number of daemons if MAC isn't among them. */
+/* Returns the index of the daemon with MAC, or the number of daemons if there is none. */
 static size_t index_of_daemon(const struct segment *segment, const struct mac *mac)
 {
     size_t i = 0;
@@ -208,7 +208,7 @@ static size_t index_of_daemon(const struct segment *segment, const struct mac *m
     return i;
 }
 
-/* In a full list the new daemon replaces the daemon that has been silent for longest. */
+/* Adds a daemon that hasn't answered yet. In a full list it replaces the one silent for longest. */
 static struct daemon *add_daemon(struct segment *segment, const struct mac *mac)
 {
     struct daemon *daemon = &segment->daemons[0];
@@ -240,8 +240,8 @@ static void note_answer(struct segment *segment)
     note_contact(segment);
 }
 
-/* A listen address never counts as a neighbour. A node's kernel answers for a floating address even
- * without its daemon. The address then moves, so its silence says nothing about the link. */
+/* Notes the sender of an ARP or ND frame as a machine to ask when the link is tested. A listen
+ * address is left out: it moves between nodes, so its silence says nothing about the link. */
 static void hear_neighbour(const struct segments *segments, struct segment *segment,
                            const struct frame *frame, const struct outlet *outlet)
 {
@@ -526,7 +526,7 @@ static bool is_alone(const struct segment *segment)
     return segment->has_route && !reaches_a_daemon(segment);
 }
 
-/* A link stays cut off while nobody answers on it, also when the leader has lost its evidence. */
+/* Returns the link's fault. A cut-off link stays so until a machine answers, verdict or not. */
 static enum segment_fault find_fault(const struct segment *segment)
 {
     if (segment->verdict == SPLIT_CUT_OFF ||

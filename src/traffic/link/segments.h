@@ -1,4 +1,4 @@
-/* segments.h - whom this node reaches through each interface: other daemons, and their neighbours.
+/* segments.h - whom this node reaches on each link (segment): other daemons, and other machines.
  * The leader compares these lists between the members, to find a link that is dead although it has
  * a carrier (doc/development/traffic-protocol.md). The module has no socket and no clock. */
 #ifndef LBSTATE_TRAFFIC_SEGMENTS_H
@@ -13,7 +13,7 @@
 enum segment_fault {
     SEGMENT_WORKS,
     SEGMENT_SPLIT, /* A member isn't reached, and it is unknown whose link is at fault. */
-    /* The neighbours are silent, and the link is split or no daemon is reached. */
+    /* No neighbour answers ARP or ND, and besides the link is split or no daemon answers. */
     SEGMENT_DESERTED,
     SEGMENT_CUT_OFF, /* The leader has found that another member is better connected. */
 };
@@ -29,7 +29,7 @@ struct line {
 };
 
 struct segments {
-    unsigned extra_failover_ms; /* Set by the owner: see link_set_extra_failover_ms(). */
+    unsigned extra_failover_ms; /* Set by the owner; see link_set_extra_failover_ms(). */
     /* True: ADDRESS has a record. Set by the owner, and may be NULL. Gets the outlet's data. */
     bool (*is_listen_address)(void *data, const struct ip *address);
     struct queue all; /* Private. */
@@ -68,7 +68,7 @@ void segments_locate(struct segments *segments, const struct interfaces *interfa
 bool segments_hear(struct segments *segments, const struct interface *interface,
                    const struct frame *frame, const struct outlet *outlet);
 
-/* True: MAC has sent a frame that only lbtrafficd sends. */
+/* True: the machine with MAC runs lbtrafficd: it has sent a frame that nothing else sends. */
 bool segments_know_daemon(const struct segments *segments, int interface, const struct mac *mac);
 
 /* Returns the sender's state in the last private frame from MAC. NULL: MAC has sent none. */
@@ -81,7 +81,7 @@ bool segments_reach_daemon(const struct segments *segments, int interface, const
 /* True: the daemon with MAC keeps sending private frames, but answers no hello. */
 bool segments_is_deaf(const struct segments *segments, int interface, const struct mac *mac);
 
-/* Returns the position of OWN, this node, in the line for HOLDER_ID. Other clusters don't count. */
+/* Returns where this node (OWN) comes among its cluster's possible stand-ins for HOLDER_ID. */
 struct line segments_get_line(const struct segments *segments, int interface, uint64_t holder_id,
                               const struct speaker *own);
 
@@ -92,11 +92,11 @@ bool segments_reach_gateway(const struct segments *segments, int interface, int 
 
 /* A summary of the daemons that answer on any link. */
 struct link_survey {
-    uint64_t whole_revision; /* The highest WHOLE_REVISION of those daemons, or 0. */
+    uint64_t whole_revision; /* Their newest revision of a record on a bgp-routes network, or 0. */
     size_t n_daemons;        /* A daemon counts once for each link on which it answers. */
     bool has_confirmed;      /* The store confirms at least one of the daemons. */
     size_t n_isolated;       /* The links to backends on which this node is isolated. */
-    /* The highest revision of the willing daemons that have backends and aren't confirmed, or 0. */
+    /* The newest revision among the willing, unconfirmed daemons that have backends, or 0. */
     uint64_t serving_revision;
 };
 
@@ -107,15 +107,16 @@ struct link_survey segments_survey(const struct segments *segments, uint64_t his
  * after a repair the result still tells whose link was dead. */
 bool segments_is_isolated(const struct segments *segments, int interface);
 
-/* Broadcasts a hello on each link now, so that all daemons learn this node's struct speaker. */
+/* Broadcasts a hello on each link now, so that all daemons learn this node's state at once. */
 void segments_broadcast_hello(const struct segments *segments, const struct outlet *outlet);
 
-/* Takes the leader's verdict on the link with that NAME. The verdict lapses unless it is repeated.
- * HINT is the address of another member's neighbour, or NULL. */
+/* Stores the leader's verdict on whether the link with NAME works. It expires unless it is
+ * repeated. HINT is the address of another member's neighbour, for this node to ask, or NULL. */
 void segments_judge(struct segments *segments, const char *name, enum split_status verdict,
                     const struct ip *hint);
 
-/* Call it in each turn. HAS_HEARD_ALL is as for pings_tick(). True: a link's fault has changed. */
+/* Sends the hellos and the requests to neighbours that are due. Call it in each turn. HAS_HEARD_ALL
+ * is as for pings_tick(). True: a link's fault has changed. */
 bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_SOCKETS],
                    const struct outlet *outlet);
 
@@ -128,8 +129,8 @@ enum segment_fault segments_fault(const struct segments *segments, int interface
 /* True: the node has asked its neighbours on INTERFACE, and none has answered lately. */
 bool segments_are_silent(const struct segments *segments, int interface);
 
-/* True: requests to neighbours wait for the ARP rate limit. If other frames use the rate up, some
- * link will count as silent, or the link of INTERFACE will stay silent. */
+/* True: other ARP should wait, because requests to neighbours need the rate. Otherwise a working
+ * link would be taken for silent, or the silent link of INTERFACE wouldn't be seen to recover. */
 bool segments_are_asking(const struct segments *segments, int interface);
 
 /* Writes the array "links" of a lease. */
