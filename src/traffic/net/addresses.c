@@ -15,7 +15,6 @@ static size_t size_of(const struct ip *ip)
     return ip->family == 4 ? 4 : 16;
 }
 
-/* False: MESSAGE describes no floating address. */
 static bool parse(const struct nlmsghdr *message, struct placed_address *ret_address)
 {
     const struct ifaddrmsg *header = mnl_nlmsg_get_payload(message);
@@ -86,7 +85,7 @@ static void begin_change(union rtnetlink_buffer *buffer, uint16_t type, uint16_t
     header->ifa_family = ip->family == 4 ? AF_INET : AF_INET6;
     header->ifa_prefixlen = (uint8_t)(8 * size_of(ip));
     header->ifa_index = (uint32_t)address->interface;
-    /* With IFA_ADDRESS, IPv4 doesn't delete the same address with another prefix length. */
+    /* Without IFA_ADDRESS, a deletion could hit the same IPv4 address with another prefix. */
     mnl_attr_put(&buffer->header, IFA_LOCAL, size_of(ip), ip->bytes);
     mnl_attr_put(&buffer->header, IFA_ADDRESS, size_of(ip), ip->bytes);
 }

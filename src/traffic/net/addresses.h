@@ -24,12 +24,12 @@ bool addresses_is_floating(const struct nlmsghdr *message);
  * ERROR_UNAVAILABLE: changes have interrupted several attempts. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int addresses_list(struct buffer *all, struct error *error);
 
-/* ERROR_CONFLICT: the interface already has ADDRESS, as a floating address or not. ERROR_IO. */
+/* Adds ADDRESS to its interface. ERROR_CONFLICT: it is there already, floating or not. ERROR_IO. */
 MUST_CHECK int addresses_add(const struct placed_address *address, unsigned lifetime_s,
                              struct error *error);
 
-/* These would also change an administrator's address, so ADDRESS must come from a recent
- * addresses_list(). It is no error if ADDRESS has expired since. ERROR_IO. */
+/* These extend the lifetime of ADDRESS, or remove it; it may have expired. They would also change
+ * an administrator's address, so ADDRESS must come from a recent addresses_list(). ERROR_IO. */
 MUST_CHECK int addresses_renew(const struct placed_address *address, unsigned lifetime_s,
                                struct error *error);
 MUST_CHECK int addresses_remove(const struct placed_address *address, struct error *error);

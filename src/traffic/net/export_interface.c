@@ -8,7 +8,7 @@
 #include <linux/if_ether.h>
 #include <string.h>
 
-#define MARK 27747 /* The metric that marks an offer. Floating addresses have 27746. */
+#define MARK 27747 /* The metric that marks an address as offered for BGP. Floating ones: 27746. */
 
 #define LIST_ATTEMPTS 5 /* Other programs change addresses, too, which interrupts a dump. */
 
@@ -102,8 +102,8 @@ static int delete_bridge(struct export_interface *exports, enum offer_rank rank)
     return rtnetlink_ask(&exports->socket, &buffer, NULL, NULL);
 }
 
-/* A bridge without ports loses its carrier for good when its MAC address changes, and FRR then
- * ignores it. udev replaces a random MAC address, so this sets the same one explicitly. */
+/* Creates the bridge of RANK, and pins its MAC address. Otherwise udev would replace that, a bridge
+ * without ports would then lose its carrier for good, and FRR would ignore it. */
 static int make_bridge(struct export_interface *exports, enum offer_rank rank,
                        struct bridge *ret_bridge)
 {
@@ -231,8 +231,8 @@ int export_interface_adopt(struct export_interface *exports, struct buffer *all)
     return errno_value;
 }
 
-/* A single IPv4 address is added as a point-to-point peer, so that it isn't local. The others can't
- * be: FRR would never withdraw an IPv6 peer, and BIRD takes a subnet from the local address. */
+/* Begins the request that adds or deletes SHOWN. A single IPv4 address is a point-to-point peer, so
+ * it isn't local. FRR never withdraws an IPv6 peer, and BIRD takes a subnet from IFA_LOCAL. */
 static void begin_change(const struct export_interface *exports, union rtnetlink_buffer *buffer,
                          uint16_t type, const struct exported_address *shown)
 {

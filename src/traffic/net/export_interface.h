@@ -19,7 +19,7 @@ struct exported_address {
     enum offer_rank rank;
 };
 
-/* A zeroed struct has no bridges. */
+/* The two bridges, for preferred and for standby addresses. A zeroed struct knows neither. */
 struct export_interface {
     /* Private. */
     struct mnl_socket *socket;
@@ -45,7 +45,7 @@ MUST_CHECK int export_interface_remove(struct export_interface *exports, struct 
 MUST_CHECK int export_interface_put(struct export_interface *exports,
                                     const struct exported_address *shown, unsigned lifetime_s);
 
-/* Calls export_routes_disown() for SHOWN. Call it after export_interface_put(). */
+/* After export_interface_put(), makes SHOWN non-local. Returns as export_routes_disown() does. */
 bool export_interface_disown(struct export_interface *exports,
                              const struct exported_address *shown);
 

@@ -6,10 +6,10 @@
 #include <errno.h>
 #include <string.h>
 
-/* Above the metric of a DSR backend's local route for the address, and below that of an offer. */
+/* The added routes' metric: above that of a DSR backend's local route, below that of an offer. */
 #define METRIC 27746
 
-/* An IPv6 route outlasts its offer, also while the daemon restarts. */
+/* The life of an added IPv6 route. It outlasts the offered address, also during a restart. */
 #define LIFETIME_S 8
 
 const struct ip export_routes_source = {4, {169, 254, 76, 1}};
@@ -43,7 +43,8 @@ static void put_address(struct request *request, uint16_t type, const struct ip 
     mnl_attr_put(&request->buffer.header, type, count_bits(ip) / 8, ip->bytes);
 }
 
-/* With NLM_F_APPEND, a route that exists already gives EEXIST, and causes no notification. */
+/* Begins a request to add or delete the route to TO in the table `local`. With NLM_F_APPEND, adding
+ * a route that exists gives EEXIST, and causes no notification. */
 static struct rtmsg *begin(struct request *request, uint16_t type, const struct ip_subnet *to)
 {
     uint16_t flags = type == RTM_NEWROUTE ? NLM_F_CREATE | NLM_F_APPEND : 0;
@@ -90,13 +91,13 @@ static bool add_source(struct request *request)
     return finish(request);
 }
 
-/* Begins the request for the route that gives clients on the node their SOURCE; NULL deletes it.
- * IPv6 chooses an offered address as the source only for that destination, so a host route is
- * enough. That route expires, and each addition renews it.
+/* Begins the request that adds a route to OFFERED, which gives clients on this node the source
+ * address SOURCE. A NULL SOURCE deletes the route. IPv6 needs only a host route, because only there
+ * would it choose the offered address as the source. That route expires unless it is added again.
  *
- * The IPv4 route covers the whole offer, and lasts until the bridge has no IPv4 address. It is in
+ * The IPv4 route covers all of OFFERED, and lasts until the bridge has no IPv4 address. It is in
  * the table `main`, because with any `ip rule` the table `local` overrides narrower routes. Routing
- * daemons take it for the kernel's own route of the offer, and import neither. */
+ * daemons take it for the kernel's own route of OFFERED, and don't import it. */
 static void begin_own_route(struct request *request, const struct ip_subnet *offered,
                             const struct ip *source)
 {
@@ -135,7 +136,7 @@ static void delete_own_route(struct request *request, const struct ip_subnet *of
 
 /* The result of a route lookup for a packet that the node itself sends. */
 struct way {
-    struct ip source; /* The family 0: there is none. */
+    struct ip source; /* Its family is 0 if there is none. */
     bool is_local;
 };
 
@@ -158,7 +159,6 @@ static int read_way(const struct nlmsghdr *message, void *data)
     return MNL_CB_OK;
 }
 
-/* Looks up the route to the IPv6 address TO. */
 static struct way find_way(struct request *request, const struct ip *to)
 {
     struct rtmsg *route = rtnetlink_begin(&request->buffer, RTM_GETROUTE, NLM_F_ACK, sizeof *route);
@@ -171,9 +171,9 @@ static struct way find_way(struct request *request, const struct ip *to)
     return way;
 }
 
-/* Returns the IPv6 source that clients on the node have without the offer: that of the default
- * route. The kernel chooses a source only if there is a route. So a node without a default route
- * gets one to an address in RFC 6666's discard prefix, which is deleted with the bridge. */
+/* Returns the source address of the IPv6 default route, for clients on this node. The kernel
+ * chooses a source only if there is a route. So a node without a default route gets a route to an
+ * address in RFC 6666's discard prefix, which is deleted with the bridge. */
 static struct ip choose_source(struct request *request)
 {
     static const struct ip far = {6, {0x20, 0}};
@@ -187,8 +187,9 @@ static struct ip choose_source(struct request *request)
     return source;
 }
 
-/* Adding a route again doesn't change its source, so the route is replaced if the node's addresses
- * have changed. On a backend of direct return the address stays local. */
+/* Replaces the kernel's local route for OFFERED by an ordinary one. True: there was a local route.
+ * Adding a route again keeps its source, so one with an outdated source is deleted first. On a
+ * backend of direct return the address stays local. */
 static bool disown_ipv6(struct request *request, const struct ip_subnet *offered)
 {
     const struct ip wanted = choose_source(request);

@@ -14,11 +14,11 @@
 
 struct mnl_socket;
 
-/* The local end of each point-to-point IPv4 offer, and the source of IPv4 clients on the node. */
+/* The local address of each point-to-point IPv4 offer, and the source for clients on this node. */
 extern const struct ip export_routes_source;
 
-/* Call it after each addition or renewal of OFFERED on the bridge. False: the kernel had no local
- * route for OFFERED. For a new IPv6 address, the kernel adds that route a moment later. */
+/* Deletes the local route for OFFERED, and adds one for this node's clients. Call it whenever
+ * OFFERED is added or renewed. False: no local route existed; IPv6 adds it a moment later. */
 bool export_routes_disown(struct mnl_socket **socket, uint32_t index,
                           const struct ip_subnet *offered);
 

@@ -107,7 +107,7 @@ bool interfaces_depend_on_routes(const struct interfaces *interfaces)
     return false;
 }
 
-/* Returns the fault as the end of "The interface NAME ...". NULL: it can exchange frames. */
+/* Returns why INTERFACE can't exchange frames, as the end of "The interface NAME ...", or NULL. */
 static const char *fault_of(const struct interface *interface, int family)
 {
     if (!interface->is_ethernet) {
@@ -135,9 +135,9 @@ static const struct interface *find_name(const struct inventory *inventory, cons
     return NULL;
 }
 
-/* Among equally narrow subnets a working interface wins, unless the kernel still routes the answers
- * into a dead one. The dead one then wins for both families, because the other nodes ping a holder
- * for only one of its addresses. */
+/* Returns the Ethernet interface with the narrowest subnet around SUBNET. Of equals a working one
+ * wins, unless the kernel still routes answers into a dead one. The dead one then wins for both
+ * families, because the other nodes ping a holder for only one of its addresses. */
 static const struct interface *find_subnet(const struct inventory *inventory,
                                            const struct ip_subnet *subnet)
 {
@@ -249,7 +249,6 @@ const struct ip_subnet *interfaces_get_subnet(const struct interfaces *interface
     return NULL;
 }
 
-/* Among equally good IPv4 addresses, the interface's primary one wins. */
 struct ip interfaces_find_own(const struct interfaces *interfaces,
                               const struct interface *interface, const struct ip *near)
 {

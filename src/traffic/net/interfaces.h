@@ -32,7 +32,7 @@ struct interface {
     bool forwards_ipv6;
     bool host_forwards_ipv4; /* net.ipv4.ip_forward. */
     uint32_t tag;            /* net.ipv4.conf.NAME.tag. */
-    struct ip ipv4;          /* The first IPv4 address. The family 0: there is none. */
+    struct ip ipv4;          /* The first IPv4 address. Its family is 0 if there is none. */
     bool has_ipv6;
     struct ip ipv6; /* If HAS_IPV6: one of its addresses, link-local if it has one. */
 
@@ -44,8 +44,8 @@ struct interface {
     /* Private. */
     uint32_t n_carrier_changes;
     bool was_down;
-    bool has_spare;   /* No carrier, and another interface is in one of the same subnets. */
-    bool keeps_route; /* The kernel still routes such a subnet through this interface. */
+    bool has_spare;   /* It has no carrier, and another interface is in one of its subnets. */
+    bool keeps_route; /* With HAS_SPARE: the kernel still routes that subnet through it. */
 };
 
 struct interfaces;
@@ -100,14 +100,14 @@ const struct interface *interfaces_get(const struct interfaces *interfaces, int 
 /* Returns the lowest address of the interface INDEX, IPv4 first, with its prefix; or NULL. */
 const struct ip_subnet *interfaces_get_subnet(const struct interfaces *interfaces, int index);
 
-/* Returns an address of INTERFACE in the family of NEAR. It prefers one in NEAR's subnet, and takes
- * no link-local one. Without any, or for a NULL INTERFACE, it returns the loopback address. */
+/* Returns an address of INTERFACE in NEAR's family: one in NEAR's subnet if possible, the primary
+ * first, never link-local. Without any, or for a NULL INTERFACE, returns the loopback address. */
 struct ip interfaces_find_own(const struct interfaces *interfaces,
                               const struct interface *interface, const struct ip *near);
 
 /* Returns a global address of FAMILY from which this machine can send to a router on the interface
  * with INDEX. It prefers that interface's own, then one of a loopback or dummy interface, then any.
- * The family 0: there is none. */
+ * The result's family is 0 if there is none. */
 struct ip interfaces_find_source(const struct interfaces *interfaces, int index, int family);
 
 /* Returns the name of the only Ethernet interface with a global address of FAMILY, which is 4 or 6.

@@ -36,7 +36,6 @@ static void *extend(void *array, size_t n, size_t size)
     return extended;
 }
 
-/* NULL: the SIZE bytes at FIRST have no attribute of that type. */
 static const struct nlattr *find_attribute(const char *first, size_t size, uint16_t type)
 {
     for (const struct nlattr *at = (const void *)first;
@@ -57,7 +56,6 @@ static const struct nlattr *attribute_of(const struct nlmsghdr *message, size_t 
     return find_attribute(first, (size_t)(end - first), type);
 }
 
-/* NEST may be NULL. */
 static const struct nlattr *find_nested(const struct nlattr *nest, uint16_t type)
 {
     return nest == NULL
@@ -65,7 +63,7 @@ static const struct nlattr *find_nested(const struct nlattr *nest, uint16_t type
                : find_attribute(mnl_attr_get_payload(nest), mnl_attr_get_payload_len(nest), type);
 }
 
-/* False: ATTRIBUTE is NULL, or has another size. */
+/* Copies the payload of ATTRIBUTE to OUT. False: ATTRIBUTE is NULL, or its size isn't SIZE. */
 static bool get_value(const struct nlattr *attribute, void *out, size_t size)
 {
     if (attribute == NULL || mnl_attr_get_payload_len(attribute) != size) {
@@ -82,7 +80,7 @@ static const char *get_text(const struct nlattr *attribute)
                : mnl_attr_get_str(attribute);
 }
 
-/* TYPE is IFLA_INFO_KIND for the interface's kind, or IFLA_INFO_SLAVE_KIND for its master's. */
+/* Returns the kind, such as "bridge", of the interface or (IFLA_INFO_SLAVE_KIND) of its master. */
 static const char *get_kind(const struct nlattr *link_info, uint16_t type)
 {
     return get_text(find_nested(link_info, type));
@@ -95,7 +93,7 @@ static bool is_port(const struct nlattr *link_info)
     return strcmp(kind, "bridge") == 0 || strcmp(kind, "bond") == 0;
 }
 
-/* IFLA_INET_CONF is an array of the IPv4 settings, whose IPV4_DEVCONF_* numbers begin at 1. */
+/* Returns net.ipv4.conf.NAME.tag from IFLA_INET_CONF, an array by IPV4_DEVCONF_* minus 1. */
 static uint32_t get_tag(const struct nlattr *families)
 {
     const struct nlattr *settings = find_nested(find_nested(families, AF_INET), IFLA_INET_CONF);
@@ -217,7 +215,7 @@ static void sort(void *array, size_t n, size_t size, int (*compare)(const void *
     }
 }
 
-/* Dumps all families. Returns 0, or an errno. */
+/* Requests a dump of TYPE in all families, and passes each entry to ADD. Returns 0 or an errno. */
 static int dump(uint16_t type, size_t header_size, mnl_cb_t add, struct inventory *inventory)
 {
     union rtnetlink_buffer buffer;
@@ -255,8 +253,8 @@ static struct ip pick_neighbour(const struct ip_subnet *subnet)
     return neighbour;
 }
 
-/* Sets HAS_SPARE and KEEPS_ROUTE. The kernel keeps using a route whose interface has no carrier,
- * unless ignore_routes_with_linkdown is set. */
+/* Sets HAS_SPARE and KEEPS_ROUTE for each interface without a carrier that shares a subnet. The
+ * kernel keeps routing through such an interface, unless ignore_routes_with_linkdown is set. */
 static int find_kept_routes(struct inventory *inventory, struct error *error)
 {
     struct route_lookup *routes = NULL;

@@ -29,14 +29,14 @@ struct inventory_watch;
  * ERROR_UNAVAILABLE: a change has interrupted the reading. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int inventory_read(struct inventory *inventory, struct error *error);
 
-/* ERROR_IO, ERROR_NO_MEMORY. */
+/* Subscribes to the notifications. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int inventory_watch_open(struct inventory_watch **ret_watch, struct error *error);
 
-/* WATCH may be NULL. */
+/* Ends the subscription, and frees WATCH, which may be NULL. */
 void inventory_watch_close(struct inventory_watch *watch);
 int inventory_watch_fd(const struct inventory_watch *watch);
 
-/* Reads the notifications, and sets WAS_DOWN in INVENTORY. True: INVENTORY may be outdated. */
+/* Reads the notifications, and flags INVENTORY's interfaces that went down. True: reread it. */
 bool inventory_watch_read(struct inventory_watch *watch, struct inventory *inventory);
 
 static inline void inventory_close(struct inventory *inventory)
@@ -62,7 +62,6 @@ static inline int inventory_compare_addresses(const void *left, const void *righ
     return ip_compare(&a->own, &b->own);
 }
 
-/* NULL: there is no interface with INDEX. */
 static inline struct interface *inventory_find(const struct inventory *inventory, int index)
 {
     const struct interface key = {.index = index};

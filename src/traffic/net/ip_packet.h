@@ -25,12 +25,12 @@ static inline size_t ip_packet_header_size(int family)
     return family == 4 ? 20 : IP_PACKET_HEADER_MAX;
 }
 
-/* Writes the IP header at OUT, and the TCP or UDP checksum at byte CHECKSUM_AT of the payload,
- * which must follow the header's room, with a zero byte after it. Returns the packet's size. */
+/* Writes the IP header at OUT, and the TCP or UDP checksum at byte CHECKSUM_AT of the payload. The
+ * caller has put the payload after the header's room, then a zero byte. Returns the total size. */
 size_t ip_packet_finish(const struct ip_packet *packet, size_t checksum_at, uint8_t *out);
 
-/* False: DATA lacks a whole header, or is a later IPv4 fragment. IPv6 extension headers count as
- * payload. No checksum is verified, because a packet from a virtual machine may have none yet. */
+/* Parses an IP packet. False: DATA lacks a whole header, or is a later IPv4 fragment. IPv6
+ * extension headers count as payload. No checksum is verified: a VM's packet may have none yet. */
 bool ip_packet_parse(const uint8_t *data, size_t size, struct ip_packet *ret_packet);
 
 /* These write and read numbers in network order. */

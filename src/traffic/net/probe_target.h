@@ -9,7 +9,7 @@
 #include <netinet/in.h>
 #include <string.h>
 
-/* The struct has no padding, so it can be the key of a hash table. */
+/* An IP address and a port. The struct has no padding, so it can be the key of a hash table. */
 struct probe_target {
     struct ip address;
     uint32_t port;
@@ -37,7 +37,7 @@ static inline union socket_address probe_target_to_socket(const struct probe_tar
     return address;
 }
 
-/* Returns all zeros unless ADDRESS is AF_INET or AF_INET6. */
+/* Converts ADDRESS. The result is all zeros unless ADDRESS is AF_INET or AF_INET6. */
 static inline struct probe_target probe_target_from_socket(const union socket_address *address)
 {
     struct probe_target probe_target = {0};
@@ -54,8 +54,8 @@ static inline struct probe_target probe_target_from_socket(const union socket_ad
     return probe_target;
 }
 
-/* Marks FD so that other nftables tables translate its probes no more than they do clients. EPERM
- * is ignored, because without CAP_NET_ADMIN the daemon has no rules. False: see errno. */
+/* Marks FD's packets as probes, which the rules shield from other tables' NAT, as they do clients.
+ * EPERM is ignored, because without CAP_NET_ADMIN the daemon has no rules. False: see errno. */
 static inline bool probe_socket_mark(int fd)
 {
     const uint32_t priority = RULESET_PROBE;

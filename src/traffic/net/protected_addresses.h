@@ -14,12 +14,12 @@
 
 struct protected_addresses;
 
-/* ON_CHANGED is called when an address or port has changed. ERROR_IO, ERROR_NO_MEMORY. */
+/* Starts the checks. ON_CHANGED reports a changed address or port. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int protected_addresses_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
                                         struct protected_addresses **ret_protected_addresses,
                                         struct error *error);
 
-/* PROTECTED_ADDRESSES may be NULL. The loop must run afterwards. */
+/* Frees PROTECTED_ADDRESSES, which may be NULL. The loop must run afterwards to finish that. */
 void protected_addresses_close(struct protected_addresses *protected_addresses);
 
 /* Takes the members' addresses from the METADATA of a response of lbstated, if it has any. Calls

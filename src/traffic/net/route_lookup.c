@@ -212,8 +212,9 @@ static struct hop read_route(struct route_lookup *route_lookup, const struct nlm
     return hop;
 }
 
-/* ENTRY is the incoming interface, or 0 for this host's own packet, whose SOURCE may be NULL.
- * WAY_OUT is the outgoing interface, or 0 for any. */
+/* Asks for the route to ADDRESS for a packet from SOURCE with the firewall MARK. ENTRY is its
+ * incoming interface; for this host's own it is 0, and SOURCE may be NULL. WAY_OUT is the outgoing
+ * interface, or 0 for any. */
 static struct hop ask_through(struct route_lookup *route_lookup, const struct ip *address,
                               const struct ip *source, uint32_t entry, uint32_t way_out,
                               uint32_t mark)
@@ -293,8 +294,8 @@ struct hop route_lookup_find_default_from(struct route_lookup *route_lookup,
     return ask(route_lookup, &far[source->family == 6], source, 0, 0);
 }
 
-/* The result must be checked: with a source, IPv6 may ignore the requested interface, and without a
- * route, IPv4 assumes that the destination is on the link. */
+/* The kernel's answer may be wrong: with a source, IPv6 may ignore the requested interface, and
+ * without a route, IPv4 assumes that the destination is on the link. So each answer is checked. */
 struct hop route_lookup_find_default_through(struct route_lookup *route_lookup, uint32_t index,
                                              const struct ip *source)
 {
@@ -369,7 +370,7 @@ struct hop route_lookup_find_interface(struct route_lookup *route_lookup, const 
 
 enum request { NEIGHBOUR_GET, NEIGHBOUR_PROBE, NEIGHBOUR_USE };
 
-/* Returns the kernel's answer in BUFFER, or NULL. */
+/* Reads, re-probes or resolves the neighbour entry of ADDRESS. Returns the answer, or NULL. */
 static const struct nlmsghdr *ask_of_neighbour(struct route_lookup *route_lookup, void *buffer,
                                                enum request request, const struct ip *address,
                                                uint32_t index)
@@ -392,7 +393,6 @@ static const struct nlmsghdr *ask_of_neighbour(struct route_lookup *route_lookup
     return message;
 }
 
-/* False: the neighbour entry in MESSAGE has no MAC address. */
 static bool read_mac(const struct nlmsghdr *message, uint8_t ret_mac[ETH_ALEN])
 {
     const char *end = mnl_nlmsg_get_payload_tail(message);
@@ -445,7 +445,7 @@ bool route_lookup_recheck_neighbour(struct route_lookup *route_lookup, const str
     if (answer == NULL) {
         return false;
     }
-    /* In any other state the kernel is resolving. Other flags mark another program's entry. */
+    /* Skip an entry that the kernel is already resolving, or that another program manages. */
     neighbour = mnl_nlmsg_get_payload(answer);
     if (answer->nlmsg_type != RTM_NEWNEIGH ||
         (neighbour->ndm_state & (NUD_REACHABLE | NUD_STALE | NUD_DELAY)) == 0 ||

@@ -28,12 +28,12 @@ struct hop {
     struct hop_interface interface;
     bool has_carrier;
     bool is_broadcast; /* The destination is a broadcast address. */
-    struct ip gateway; /* The next hop; IPv4 may have an IPv6 one. The family 0: none. */
-    struct ip source;  /* The source of this host's own packets. The family 0: none. */
+    struct ip gateway; /* The next hop, maybe IPv6 for IPv4. Its family is 0 if there is none. */
+    struct ip source;  /* The source address for this host's own packets, or all zeros. */
     bool refuses_forwarding;
     bool host_forwards;     /* net.ipv4.ip_forward. */
     bool has_strict_filter; /* rp_filter is 1, or has that effect. */
-    bool lacks_loose_mode;  /* rp_filter is on, and strict even at 2: no IPv4 address. */
+    bool lacks_loose_mode;  /* Even rp_filter=2 is strict here, for lack of an IPv4 address. */
 };
 
 /* The bits in the result of route_lookup_refresh(). */
@@ -45,10 +45,10 @@ enum {
 
 struct route_lookup;
 
-/* ERROR_IO, ERROR_NO_MEMORY. */
+/* Opens the sockets, and subscribes to changes of routes. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int route_lookup_open(struct route_lookup **ret_route_lookup, struct error *error);
 
-/* ROUTE_LOOKUP may be NULL. */
+/* Closes the sockets, and frees ROUTE_LOOKUP, which may be NULL. */
 void route_lookup_close(struct route_lookup *route_lookup);
 
 /* The descriptor is readable, or has an error, when route_lookup_refresh() has work. */
@@ -60,8 +60,8 @@ unsigned route_lookup_refresh(struct route_lookup *route_lookup);
 /* Finds the route that this host's own packets take to ADDRESS. */
 struct hop route_lookup_find(struct route_lookup *route_lookup, const struct ip *address);
 
-/* As route_lookup_find(). If that route is missing or has no carrier, finds the one for packets to
- * LISTEN that arrive on the interface FRONT, which a rule or a VRF may choose. FRONT may be 0. */
+/* Finds the route to the backend ADDRESS. If this host's own is missing or has no carrier, finds
+ * that of clients of LISTEN from the interface FRONT (0: none), which a rule or VRF may choose. */
 struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const struct ip *address,
                                        const struct ip *listen, uint32_t front);
 

@@ -6,7 +6,7 @@
 
 struct single_target {
     struct ip target;
-    uint16_t target_port; /* For a range of ports, the first port. The same for LISTEN_PORT. */
+    uint16_t target_port; /* For a range of ports, this and LISTEN_PORT are the first port. */
     uint16_t listen_port;
     uint8_t protocol;
     uint32_t generation; /* Rises with each choice for the port, and may wrap. 0: no choice. */

@@ -3,15 +3,15 @@
 #define LBSTATE_TRAFFIC_SOCKET_MARKS_H
 
 /* The values of SO_PRIORITY by which the rules recognize this process's packets. No other table may
- * translate a RULESET_PROBE, because none translates a client. The next three are requests of
- * host/detours.h, whose packets the rules drop. The number in a RULESET_QUESTION's low 16 bits is
- * added to the set of detours if the packet was translated, or is for a held address. */
+ * translate a health check (RULESET_PROBE), because none translates a client. The next three mark
+ * requests of host/detours.h, which the rules note and drop. They add a RULESET_QUESTION's low 16
+ * bits to the set of detours if the packet was translated, or is for a held address. */
 #define RULESET_PROBE       0xfffc0000U /* Low bits would choose a slower band of pfifo_fast. */
 #define RULESET_SET_APART   0xfffc0002U
 #define RULESET_UNSET_APART 0xfffc0003U
 #define RULESET_QUESTION    0xfffd0000U
 
-#define RULESET_PAUSE 0xfffc0004U /* Starts the pause of failover/syn_pause.h. */
+#define RULESET_PAUSE 0xfffc0004U /* Makes the rules drop SYNs (failover/syn_pause.h). */
 
 /* The packet is for a backend of direct return on this node, so the table inet lets it pass. */
 #define RULESET_DIRECT_LOCAL 0xfffb0000U
