@@ -7,8 +7,8 @@
 #include "traffic/direct/entrances.h"
 #include "traffic/link/link.h"
 
-/* Sets or clears the warning in FINDINGS. The warning names the first dead link of a bond that is
- * one of PARENTS, or lies below one through VLANs and a bridge. */
+/* Sets or clears the warning in FINDINGS. It names the first dead port of a bond that carries one
+ * of PARENTS, the interfaces on which clients arrive, directly or through VLANs and a bridge. */
 void bonds_check(struct findings *findings, const struct link *link,
                  const struct entrances *parents);
 

@@ -28,7 +28,7 @@ struct conflict_check {
     uint64_t holder_since_us;
 };
 
-/* Notes who holds the address while this node doesn't. RECORD may be NULL. */
+/* Notes from RECORD, which may be NULL, which other member holds the address, and since when. */
 void conflict_check_follow(struct conflict_check *conflict_check,
                            const struct catalog_record *record);
 

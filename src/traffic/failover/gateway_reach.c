@@ -44,7 +44,8 @@ struct client_search {
     bool is_found;
 };
 
-/* The key is an address, a protocol and a port. Only TCP counts: UDP includes local clients. */
+/* Takes an element (address, protocol, port) of the set served_routed, and notes whether it shows a
+ * recent client behind the gateway. Only TCP counts, because UDP includes local clients. */
 static void note_port(void *data, const struct raw_element *element)
 {
     struct client_search *search = data;
@@ -85,8 +86,8 @@ void gateway_reach_close(struct vips *vips)
     nfnetlink_close(vips->clients_socket);
 }
 
-/* True: the fault may harm nobody. A node that never had a gateway may have all clients on the
- * link. The program of --notify may remove a standby's route, and add it again with the address. */
+/* True: the fault of VIP's gateway may harm nobody. A node that never had a gateway may have only
+ * clients on the link. The program of --notify may add the route only along with the address. */
 static bool may_be_harmless(const struct vip *vip)
 {
     const struct gateway *gateway = vip->gateway;
@@ -97,8 +98,8 @@ static bool may_be_harmless(const struct vip *vip)
     return gateway->is_backup || gateway->has_clients;
 }
 
-/* A gateway that has never answered any node may have no clients behind it. With direct return the
- * replies pass no node, so only a gateway that has answered this node counts. */
+/* True: clients probably fail because GATEWAY does. One that has never answered any node may have
+ * no clients behind it. With direct return, only a gateway that has answered this node counts. */
 static bool loses_clients(const struct gateway *gateway, bool is_direct)
 {
     if (is_direct) {
@@ -108,7 +109,8 @@ static bool loses_clients(const struct gateway *gateway, bool is_direct)
            (gateway->state == GATEWAY_SILENT && gateway->peers != PEERS_NO_BETTER);
 }
 
-/* The node that has the address becomes unfit last, so that no equally bad node takes it. */
+/* Returns the severity of the fault of VIP's gateway. The node that has the address becomes unfit
+ * later than the others, so that no node with the same fault takes the address. */
 static enum finding_severity judge(const struct vip *vip, const struct catalog_record *record)
 {
     enum gateway_peers needed = vip_is_wanted(vip) ? PEERS_BETTER_FOR_LONG : PEERS_BETTER;
@@ -122,8 +124,8 @@ static enum finding_severity judge(const struct vip *vip, const struct catalog_r
     return loses_clients(vip->gateway, vip->is_direct) ? FINDING_UNSERVED : FINDING_WARNING;
 }
 
-/* An `ip rule` may route the replies without a default route. So a missing route is a fault only if
- * another node has one; otherwise host/host_path.h judges by the clients. */
+/* True: GATEWAY deserves a finding. A missing default route does only if another node has one,
+ * since an `ip rule` may route the replies. Otherwise host/host_path.h judges by the clients. */
 static bool has_fault(const struct gateway *gateway, bool is_direct)
 {
     return gateway->state == GATEWAY_SILENT ||

@@ -10,7 +10,7 @@ struct route;
 struct vip;
 struct vips;
 
-/* The callbacks of struct gateways. DATA is the struct vips. */
+/* FIND_ROUTE and HAS_SERVED of struct gateways (link/gateways.h). DATA is the struct vips. */
 struct default_route gateway_reach_find_route(void *data, const struct interface *interface,
                                               int family);
 bool gateway_reach_has_served(void *data, const struct gateway *gateway, unsigned age_ms);
@@ -18,8 +18,8 @@ bool gateway_reach_has_served(void *data, const struct gateway *gateway, unsigne
 /* Closes the gateways of VIPS, which has no VIP left. */
 void gateway_reach_close(struct vips *vips);
 
-/* Call it in each update of VIP, once its state is decided. INTERFACE leads to VIP's link. If
- * INTERFACE is NULL, VIP needs no gateway, and RECORD and ROUTE may be NULL, too. */
+/* Sets or clears VIP's finding about its gateway, in each update after VIP's state is decided.
+ * INTERFACE leads to VIP's link. NULL: VIP needs no gateway, and RECORD and ROUTE may be NULL. */
 void gateway_reach_update(struct vip *vip, const struct catalog_record *record,
                           const struct route *route, const struct interface *interface);
 

@@ -6,13 +6,13 @@
 
 #include <sys/param.h>
 
-/* Requests are broadcasts, and one fault can concern thousands of addresses. So the gap between two
- * requests for an address grows with their number. */
+/* The time between two hand-over requests for one address. It grows with the number of addresses,
+ * because the requests are broadcasts, and one fault can concern thousands of addresses. */
 #define GAP_US             (FAILOVER_HANDOVER_GAP_MS * UINT64_C(1000))
 #define GAP_PER_ADDRESS_US UINT64_C(1000)
 #define BURST              128
 
-/* One lost request doesn't end HANDOVER_ASKED. */
+/* How long a received request stays valid. It spans several, so that one may get lost. */
 #define ASKED_US (3 * GAP_US)
 
 _Static_assert(GAP_PER_ADDRESS_US *BURST > PINGS_INTERVAL_MS * UINT64_C(1000),
@@ -83,7 +83,6 @@ void handover_forget(struct vip *vip)
     enter(vip, HANDOVER_NONE);
 }
 
-/* NULL: no entry of QUEUE is due. */
 static struct vip *find_due(const struct queue *queue, uint64_t now_us)
 {
     struct vip *first =
@@ -92,7 +91,7 @@ static struct vip *find_due(const struct queue *queue, uint64_t now_us)
     return first != NULL && first->handover.due_us <= now_us ? first : NULL;
 }
 
-/* True: a daemon has appeared since the last request. */
+/* Counts the daemons that answer hellos. True: there are more than at VIP's last request. */
 static bool note_daemons(struct vip *vip)
 {
     size_t n_before = vip->handover.n_daemons;
@@ -106,8 +105,8 @@ static void request(struct vip *vip)
 {
     bool is_sent;
 
-    /* A daemon that was frozen has read the last request late, and its probes may see a recovery
-     * that this node hasn't seen yet. So this node probes again before its next request. */
+    /* A daemon that has just appeared may have been frozen, and have probed the backends only now.
+     * They may have recovered, so this node repeats its own probes before it asks again. */
     if (note_daemons(vip) && vip->handover.state == HANDOVER_REQUESTED && vip->health != NULL &&
         vip->reach.lacks_port) {
         health_repeat_failed(vip->health);
@@ -116,7 +115,7 @@ static void request(struct vip *vip)
     }
     is_sent = link_request_handover(vip->vips->link, &vip->address, vip->handover.interface,
                                     vip->handover.needs_gateway);
-    /* The request makes the other nodes probe. This node does, too, to see a recovery no later. */
+    /* The request makes the others probe the backends. Probe too, to see a recovery as early. */
     if (is_sent && vip->handover.state == HANDOVER_WANTED && vip->health != NULL) {
         health_repeat_failed(vip->health);
     }

@@ -16,7 +16,7 @@ struct vips;
 
 enum handover_state {
     HANDOVER_NONE,
-    HANDOVER_WANTED, /* This node's clients fail, but it is confirmed or no request was due yet. */
+    HANDOVER_WANTED,    /* This node's clients fail, but no request was due, or a leader can act. */
     HANDOVER_REQUESTED, /* This node has sent the last request that was due. */
     HANDOVER_ASKED,     /* Another node has the address, and keeps requesting a hand-over. */
 };
@@ -24,7 +24,7 @@ enum handover_state {
 /* What kind of successor a node asks for. A higher value is more urgent. */
 enum handover_need {
     NEED_NONE,
-    NEED_GATEWAY, /* A node that reaches its gateway. Clients on the link are still served. */
+    NEED_GATEWAY, /* One that reaches its gateway. This node still serves clients on the link. */
     NEED_ANY,
 };
 

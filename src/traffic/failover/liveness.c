@@ -20,7 +20,6 @@ void liveness_close(struct liveness *liveness)
     }
 }
 
-/* Member ids are at most INT64_MAX, so the set high bits keep a MAC address apart from them. */
 uint64_t liveness_id_of(const struct frame *frame)
 {
     uint64_t id = UINT64_MAX;
@@ -96,7 +95,7 @@ static void count(struct liveness_address *entry, struct liveness_group *group)
     group->n_served += entry->facts.is_served;
 }
 
-/* The first address stays the pinged one: the holder has usually had it longest, so it knows it. */
+/* A new address goes last, so the pinged one stays the one that the holder has had longest. */
 void liveness_set(struct liveness *liveness, struct liveness_address *entry,
                   const struct liveness_facts *facts, bool has_spoken)
 {
@@ -149,7 +148,7 @@ static void unite(struct liveness *liveness, struct liveness_group *group)
     }
 }
 
-/* GROUP keeps its pinged address: a change would restart the test of the holder's kernel. */
+/* GROUP keeps its first address, because a new one would restart the test of echo replies. */
 void liveness_regroup(struct liveness *liveness, struct liveness_group *group,
                       const struct silence *silence)
 {
@@ -233,7 +232,7 @@ size_t liveness_count_served(const struct liveness *liveness)
     return n;
 }
 
-/* Only the stored holder tracks a successor that is no known member, so all these are yielded. */
+/* Only a stored holder pings a successor that is no known member, so it has yielded these. */
 size_t liveness_count_yielded(const struct liveness *liveness, const struct link *link)
 {
     size_t n = 0;
@@ -254,7 +253,7 @@ struct heard {
     struct silence silence;
 };
 
-/* A holder on several links counts with its shortest silence. */
+/* Fills ALL with each pinged holder and its shortest silence on any link. Returns their number. */
 static size_t gather_heard(const struct liveness *liveness, const struct link *link,
                            struct heard all[ITEMS_MAX])
 {

@@ -11,7 +11,7 @@
 struct liveness {
     struct liveness_group *groups; /* A linked list, or NULL. Read-only. */
 
-    /* The leader waits so much longer than usual for a silent holder. Set by the owner. */
+    /* How much longer than FAILOVER_SILENT_MS the leader waits for a holder. Set by the owner. */
     unsigned extra_failover_ms;
 
     bool has_changed; /* Private. */
@@ -25,7 +25,7 @@ struct liveness_key {
     bool is_stranded; /* The holder may not answer for the addresses, although it is alive. */
 };
 
-/* Which kinds of address a group takes; see liveness_regroup(). */
+/* Which addresses a group takes: all, or only those of load balancers, or only floating ones. */
 enum liveness_kind { LIVENESS_ANY, LIVENESS_BALANCERS, LIVENESS_FLOATING };
 
 /* The addresses that one machine has on one link. Read-only. */
@@ -37,7 +37,7 @@ struct liveness_group {
     size_t n_taken;  /* The addresses for which this node stands in. */
     size_t n_served; /* Those of N_TAKEN for which this node answers. */
     struct pinged *pinged;
-    /* The member has just spoken, so liveness_settle() will restart the count of its silence. */
+    /* The member has just claimed an address, so liveness_settle() will reset its silence. */
     bool restarts;
 
     /* Private. */
@@ -77,9 +77,9 @@ void liveness_set(struct liveness *liveness, struct liveness_address *entry,
 /* Removes ENTRY from its group, if it has one. */
 void liveness_remove(struct liveness *liveness, struct liveness_address *entry);
 
-/* Call it with each new SILENCE of GROUP. While the pinged daemon has no records, this splits GROUP
- * into load balancers and floating addresses: such a daemon finds those in the rules and on the
- * interface, and either may be gone. It may add a group at the list's head, and frees none. */
+/* Splits GROUP into load balancers and floating addresses while the pinged daemon has no records,
+ * and unites them afterwards. Such a daemon may have lost either kind, so each needs its own pings.
+ * Call it with each new SILENCE. It may add a group at the list's head, and frees none. */
 void liveness_regroup(struct liveness *liveness, struct liveness_group *group,
                       const struct silence *silence);
 
@@ -99,7 +99,7 @@ void liveness_settle(struct liveness *liveness, struct link *link);
 size_t liveness_count_served(const struct liveness *liveness);
 
 /* Returns how many addresses this node has yielded to machines that serve them, but are no known
- * members. The "stand_ins" of a lease don't count those. */
+ * members. A lease's list "stand_ins" leaves those out. */
 size_t liveness_count_yielded(const struct liveness *liveness, const struct link *link);
 
 /* Writes the members "heard" and "stand_ins" of a lease, for the member OWN_ID. Returns the

@@ -8,18 +8,18 @@
 #include <assert.h>
 #include <stdlib.h>
 
-/* New clients wait for the drain and for the move. Many of them give up after a second. */
+/* The time for open connections to finish. New clients wait meanwhile; many give up after 1 s. */
 #define DRAIN_MS 500
 
-/* Without a leader, the other nodes take the addresses once this daemon has been silent for a
- * while. The drain ends just before that, so that clients wait no longer than necessary. */
+/* Without a leader, the others take the addresses after FAILOVER_SILENT_MS of silence. The drain
+ * begins this long into the silence, so it ends just before the move, and clients wait least. */
 #define SILENT_BEFORE_PAUSE_MS 200
 
 static_assert(SILENT_BEFORE_PAUSE_MS + DRAIN_MS < FAILOVER_SILENT_MS,
               "the drain precedes the move");
 
-/* Lists the addresses to pause. Without another daemon on the link, clients would wait in vain.
- * Direct return needs no pause, because its connections survive a move. */
+/* Lists the addresses whose new clients must wait. There are none without another daemon to take
+ * them. Direct return needs no wait, because its connections survive a move. */
 static void list_addresses(struct shutdown *shutdown, const struct vips *vips)
 {
     const size_t n_answered = vips_count_answered(vips);

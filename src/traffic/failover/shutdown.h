@@ -17,15 +17,15 @@ struct shutdown {
     struct syn_relay *relay; /* NULL: no relay of SYNs was started. */
 };
 
-/* Begins the drain, and calls session_leave() now or after the drain. Call it at most once. */
+/* Lets open connections finish, and calls session_leave() now or after that. Call it only once. */
 void shutdown_begin(struct shutdown *shutdown, uv_loop_t *loop, struct session *session,
                     const struct vips *vips);
 
-/* Call it after the session has stopped, and before the floating addresses are removed. Without a
- * leader, the drain happens here, and the call blocks. */
+/* Ends the drain. Without a leader the whole drain happens in this call, which then blocks. Call it
+ * after the session has stopped, and before the floating addresses are removed. */
 void shutdown_finish_drain(struct shutdown *shutdown);
 
-/* Blocks until the next holders have got the kept SYNs, or until the pause has ended. */
+/* Frees the state, after blocking until the held-back SYNs have been passed on or have expired. */
 void shutdown_close(struct shutdown *shutdown);
 
 #endif

@@ -11,8 +11,8 @@
 
 #define DISCARD_PORT 9
 
-/* The datagram is sent to loopback, because the node may have no route to ADDRESS; only its header
- * names ADDRESS. The rules drop it, so EPERM means success. */
+/* Sends the packet that makes the rules pause ADDRESS. It goes to loopback, because there may be no
+ * route to ADDRESS, which only its header names. The rules drop it, so EPERM means success. */
 static bool send_datagram(int fd, const struct ip *address)
 {
     const struct sockaddr_in ipv4 = {.sin_family = AF_INET,

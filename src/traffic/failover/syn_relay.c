@@ -24,11 +24,11 @@
 #define MS UINT64_C(1000)
 
 #define TURN_MS     10
-#define LINGER_MS   150  /* The relay's time after the last move, for slow neighbours and NFLOG. */
-#define REPEATED_MS 1000 /* A kept SYN expires then: its client has repeated it, or given up. */
+#define LINGER_MS   150  /* Run so long after the last move, for slow neighbours and NFLOG. */
+#define REPEATED_MS 1000 /* Drop a kept SYN then: its client has repeated it, or given up. */
 #define BATCHES_MAX 64   /* The most batches of frames that one turn reads from a socket. */
 
-/* Only the TCP header is kept. A client of TCP Fast Open sends its data again. */
+/* A kept SYN is cut to the longest TCP header. A client of TCP Fast Open sends its data again. */
 #define SEGMENT_SIZE_MAX 60
 
 static const enum socket_kind announcement_kinds[] = {SOCKET_ARP, SOCKET_ND};
@@ -63,7 +63,7 @@ struct syn_relay {
     struct destination destinations[];
 };
 
-/* Only the address's own link counts: a SYN from another would evade the next holder's firewall. */
+/* Returns IP's entry, if on INTERFACE: relaying from other links would evade the next firewall. */
 static struct destination *find(const struct syn_relay *relay, const struct ip *ip, int interface)
 {
     struct destination *found = hash_table_object(hash_table_find(&relay->table, ip, sizeof *ip),
@@ -72,7 +72,7 @@ static struct destination *find(const struct syn_relay *relay, const struct ip *
     return found != NULL && found->address.interface == interface ? found : NULL;
 }
 
-/* The checksum is made anew, because a packet from a virtual machine has none yet. */
+/* Stores PACKET in SYN with a new checksum, because one from a virtual machine has none yet. */
 static void copy_packet(struct syn *syn, struct ip_packet packet)
 {
     uint8_t *segment = syn->packet + ip_packet_header_size(packet.to.family);
@@ -170,8 +170,8 @@ static int read_announcements(struct syn_relay *relay, int fd, struct error *err
     return rv;
 }
 
-/* The relay sleeps after reading announcements, so that routers and backends learn the next holder
- * before they answer a SYN. */
+/* The relay's thread. It sleeps between reading announcements and sending SYNs, so that routers and
+ * backends have learnt the next holder before they answer. */
 static void *run(void *data)
 {
     struct syn_relay *relay = data;

@@ -21,8 +21,8 @@ static struct vip_tie *find_root(struct vip_tie *tie)
     return tie;
 }
 
-/* Addresses that are tied to the same missing record form a group, as they do for the leader.
- * MISSING has the first tie for each such record. NULL: TIE has no partner so far. */
+/* Returns the tie of the address that TIE names. If that has no record, returns the first tie that
+ * names it (kept in MISSING), or NULL for the first: such addresses form a group, too. */
 static struct vip_tie *find_partner(struct vips *vips, struct hash_table *missing,
                                     struct vip_tie *tie)
 {

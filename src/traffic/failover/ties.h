@@ -17,22 +17,23 @@ struct tie_facts {
     bool is_unfit;   /* This node is unfit for the address, for a reason other than its gateway. */
     bool lacks_gateway; /* This node is unfit for the address, because of its gateway. */
     bool is_taken;      /* This node stands in for the address, because its holder is silent. */
-    /* IS_TAKEN, and this node's link works, so it may take the group's other addresses. */
+    /* IS_TAKEN, and this node's link works, so it may also take the addresses tied to this one. */
     bool pulls;
     /* Another machine has the address, or is about to. The address would stay there if the rest of
      * its group were handed over to this node. */
     bool would_stay;
-    enum handover_need offer; /* The need in a hand-over request, if the checks pass here. */
-    bool fails;               /* This node has the address, and its clients fail. */
-    bool loses_clients;       /* This node has the address, and LACKS_GATEWAY. */
-    bool is_apart;            /* Another stand-in has the address, and answers. */
-    bool is_with_holder;      /* The holder has the address, and answers. */
-    bool has_lower; /* IS_APART, and that stand-in has a lower member id than this node. */
+    /* The need in a received hand-over request that this node can meet. */
+    enum handover_need offer;
+    bool fails;          /* This node has the address, and its clients fail. */
+    bool loses_clients;  /* This node has the address, and LACKS_GATEWAY. */
+    bool is_apart;       /* Another stand-in has the address, and answers. */
+    bool is_with_holder; /* The holder has the address, and answers. */
+    bool has_lower;      /* IS_APART, and that stand-in has a lower member id than this node. */
 };
 
 /* Embedded in struct vip, and zeroed at first. All members are private. */
 struct vip_tie {
-    struct ip with; /* The address in traffic.with. The family 0: none. */
+    struct ip with; /* The address in traffic.with. Its family is 0 if there is none. */
     struct tie_facts facts;
     struct vip_tie *parent;
     struct hash_entry by_with; /* Used only during ties_gather(). */
@@ -41,7 +42,7 @@ struct vip_tie {
 /* Ties VIP to WITH, the address in its record's traffic.with, or unties it for NULL. */
 void ties_set(struct vip *vip, const struct ip *with);
 
-/* Finds the groups, and sums up what DESCRIBE says of their VIPs. It visits all VIPs. */
+/* Groups all VIPs by their ties, and merges for each group what DESCRIBE says of its VIPs. */
 void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vip *vip));
 
 /* Returns the facts of VIP's group. Valid after ties_gather(), until a VIP changes. */

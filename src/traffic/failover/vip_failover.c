@@ -10,7 +10,7 @@
 /* A confirmed holder waits this long for the leader to assign a yielded address to its stand-in. */
 #define HAND_OVER_US UINT64_C(3000000)
 
-/* If a link dies, its holder has been silent this long when its first hand-over request arrives. */
+/* A holder whose link dies has been silent there this long at its first hand-over request. */
 #define FALLING_SILENT_MS (FAILOVER_HANDOVER_GAP_MS - 2 * PINGS_INTERVAL_MS)
 
 enum takeover vip_failover_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit)
@@ -30,7 +30,7 @@ enum takeover vip_failover_judge(const struct silence *silence, unsigned failove
                                                                        : TAKEOVER_NONE;
 }
 
-/* Changes the state, and forgets how the node came to the former state. */
+/* Puts VIP in STATE, and resets its failover state, except for HOLDER and WAS_PULLED_IN_VAIN. */
 static void restart(struct vip *vip, enum vip_state state, struct vip_cause cause)
 {
     vip->failover = (struct vip_failover){.holder = vip->failover.holder,
@@ -93,13 +93,14 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
         *s = (struct vip_failover){0};
     }
     s->holder = holder;
-    /* An adopted address may be one for which the last run stood in. If not, the real holder
-     * answers this node's challenges, and wins. */
+    /* The last run may have stood in for an address adopted from its rules, so go on doing that. If
+     * it hasn't, the real holder answers this node's challenges, and wins. */
     if (vip->is_adopted && vip->vips->member_id != 0) {
         vip->is_adopted = false;
         stands_in = vip_is_answered(vip) && !is_assigned && holder != 0;
     }
-    /* A successor without a known id may be the holder. One with this node's id is a clone. */
+    /* Forget a successor that is the holder, unless that is this node (then it is a clone of this
+     * machine). Only the holder keeps a successor without a member id. */
     if ((s->successor == holder && holder != vip->vips->member_id) ||
         (!is_assigned && !liveness_is_member(s->successor))) {
         s->successor = 0;
@@ -190,7 +191,7 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
         frame->priority < PRIORITY_PULLED) {
         return false;
     }
-    /* A stored holder that is about to answer yields only to a stand-in that answers its probe. */
+    /* This node is about to answer. As the stored holder it yields only to a stand-in's answer. */
     if (vip_is_wanted(vip)) {
         if (vip->is_assigned && !(is_stand_in && !vip->is_held)) {
             return false;
@@ -206,7 +207,7 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
     return true;
 }
 
-/* False: the silence of GROUP is unknown or outdated now. */
+/* Gets how long GROUP's pings have gone unanswered. False: that is unknown or outdated now. */
 static bool get_silence(const struct vips *vips, const struct liveness_group *group,
                         struct silence *ret_silence)
 {
@@ -226,7 +227,7 @@ static bool fails(const struct vip *vip)
     return vip_is_answered(vip) && vip->reach.lacks_port;
 }
 
-/* A pulled load balancer is handed over only with its whole group, or it would be pulled again. */
+/* A load balancer taken for a tie leaves only with its group, or this node would take it again. */
 enum handover_need vip_failover_get_need(const struct vip *vip)
 {
     enum handover_need need = vip_is_answered(vip) && !vip->is_assigned && vip->vips->n_tied > 0
@@ -283,8 +284,8 @@ static struct tie_facts describe(const struct vip *vip)
     return facts;
 }
 
-/* Only the first node in line announces without a challenge, and only if it has itself heard the
- * holder before the silence. */
+/* Begins to stand in for VIP's silent holder. The node skips the challenges only if it is the first
+ * of the possible stand-ins, and has heard the holder's private frames before the silence. */
 static void take(struct vip *vip, const struct silence *silence, enum takeover takeover)
 {
     bool is_machine = takeover == TAKEOVER_MACHINE_SILENT;
@@ -304,13 +305,12 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
     struct vips *vips = vip->vips;
     struct vip_failover *s = &vip->failover;
 
-    /* Only a node that pings the address for another machine can be its successor. */
+    /* Only a node that pings the address, and has records as new as the sender's, may take it. */
     if (vip->monitored.group == NULL || vip_is_wanted(vip) || !vips_is_willing(vips) ||
         frame->speaker.revision > (uint64_t)vips->catalog.revision) {
         return;
     }
-    /* Only the pinged machine counts: a cut-off sender may not know that it has lost the
-     * address. */
+    /* Only the machine that has the address may ask. A cut-off one may not know it has lost it. */
     if (liveness_id_of(frame) != vip->monitored.group->key.member_id) {
         return;
     }
@@ -321,7 +321,8 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
     }
 }
 
-/* All requested addresses of a tied group are taken at once, or the sender would keep the rest. */
+/* True: this node grants the hand-over request for VIP, whose tied group has FACTS. It grants all
+ * requests for a group at once, or the sender would keep the rest. */
 static bool takes_over(const struct vip *vip, struct tie_facts facts)
 {
     if (facts.offer == NEED_NONE || facts.is_refused || !is_asked_and_passes(vip) ||
@@ -346,7 +347,7 @@ static const char *explain_grant(const struct vip *vip, struct tie_facts facts)
                                  : "That node reaches no backend of a port";
 }
 
-/* If several nodes take the address, their contest leaves one of them. */
+/* Takes VIP on request. If several nodes do so, their claims' priorities leave one of them. */
 static void grant(struct vip *vip, struct tie_facts facts)
 {
     take_from(vip, vip->monitored.group->key.member_id, explain_grant(vip, facts));
@@ -355,8 +356,8 @@ static void grant(struct vip *vip, struct tie_facts facts)
     vip->conflict_check.usage = USAGE_SERVED;
 }
 
-/* Requests come in bursts, so the groups are gathered once for a burst. A grant must not wait for a
- * timer: nodes that take addresses at the same time get the same winner for each address. */
+/* Requests come in bursts, so ties_gather() runs once for a burst. No timer may delay a grant: if
+ * nodes take the addresses at the same time, the same node wins each of them. */
 void vip_failover_grant(struct vips *vips)
 {
     if (!vips->failovers.has_offers) {
@@ -390,16 +391,16 @@ void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame)
     yield(vip, frame, reason);
 }
 
-/* An evacuated node stands in only as the last resort. For a floating address its service must
- * pass, because that may be stopped for the maintenance. */
+/* True: this node may stand in for VIP. An evacuated node may only if no other can. For a floating
+ * address its service must then pass, because that may be stopped for the maintenance. */
 static bool may_stand_in(const struct vip *vip, const struct line *line)
 {
     return vips_is_willing(vip->vips) || (vips_can_stand_in(vip->vips) && line->n_others == 0 &&
                                           (vip->floating == NULL || floats_passes(vip)));
 }
 
-/* Nobody stands in on a split link: the leader knows that both sides live, and clients may reach
- * both. Nor does a node with outdated records, which may still have a deleted address. */
+/* Takes each address of GROUP whose holder has been silent long enough. No node stands in on a
+ * split link, where both sides live, or with outdated records, which may have a deleted address. */
 static void consider(struct vips *vips, const struct liveness_group *group,
                      const struct silence *silence)
 {
@@ -428,8 +429,8 @@ static void consider(struct vips *vips, const struct liveness_group *group,
     }
 }
 
-/* Nobody pulls from a stand-in, so a stand-in must hand over all that it has of a group. A group
- * that two stand-ins have split goes to the lower member id, unless that one can't serve it all. */
+/* Returns whether this stand-in must hand over a tied group with FACTS, and to whom. A group that
+ * two stand-ins have split goes to the lower member id, unless that one can't serve all of it. */
 static enum handover_need find_group_need(const struct vips *vips, struct tie_facts facts)
 {
     if (facts.fails ||
@@ -441,8 +442,8 @@ static enum handover_need find_group_need(const struct vips *vips, struct tie_fa
                : NEED_NONE;
 }
 
-/* True: the holder has won back other addresses on VIP's link. So it isn't silent there, and this
- * stand-in would never pull the rest of the group. */
+/* True: the holder still has addresses that are tied to VIP, and answers again on VIP's link. This
+ * stand-in would then never get the rest of the group, so it must give VIP back. */
 static bool misses_pull(const struct vip *vip, struct tie_facts facts,
                         const struct silence *silence)
 {
@@ -451,8 +452,8 @@ static bool misses_pull(const struct vip *vip, struct tie_facts facts,
            silence->daemon_ms < FALLING_SILENT_MS;
 }
 
-/* Pulls the addresses that are tied to taken ones, for which the holder may still answer on another
- * link. If the holder has a leader, the leader moves them instead. */
+/* Keeps tied addresses together. Takes those of GROUP that are tied to one for which this node
+ * stands in, even if their holder answers. If the holder has a leader, that moves them instead. */
 static void follow_ties(const struct liveness_group *group, const struct silence *silence)
 {
     bool may_pull = group->key.member_id == group->key.holder_id && silence->is_private &&
@@ -539,7 +540,7 @@ void vip_failover_take(struct vips *vips)
     }
 }
 
-/* The address stays with a sound successor: a move back would reset the connections again. */
+/* The address stays with a working successor: a move back would reset the connections again. */
 bool vip_failover_hands_over(const struct vip *vip)
 {
     const struct vips *vips = vip->vips;
@@ -562,7 +563,7 @@ static bool has_unwilling_successor(const struct vip *vip)
            !silence.speaker.is_stopping;
 }
 
-/* True: the successor of VIP answers, while this node's service, backends or gateway fail. */
+/* True: VIP should stay with its successor, which answers while this node has a fault for VIP. */
 static bool is_better_off(const struct vip *vip)
 {
     bool has_fault =

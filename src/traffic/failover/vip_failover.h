@@ -13,14 +13,14 @@ struct vips;
 /* The failover of one address. Embedded in struct vip, and zeroed at first. */
 struct vip_failover {
     /* Read-only. */
-    uint64_t successor; /* The liveness_id_of() a machine that has the address instead, or 0. */
-    bool is_urgent;     /* This and IS_PULLED become the terms of the claim (link/claims.h). */
+    uint64_t successor; /* The machine (liveness_id_of()) that has replaced the holder, or 0. */
+    bool is_urgent;     /* Announce without challenges. This and IS_PULLED go into claim_terms. */
     bool is_pulled;
-    bool was_pulled_in_vain; /* This node has pulled the address, and the group has failed since. */
+    bool was_pulled_in_vain; /* The address was taken for a tie, and its group then failed here. */
 
     /* Private. */
     enum handover_need group_need; /* Why this stand-in gives up its group of tied addresses. */
-    enum handover_need offer;      /* The need of a request that vip_failover_grant() may grant. */
+    enum handover_need offer;      /* The need in a received request that this node may grant. */
     bool is_handed_over; /* Taken on request, so the holder is alive but doesn't answer for it. */
     bool has_spoken;     /* The successor has just claimed the address. */
     uint64_t holder;
@@ -28,12 +28,12 @@ struct vip_failover {
 
 /* The failover's state for the whole node. Embedded in struct vips, and zeroed at first. */
 struct vip_failovers {
-    bool has_silence; /* Set by the owner when the link has sent a round of pings. */
+    bool has_silence; /* Set by the owner after each round of pings, for vip_failover_take(). */
 
     /* Private. */
     bool has_offers;
     size_t n_yielded;       /* The number of yielded addresses at the last confirmation. */
-    uint64_t takes_back_us; /* Yielded addresses that the leader hasn't moved return then. */
+    uint64_t takes_back_us; /* Then this node takes back what the leader hasn't reassigned. */
 };
 
 enum takeover {
@@ -57,7 +57,7 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
 void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
                         const struct route *route);
 
-/* Handle on_yielded() and on_usage() of link/link.h. If the second returns true, mark VIP. */
+/* These handle ON_YIELDED and ON_USAGE of link/link.h. The result true: VIP needs an update. */
 void vip_failover_on_yielded(struct vip *vip, const struct frame *frame);
 bool vip_failover_on_usage(struct vip *vip, const struct frame *frame);
 
@@ -67,14 +67,14 @@ enum handover_need vip_failover_get_need(const struct vip *vip);
 /* Handles FRAME, in which another daemon asks for a hand-over of VIP's address. May mark VIP. */
 void vip_failover_on_handover(struct vip *vip, const struct frame *frame);
 
-/* Takes the requested addresses that this node can serve, and marks them. None may be marked
- * yet. */
+/* Grants the hand-over requests that this node can serve: takes those addresses, and schedules the
+ * updates of their VIPs. No update may be pending. */
 void vip_failover_grant(struct vips *vips);
 
 /* Yields VIP, because FRAME shows that another daemon has granted this node's hand-over request. */
 void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame);
 
-/* Takes the addresses of silent machines, and marks their VIPs. No VIP may be marked yet. */
+/* Takes the addresses of silent machines, and schedules their updates. None may be pending yet. */
 void vip_failover_take(struct vips *vips);
 
 /* True: the leader should assign the yielded VIP to the machine that has it now. */
