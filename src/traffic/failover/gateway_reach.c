@@ -99,7 +99,8 @@ static bool may_be_harmless(const struct vip *vip)
 }
 
 /* True: clients probably fail because GATEWAY does. One that has never answered any node may have
- * no clients behind it. With direct return, only a gateway that has answered this node counts. */
+ * no clients behind it. With direct return the replies pass no node, so only a gateway that has
+ * answered this node counts. */
 static bool loses_clients(const struct gateway *gateway, bool is_direct)
 {
     if (is_direct) {

@@ -25,7 +25,7 @@ void shutdown_begin(struct shutdown *shutdown, uv_loop_t *loop, struct session *
  * after the session has stopped, and before the floating addresses are removed. */
 void shutdown_finish_drain(struct shutdown *shutdown);
 
-/* Frees the state, after blocking until the held-back SYNs have been passed on or have expired. */
+/* Blocks until the next holders have got the kept SYNs or the pause has ended; frees the state. */
 void shutdown_close(struct shutdown *shutdown);
 
 #endif

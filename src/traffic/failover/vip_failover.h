@@ -57,7 +57,8 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
 void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
                         const struct route *route);
 
-/* These handle ON_YIELDED and ON_USAGE of link/link.h. The result true: VIP needs an update. */
+/* These handle ON_YIELDED and ON_USAGE of link/link.h for VIP. If vip_failover_on_usage() returns
+ * true, the caller must schedule an update of VIP. */
 void vip_failover_on_yielded(struct vip *vip, const struct frame *frame);
 bool vip_failover_on_usage(struct vip *vip, const struct frame *frame);
 

@@ -14,7 +14,8 @@
 /* One lost request is no fault: a gateway may lose one, or ignore all unicast requests. */
 #define LOST_MAX 1
 
-/* Turns to keep PEERS_BETTER after all peers lose their gateway: they notice that one by one. */
+/* PEERS_BETTER is kept for so many turns after the last other daemon has lost its gateway, too. The
+ * nodes notice that one by one, and the first must not seem better than the others. */
 #define BETTER_LINGERS (500 / PINGS_INTERVAL_MS)
 
 _Static_assert(LOST_MAX + 2 < GATEWAY_MOVE_AFTER,
@@ -119,7 +120,7 @@ static void follow_default_routes(struct gateways *gateways)
     }
 }
 
-/* Restarts the check of GATEWAY when its interface goes down or up, which has its own finding. */
+/* Restarts the check of GATEWAY if its interface has restarted. A lost carrier isn't its fault. */
 static void follow_interface(struct gateway *gateway, const struct interface *interface)
 {
     bool is_asked = (gateway->n_users > 0 || gateway->is_default) && interface != NULL &&

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #define WARNING_GAP_US  UINT64_C(10000000)
-#define RELOAD_DELAY_MS 10 /* The interfaces are reread this long after a change, once per burst. */
+#define RELOAD_DELAY_MS 10 /* Reread the interfaces this late, to gather a series of changes. */
 #define RELOAD_RETRY_MS 200
 
 #define PACE_BURST 2

@@ -38,7 +38,7 @@ void multicast_close(struct multicast *multicast)
     }
 }
 
-/* Finds or opens a socket with room for one more membership. NULL: errno says why. */
+/* Finds or opens a socket with room for a group. It receives nothing. NULL: errno says why. */
 static struct multicast_socket *socket_with_room(struct multicast *multicast)
 {
     struct multicast_socket *found = multicast->sockets;
