@@ -8,7 +8,7 @@ static void put(struct alarm **place, struct alarm *alarm)
     }
 }
 
-/* Makes one heap of two, which may be NULL. The caller sets the NEXT and the PLACE of its root. */
+/* Merges the heaps A and B, which may be NULL. The caller sets the root's NEXT and PLACE. */
 static struct alarm *meld(struct alarm *a, struct alarm *b)
 {
     struct alarm *root = b == NULL || (a != NULL && a->due_ms <= b->due_ms) ? a : b;
@@ -21,7 +21,7 @@ static struct alarm *meld(struct alarm *a, struct alarm *b)
     return root;
 }
 
-/* Melds the heaps of LIST in pairs, and then the pairs from last to first. That keeps the cost logarithmic. */
+/* Merges the heaps of LIST in pairs, then the pairs from last to first, for logarithmic cost. */
 static struct alarm *meld_all(struct alarm *list)
 {
     struct alarm *pairs = NULL;

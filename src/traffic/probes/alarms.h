@@ -1,5 +1,5 @@
-/* alarms.h - many timers on one libuv timer, which takes four times the memory of an alarm. A node has an
- * alarm for each target that it probes. All functions and callbacks run on the loop, and none can fail. */
+/* alarms.h - many timers (*alarms*) on one libuv timer. Each probed target needs a timer, and an
+ * alarm takes a quarter of the memory. All functions and callbacks run on the loop; none fails. */
 #ifndef LBSTATE_TRAFFIC_ALARMS_H
 #define LBSTATE_TRAFFIC_ALARMS_H
 
@@ -29,7 +29,7 @@ void alarms_init(struct alarms *alarms, uv_loop_t *loop);
 void alarm_set(struct alarms *alarms, struct alarm *alarm, uint64_t due_ms,
                void (*ring)(struct alarm *alarm));
 
-/* ALARM needn't be set. It may be freed afterwards. */
+/* Stops ALARM, if it is set. The caller may then free ALARM. */
 void alarm_cancel(struct alarm *alarm);
 
 #endif

@@ -7,14 +7,15 @@ static bool begins_with(const char *data, size_t size, const char *prefix)
     return size >= strlen(prefix) && memcmp(data, prefix, strlen(prefix)) == 0;
 }
 
-/* These errors of Redis do show the server's role: only a replica sends them. */
+/* True: LINE is an error that only a Redis replica sends, so it does show the server's role. */
 static bool is_of_redis_replica(const char *line, size_t size)
 {
     return begins_with(line, size, "-READONLY") || begins_with(line, size, "-MOVED") ||
            begins_with(line, size, "-MASTERDOWN");
 }
 
-/* A check may send several commands. Any reply other than an error or "+OK" may tell the role. */
+/* True: DATA has a Redis error, and otherwise only "+OK" or "+PONG" for the check's other commands.
+ * Any further reply may show whether the server is a primary or a replica. */
 static bool is_redis_error(const char *data, size_t size)
 {
     bool has_error = false;
@@ -35,7 +36,7 @@ static bool is_redis_error(const char *data, size_t size)
     return has_error;
 }
 
-/* A full MySQL server's first packet has a length, the number 0, and the error 1040. */
+/* MySQL's "too many connections": 3 bytes of length, the packet number 0, and the error 1040. */
 static bool is_full_mysql(const char *data, size_t size)
 {
     return size >= 7 && memcmp(data + 3, "\x00\xff\x10\x04", 4) == 0;

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* True: DATA, which is all that the server has sent on a TCP connection, is such a reply. */
+/* True: DATA, all that a server has sent on a TCP connection, declines the client or request. */
 bool error_reply_is_known(const char *data, size_t size);
 
 #endif

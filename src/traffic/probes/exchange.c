@@ -7,19 +7,20 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-/* The expected text in a reason, with its quotes, the dots after a truncation, and the NUL. */
+/* Bytes for healthcheck.expect in a failure's text, with quotes, "..." if truncated, and NUL. */
 #define EXPECTED_SIZE 34
 #define RECEIVED_SIZE 60
 
-/* The wait for a server to close is short: one that takes a connection at a time serves nobody meanwhile. */
+/* How long a server gets to close after the probe's result. The wait is short, because a server
+ * that takes one connection at a time serves no client meanwhile. */
 #define REST_MS      100
 #define HTTP_REST_MS 500 /* For a response that isn't complete. */
 
-/* This hint still fits into a reason after the longest list of statuses. */
+/* Advice at the end of a failure's text. It fits even after the longest list of HTTP statuses. */
 #define TLS_HINT "; for a TLS port set healthcheck.type=https"
 
 #define DNS_HEADER_SIZE 12
-#define DNS_IS_RESPONSE 0x80 /* In the third byte. */
+#define DNS_IS_RESPONSE 0x80 /* The QR bit, in the third byte of the DNS header. */
 #define DNS_RECURSES    0x01
 
 static const struct probe_result pending = {.decision = PROBE_PENDING};
@@ -64,7 +65,7 @@ static bool write_http(const struct exchange *exchange, const struct probe_targe
     return strlen(path) <= CHECK_PATH_MAX && (host == NULL || check_host_name(host, name));
 }
 
-/* The query asks for an IPv4 address. A name that has none still gets NOERROR. */
+/* Appends a DNS query for an A record. An existing name without one still gets NOERROR. */
 static bool write_dns(const struct exchange *exchange, struct buffer *out)
 {
     static const uint8_t type_and_class[] = {0, 1, 0, 1};
@@ -107,7 +108,7 @@ bool exchange_write_request(const struct exchange *exchange, const struct probe_
 
 /* -- Reasons --------------------------------------------------------------- */
 
-/* Writes DATA in quotes, as printable ASCII with the escapes of the keys. Returns OUT. */
+/* Writes DATA to OUT in quotes, with the escapes of healthcheck.send. Returns OUT. */
 static const char *quote(const char *data, size_t size, char *out, size_t out_size)
 {
     size_t at = 1;
@@ -154,7 +155,7 @@ struct probe_result exchange_refuse(const char *what, const char *data, size_t s
     return failure(CAUSE_PROTOCOL, "%s: %s", what, quote(data, size, received, sizeof received));
 }
 
-/* The result of a response that lacks EXPECTED so far. */
+/* Returns the failure for a response DATA without EXPECTED, or PROBE_PENDING if END is NULL. */
 static struct probe_result miss(enum probe_cause cause, const char *expected, const char *data,
                                 size_t size, const char *end)
 {
@@ -191,7 +192,7 @@ static struct probe_result judge_bytes(const struct exchange *exchange, const ch
 
     if (result.decision == PROBE_FAILED && !exchange->is_datagram &&
         error_reply_is_known(data, size)) {
-        /* The reason omits END, which varies, because each new reason is a write to the store. */
+        /* The text omits END, which varies: each new text causes a write to the store. */
         result = exchange_refuse("Error reply", data, size);
         result.cause = CAUSE_ERROR;
     }
@@ -213,7 +214,7 @@ static int on_message_complete(llhttp_t *parser)
     return HPE_PAUSED;
 }
 
-/* Returns the size of the HTTP head with its empty line. 0: it isn't complete. A line needs no CR. */
+/* Returns the size of the HTTP header with its empty line, or 0 if incomplete. CRs are optional. */
 static size_t measure_head(const char *data, size_t size)
 {
     for (size_t i = 2; i < size; i++) {
@@ -224,8 +225,8 @@ static size_t measure_head(const char *data, size_t size)
     return 0;
 }
 
-/* Returns why the response in DATA is invalid, a literal, or NULL. llhttp gets each line of the head
- * with a CR, which shell scripts leave out. */
+/* Parses the HTTP response DATA into BODY. Returns NULL, or a literal that says why DATA is
+ * invalid. Each header line is given a CR, which llhttp needs and shell scripts omit. */
 static const char *read_body(const char *data, size_t size, struct body *body)
 {
     static const llhttp_settings_t callbacks = {.on_body = on_body,
@@ -267,7 +268,7 @@ static struct probe_result search_body(const struct exchange *exchange, const ch
     return result;
 }
 
-/* In the pattern, 0 stands for a digit, and _ for the end of the status. */
+/* Compares C with a character of the status line's pattern: 0 is any digit, _ a space, CR or LF. */
 static bool matches(char pattern, char c)
 {
     if (pattern == '0') {
@@ -276,8 +277,8 @@ static bool matches(char pattern, char c)
     return pattern == '_' ? c == ' ' || c == '\r' || c == '\n' : c == pattern;
 }
 
-/* llhttp parses only responses whose body is checked. Many health ports are shell scripts that send
- * only a status, and llhttp would refuse those. */
+/* Judges an HTTP response. Only a response whose body is checked goes through llhttp, because many
+ * health ports are shell scripts that send just a status line, which llhttp would refuse. */
 static struct probe_result judge_http(const struct exchange *exchange, const char *data,
                                       size_t size, const char *end)
 {
@@ -308,7 +309,7 @@ static struct probe_result judge_http(const struct exchange *exchange, const cha
         if (data[pattern_size - 4] != '1') {
             break;
         }
-        head_size = measure_head(data, size); /* Of the interim response. */
+        head_size = measure_head(data, size); /* Skips a 1xx response. */
         if (head_size == 0) {
             return miss(CAUSE_CLOSED, "a final HTTP status", data, size, end);
         }

@@ -8,7 +8,7 @@
 
 #define EXCHANGE_RESPONSE_MAX 16384 /* Bytes of a response that are read and judged. */
 
-#define EXCHANGE_TIMED_OUT "Timed out" /* The END of exchange_judge() after a timeout. */
+#define EXCHANGE_TIMED_OUT "Timed out" /* The argument END of exchange_judge() after a timeout. */
 
 /* The first byte of a server's first TLS record. */
 #define TLS_ALERT     21
@@ -23,7 +23,8 @@ struct exchange {
 /* True: with SETTINGS, a target must send a response to pass. */
 bool exchange_needs_response(const struct check_settings *settings);
 
-/* Appends the request, which may be empty. False: a text is invalid, which only direct SQL can cause. */
+/* Appends the check's request, which may be empty, to OUT. False: a text of the settings is
+ * invalid, which only an edit of the database by SQL can cause. */
 bool exchange_write_request(const struct exchange *exchange, const struct probe_target *target,
                             struct buffer *out);
 
@@ -33,7 +34,7 @@ bool exchange_write_request(const struct exchange *exchange, const struct probe_
 struct probe_result exchange_judge(const struct exchange *exchange, const char *data, size_t size,
                                    const char *end);
 
-/* The response DATA has been judged. Returns how long the server gets to send the rest and to close. */
+/* Returns how long the server gets to finish its response DATA and to close, after the result. */
 uint32_t exchange_rest_ms(const struct exchange *exchange, const char *data, size_t size);
 
 /* Returns a failure with the text `WHAT: "DATA"`. DATA is escaped and truncated. */

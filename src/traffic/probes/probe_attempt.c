@@ -12,21 +12,21 @@
 #include <sys/param.h>
 
 #define CONTROL_MS      500
-#define LATENESS_MAX_MS 250 /* A timer that rings later shows that this process didn't run. */
+#define LATENESS_MAX_MS 250 /* If a timer is later, this process has stalled: the probe is void. */
 
 #define NEIGHBOUR_LOOK_MS 400
-#define NEIGHBOUR_WAIT_MS 1200 /* The kernel has repeated its ARP request by then. */
+#define NEIGHBOUR_WAIT_MS 1200 /* By then the kernel has repeated an unanswered ARP request. */
 
-#define PROBES_PER_LOOKUP 16 /* A target seldom becomes an address of this node. */
+#define PROBES_PER_LOOKUP 16 /* is_published() looks up a remote target's route this seldom. */
 
 _Static_assert(sizeof(struct probe_key) == sizeof(struct probe_target) + sizeof(struct ip) +
                                                sizeof(uint32_t) + sizeof(void *),
                "A key has no padding");
 
-/* The parts of a subject that only UDP probes without an expected answer need. */
+/* The state of a target that is probed by UDP datagrams that need no answer (probe_udp.h). */
 struct probe_datagrams {
     struct udp_probe *probe;
-    struct udp_probe *control; /* NULL: the source is the node's. */
+    struct udp_probe *control; /* NULL: the probe itself comes from the node's address. */
     struct probe_host *host;
 };
 
@@ -35,20 +35,20 @@ struct probe_attempt {
     struct probe_subject *subject;
     bool explains;
     uint64_t started_ms;
-    uint64_t due_ms; /* Of TIMER. */
+    uint64_t due_ms; /* When the current wait ends. */
 
     /* The results of the probe and of its control. Both begin as PROBE_PENDING. */
     struct probe_result result;
     struct probe_result control;
     bool has_control;       /* The control has been started. */
     bool was_established;   /* The probe's connection was established. */
-    bool takes_own_address; /* Direct return: the probe goes to the target's own address now. */
-    bool takes_detour;      /* The probe has passed at the proxy of a published port. */
+    bool takes_own_address; /* Direct return: the probe now goes to the target's own address. */
+    bool takes_detour;      /* The proxy of a published port has passed; the container is probed. */
     bool has_pinged;
 
-    struct probe_connection *connection; /* That of the probe, and then of the control. */
+    struct probe_connection *connection; /* The probe's connection, and later the control's. */
     uint64_t connection_started_ms;
-    bool is_overdue; /* The time is up. Only data that the TLS thread has already can count. */
+    bool is_overdue; /* Timed out, but the data that the TLS thread is decrypting still counts. */
 };
 
 static void set_timer(struct probe_attempt *attempt, uv_timer_cb callback, uint64_t delay_ms)
@@ -80,7 +80,7 @@ void probe_attempt_stop(struct probe_subject *subject)
     subject->attempt = NULL;
 }
 
-/* Returns false if the kernel can't be asked, so that the probe's own result stands. */
+/* True: this node translates the target's address again (detours.h). False also on an error. */
 static bool has_detour(const struct probe_subject *subject)
 {
     struct error error = ERROR_INIT;
@@ -103,7 +103,8 @@ static bool is_published(struct probe_subject *subject)
     return false;
 }
 
-/* A floating address is probed at the node's own address. A detour only for that doesn't affect clients. */
+/* True: clients would meet the target's detour (detours.h), too. A floating address is probed at
+ * the node's own address, and a detour for that address alone doesn't affect clients. */
 static bool concerns_clients(const struct probe_subject *subject)
 {
     struct error error = ERROR_INIT;
@@ -124,7 +125,8 @@ static bool needs_detour(const struct probe_attempt *attempt)
            is_published(subject) && concerns_clients(subject);
 }
 
-/* Compares a failed probe of direct return with its control. A refusal shows that a host has the address. */
+/* Returns why a probe of direct return has failed, judging by its control, or CAUSE_NONE. A refused
+ * connection shows that the backend has the address to which the connection went. */
 static enum probe_cause explain_direct(const struct probe_attempt *attempt)
 {
     const struct probe_result *control = &attempt->control;
@@ -149,7 +151,8 @@ static enum probe_cause explain(const struct probe_attempt *attempt)
                : CAUSE_NONE;
 }
 
-/* An answer that tells another role is no fault. A full server may admit the control by chance. */
+/* True: the probe has failed, and a control or a detour might show why. Not so if the answer shows
+ * another role, which is no fault, or a full server, which may admit the control by chance. */
 static bool lacks_explanation(const struct probe_attempt *attempt)
 {
     const struct probe_result *result = &attempt->result;
@@ -175,7 +178,7 @@ static void on_end(uv_timer_t *timer)
     subject->done(subject, &result);
 }
 
-/* Ends the attempt from a timer, because DONE may close the subject while the caller still uses it. */
+/* Ends the attempt from a timer, since the subject's DONE may free what the caller still uses. */
 static void end_soon(struct probe_attempt *attempt)
 {
     set_timer(attempt, on_end, 0);
@@ -192,8 +195,8 @@ static bool needs_control(const struct probe_attempt *attempt)
            attempt->control.decision == PROBE_PENDING;
 }
 
-/* A refusal at healthcheck.port shows that the target has the listen address. Clients don't use
- * that port, so its server may listen only at the target's own address. */
+/* True: a probe of direct return was refused at healthcheck.port, and is repeated at the target's
+ * own address. Clients don't use that port, so its server needn't listen at the listen address. */
 static bool needs_own_address(const struct probe_attempt *attempt)
 {
     const struct probe_key *key = &attempt->subject->key;
@@ -263,7 +266,8 @@ static void end_connection(struct probe_attempt *attempt, struct probe_result re
     } else if (needs_detour(attempt)) {
         start_detour(attempt);
     } else if (needs_control(attempt)) {
-        /* The control goes only as far as the probe came, so a slow page hides no missing route back. */
+        /* If the probe couldn't connect, the control only connects. Otherwise a slow response could
+         * fail the control, too, and hide that the target has no route to the listen address. */
         attempt->has_control = true;
         start_connection(attempt, NULL,
                          is_established || !is_tcp ? subject->key.settings : &only_connects,
@@ -273,7 +277,7 @@ static void end_connection(struct probe_attempt *attempt, struct probe_result re
     }
 }
 
-/* True: the connection has ended. Another may have begun. */
+/* Sends and receives. True: the connection has ended, and the attempt may have begun another. */
 static bool advance_connection(struct probe_attempt *attempt)
 {
     struct probe_subject *subject = attempt->subject;
@@ -350,11 +354,11 @@ static void on_connection_timeout(uv_timer_t *timer)
     uint64_t now_ms = uv_now(timer->loop);
     uint64_t end_ms;
 
-    if (advance_connection(attempt)) { /* The answer may be waiting. */
+    if (advance_connection(attempt)) { /* An answer may be waiting unread. */
         return;
     }
     end_ms = connection_end_ms(attempt);
-    if (attempt->subject->datagrams != NULL) { /* The container is silent, too, which passes. */
+    if (attempt->subject->datagrams != NULL) { /* UDP: silence on the detour passes, too. */
         end_soon(attempt);
     } else if (now_ms < end_ms) {
         set_timer(attempt, on_connection_timeout, end_ms - now_ms);
@@ -368,9 +372,10 @@ static void on_connection_timeout(uv_timer_t *timer)
     }
 }
 
-/* A host that is gone must not get the long timeout of a slow one. But the kernel trusts the host's
- * last ARP reply for up to 45 s, and the kernel's error doesn't reach a probe from the listen
- * address. If the kernel can't be asked about the neighbour, the probe waits as for a slow host. */
+/* While a probe connects, fails it early if the target's host no longer answers ARP or neighbour
+ * discovery, so that a dead host doesn't get the long timeout of a slow one. The kernel alone
+ * trusts an ARP reply for up to 45 s, and its error doesn't reach a probe from the listen address.
+ * If the kernel's neighbour table can't be read, the probe waits for its timeout. */
 static void on_neighbour_look(uv_timer_t *timer)
 {
     struct probe_attempt *attempt = timer->data;
@@ -402,7 +407,6 @@ static void on_neighbour_look(uv_timer_t *timer)
     }
 }
 
-/* False: the system lacks memory or threads. */
 static bool prepare_tls(struct probe_tools *tools, struct probe_connection_options *options)
 {
     const char *ca = options->settings->texts[CHECK_TLS_CA];
@@ -444,7 +448,7 @@ static void start_connection(struct probe_attempt *attempt, const struct probe_s
     attempt->connection_started_ms = uv_now(options.loop);
     attempt->is_overdue = false;
     if (!resumes && !attempt->has_control) {
-        tls_ticket_close(&subject->ticket); /* The ticket predates the longer interval. */
+        tls_ticket_close(&subject->ticket); /* The interval has outgrown the ticket's lifetime. */
     }
     if (result.decision != PROBE_PENDING) {
         end_connection(attempt, result);
@@ -455,7 +459,7 @@ static void start_connection(struct probe_attempt *attempt, const struct probe_s
     }
 }
 
-/* Returns how long a datagram waits before a ping and a control follow. Those get at least as long. */
+/* Returns how long a UDP probe waits before a ping and a control, which wait at least as long. */
 static uint32_t head_start_ms(const struct probe_key *key)
 {
     return MIN(probe_timing_silence_ms(key->settings) / 2, CONTROL_MS);
@@ -475,7 +479,7 @@ static void on_silence(uv_timer_t *timer)
 {
     struct probe_attempt *attempt = timer->data;
     const struct probe_subject *subject = attempt->subject;
-    /* The kernel's own error for a dead host doesn't reach a probe from the listen address. */
+    /* Only the control gets the kernel's error for a dead host; the listen address gets none. */
     int late_errno = attempt->control.decision == PROBE_PENDING
                          ? udp_probe_take_late_error(subject->datagrams->control)
                          : 0;
@@ -505,7 +509,7 @@ static void on_unanswered(uv_timer_t *timer)
     struct probe_attempt *attempt = timer->data;
     const struct probe_subject *subject = attempt->subject;
 
-    /* A ping that this node can't send proves nothing, so the silence then passes. */
+    /* If this node can't send the ping, the host isn't taken for dead, and silence passes. */
     attempt->has_pinged = probe_host_ping(subject->datagrams->host, attempt->started_ms) == 0;
     attempt->due_ms = uv_now(timer->loop) + head_start_ms(&subject->key);
     start_udp_control(attempt);
@@ -576,7 +580,6 @@ uint64_t probe_subject_source_age_ms(const struct probe_subject *subject)
     return uv_now(subject->tools->loop) - subject->sender->since_ms;
 }
 
-/* False: out of memory. */
 static bool add_datagrams(struct probe_subject *subject)
 {
     struct probe_datagrams *datagrams = calloc(1, sizeof *datagrams);
@@ -609,7 +612,7 @@ bool probe_key_init(struct probe_key *key, struct probe_tools *tools,
     key->target = *target;
     key->target.port = settings->port != 0 ? settings->port : target->port;
     key->protocol = check_settings_resolve(&resolved, protocol);
-    /* A datagram's answer may come from any address of the host, so it shows nothing of LISTEN. */
+    /* UDP can't test direct return: the answer may come from any address of the backend. */
     key->is_direct = is_direct && key->protocol == IPPROTO_TCP;
     key->listen = listen == NULL || is_direct != key->is_direct ? (struct ip){0} : *listen;
     key->settings = probe_settings_take(&tools->settings, &resolved);

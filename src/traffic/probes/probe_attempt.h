@@ -25,22 +25,22 @@ struct probe_key {
     const struct check_settings *settings; /* Stored in the SETTINGS of struct probe_tools. */
 };
 
-/* Makes the key for a target with PROTOCOL. LISTEN may be NULL. The caller releases the key's settings,
- * or passes the key to a subject. False: out of memory. */
+/* Makes the key for probes of TARGET with PROTOCOL. LISTEN may be NULL. The caller releases the
+ * key's settings, unless probe_subject_init() takes them over. False: out of memory. */
 bool probe_key_init(struct probe_key *key, struct probe_tools *tools,
                     const struct probe_target *target, uint8_t protocol, const struct ip *listen,
                     bool is_direct, const struct check_settings *settings);
 
-/* A probed target, with what its attempts share. Embedded in its owner. */
+/* A *subject*: a probed target, with what its attempts share. Embedded in its owner. */
 struct probe_subject {
-    /* Set by the owner. DONE may close the subject, or start the next attempt. */
+    /* Set by the owner. DONE gets an attempt's result, and may close the subject or start anew. */
     struct probe_key key;
     void (*done)(struct probe_subject *subject, const struct probe_result *result);
-    bool expects_answer; /* For UDP: the target or its host must answer. An answer also sets it. */
+    bool expects_answer; /* UDP: silence fails unless the host answers a ping. An answer sets it. */
 
     /* Read-only. */
     struct connect_time connect_time;
-    uint8_t n_skipped_lookups; /* Private, for is_published(). Here it fills padding. */
+    uint8_t n_skipped_lookups; /* Private: probes since the last lookup of the target's route. */
     struct probe_tools *tools;
     struct probe_attempt *attempt; /* NULL: no attempt runs. */
 
@@ -50,8 +50,8 @@ struct probe_subject {
     struct tls_ticket ticket;
 };
 
-/* The owner has set the first group of members, and zeroed the rest. SUBJECT takes over the key's
- * settings, also on failure. False: out of memory; SUBJECT needn't be closed then. */
+/* Prepares SUBJECT, whose owner has set KEY, DONE and EXPECTS_ANSWER and zeroed the rest. Takes
+ * over the key's settings, also on failure. False: out of memory; SUBJECT needn't be closed. */
 bool probe_subject_init(struct probe_subject *subject, struct probe_tools *tools);
 void probe_subject_close(struct probe_subject *subject);
 
@@ -65,12 +65,12 @@ bool probe_attempt_start(struct probe_subject *subject, bool explains);
 /* True: each attempt of SUBJECT takes a file descriptor. */
 bool probe_subject_connects(const struct probe_subject *subject);
 
-/* The next two functions need a running attempt of a subject that connects. */
+/* The next two functions need a running attempt, and probe_subject_connects() must be true. */
 
 /* Reads what has arrived. True: the attempt has its result, and DONE follows at once. */
 bool probe_attempt_has_ended(struct probe_subject *subject);
 
-/* Returns how long the attempt's connection has waited for this node, and not for the target. */
+/* Returns how long the attempt's connection has waited for this node's TLS thread. */
 uint64_t probe_attempt_own_ms(const struct probe_subject *subject);
 
 /* Ends the attempt, if one runs, without calling DONE. */

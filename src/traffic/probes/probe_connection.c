@@ -10,18 +10,18 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define ENCRYPTED_MAX 65536 /* Bytes of the handshake and the response. */
-#define DRAINED_MAX   65536 /* Bytes after the result. */
+#define ENCRYPTED_MAX 65536 /* The most bytes read for the TLS handshake and the response. */
+#define DRAINED_MAX   65536 /* The most bytes read and discarded after the probe's result. */
 
 struct probe_connection {
     uv_poll_t poll;
     int fd;
-    struct stream *stream;   /* Not NULL: it replaces POLL and FD. */
-    struct streams *streams; /* Of STREAM, which may outlive its probe. */
+    struct stream *stream;   /* For direct return, in place of POLL and FD. Else NULL. */
+    struct streams *streams; /* Kept open for STREAM, which may outlive its probe. */
     int events;              /* The events that POLL waits for. */
     void (*on_ready)(void *data);
     void *data;
-    struct probe_source source; /* If it has no translator, FLOW wasn't created. */
+    struct probe_source source; /* Its translator is NULL unless FLOW exists in conntrack. */
     struct probe_flow flow;
 
     struct exchange exchange;
@@ -32,7 +32,7 @@ struct probe_connection {
     bool has_ended; /* The server has closed or reset the connection. */
     size_t received_size;
     size_t drained_size;
-    struct tls_session *tls; /* NULL: no TLS. A session's buffers replace the next two. */
+    struct tls_session *tls; /* NULL: no TLS. With TLS, TO_SEND and RESPONSE aren't used. */
     struct buffer to_send;
     struct buffer response;
 };
@@ -45,7 +45,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     struct probe_connection *c = poll->data;
 
     c->was_writable |= status == 0 && (events & UV_WRITABLE) != 0;
-    c->events = status < 0 ? 0 : c->events; /* libuv has stopped. The socket has the real error. */
+    c->events = status < 0 ? 0 : c->events; /* After an error libuv no longer polls. */
     c->on_ready(c->data);
 }
 
@@ -94,7 +94,8 @@ static struct probe_result prepare_request(struct probe_connection *c,
     return c->tls != NULL ? pending : probe_result_of_errno(ENOMEM);
 }
 
-/* The handshake's last ACK is delayed until the request or the reset, unless the server speaks first. */
+/* Makes close() send a reset. Unless the server speaks first, also delays the handshake's last ACK
+ * until the request or the reset. */
 static bool set_tcp_options(const struct probe_connection *c)
 {
     const struct linger reset = {.l_onoff = 1, .l_linger = 0};
@@ -106,7 +107,8 @@ static bool set_tcp_options(const struct probe_connection *c)
            (only_listens || setsockopt(c->fd, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof off) == 0);
 }
 
-/* IS_LOCAL: the rules must leave the packets for a listen address to this node. */
+/* Opens and connects the socket. IS_LOCAL: the target is a listen address of direct return, and its
+ * backend is on this node, so the nftables rules must not forward the packets. */
 static struct probe_result open_socket(struct probe_connection *c, uv_loop_t *loop,
                                        const struct probe_source *source, bool is_local)
 {
@@ -172,7 +174,7 @@ static struct probe_result open_direct(struct probe_connection *c,
     return pending;
 }
 
-/* The socket is closed before its flow is deleted, because the reset still needs the flow. */
+/* Closes the socket and then deletes its conntrack flow, which the socket's reset still needs. */
 static void release(struct probe_connection *c)
 {
     if (c->stream != NULL) {
@@ -240,7 +242,7 @@ static int get_socket_result(const struct probe_connection *c)
         getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &errno_value, &size) != 0) {
         errno_value = errno;
     }
-    /* Only an established connection is reset; a refused one has ECONNREFUSED. */
+    /* These errors show that the handshake has succeeded; a refusal would be ECONNREFUSED. */
     return errno_value == ECONNRESET || errno_value == EPIPE ? 0 : errno_value;
 }
 
@@ -261,7 +263,7 @@ static struct probe_result finish_connecting(struct probe_connection *c)
     return pending;
 }
 
-/* OUTPUT is that of the connection's TLS session, or NULL. END is as for exchange_judge(). */
+/* Judges the response so far. OUTPUT is NULL without TLS. END is as for exchange_judge(). */
 static struct probe_result judge(const struct probe_connection *c, const struct tls_output *output,
                                  const char *end)
 {
@@ -297,7 +299,7 @@ static ssize_t read_some(struct probe_connection *c, char *out, size_t size)
     return n;
 }
 
-/* Reads only once, so that no target can keep the loop busy. */
+/* Reads and judges more of the response. It reads once, so no target can keep the loop busy. */
 static struct probe_result receive(struct probe_connection *c, const struct tls_output *output)
 {
     char data[EXCHANGE_RESPONSE_MAX];
@@ -318,7 +320,7 @@ static struct probe_result receive(struct probe_connection *c, const struct tls_
     return result.decision == PROBE_PENDING ? wait_for(c, UV_READABLE) : result;
 }
 
-/* A server may answer and close before it has the request. So its response still counts. */
+/* Sends the request, then reads. A response counts even if the server closed before the request. */
 static struct probe_result talk(struct probe_connection *c, struct tls_output *output)
 {
     struct buffer *to_send = output != NULL ? &output->to_send : &c->to_send;

@@ -14,19 +14,19 @@
 
 struct probe_connection;
 
-/* The connection borrows what the pointers point to, until it is closed. */
+/* The connection borrows all objects that these members point to, until it is closed. */
 struct probe_connection_options {
     uv_loop_t *loop;
     struct probe_target target;
     uint8_t protocol;
-    const struct probe_source *source;     /* NULL: the node's own address. */
-    struct streams *streams;               /* Not NULL: direct return. TCP goes to TARGET, */
-    struct ip listen;                      /* with this destination address. */
+    const struct probe_source *source; /* NULL: the node's own address. */
+    struct streams *streams;           /* Only for direct return. TCP then goes to TARGET's MAC, */
+    struct ip listen;                  /* with this destination address. */
     const struct check_settings *settings; /* After check_settings_resolve(). */
     struct tls_thread *tls_thread;         /* Only for CHECK_HTTPS. */
-    struct tls_trust *trust;               /* The same. NULL: any certificate passes. */
+    struct tls_trust *trust;               /* The CAs for HTTPS. NULL: any certificate passes. */
     struct tls_ticket *ticket;             /* NULL: the handshake is a full one. */
-    bool takes_detour; /* Other tables may translate the target (detours.h). SOURCE is NULL. */
+    bool takes_detour; /* The node's NAT rules may translate TARGET (detours.h). SOURCE is NULL. */
 
     void (*on_ready)(void *data); /* The owner should call probe_connection_advance(). */
     void *data;
@@ -40,8 +40,8 @@ struct probe_result probe_connection_start(const struct probe_connection_options
  * PROBE_PENDING. */
 struct probe_result probe_connection_advance(struct probe_connection *c);
 
-/* RESULT is the last one of probe_connection_advance(). True: the failure doesn't count, because
- * the TLS ticket may have caused it. The next connection offers no ticket. */
+/* Tells TLS the final RESULT of probe_connection_advance(). True: the probe must be repeated,
+ * because its TLS ticket may have caused the failure. The next connection offers no ticket. */
 bool probe_connection_conclude(struct probe_connection *c, const struct probe_result *result);
 
 /* Returns the failure for a connection whose time has run out. */
@@ -62,12 +62,12 @@ uint64_t probe_connection_own_ms(const struct probe_connection *c);
  * ON_READY follows when more arrives. */
 bool probe_connection_drain(struct probe_connection *c);
 
-/* Gives C a new ON_READY and DATA. From now on C borrows only the loop, the translator and the
- * streams. Returns how long the server may need to finish its response. */
+/* Hands C to a new owner, with ON_READY and DATA, for draining. C then borrows only the loop, the
+ * translator and the streams. Returns how long the server gets to finish its response. */
 uint32_t probe_connection_retire(struct probe_connection *c, void (*on_ready)(void *data),
                                  void *data);
 
-/* The descriptor is closed when this returns. */
+/* Frees C. Its file descriptor is closed when this returns. */
 void probe_connection_close(struct probe_connection *c);
 
 #endif

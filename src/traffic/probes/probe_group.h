@@ -8,8 +8,8 @@
 
 #include "traffic/probes/probe_rules.h"
 
-#define PROBE_GROUP_GAP_MS 10 /* The mean time between probes of members with one status. */
-#define PROBE_GROUP_QUORUM 32 /* So many results in a row count for all members. */
+#define PROBE_GROUP_GAP_MS 10 /* In a large group, the mean gap between probes for one status. */
+#define PROBE_GROUP_QUORUM 32 /* So many equal results in a row apply to all members of a status. */
 
 /* A zeroed group is empty. */
 struct probe_group {
@@ -26,7 +26,8 @@ enum probe_group_effect {
     PROBE_GROUP_RECOVERS, /* The offline members are probed within one interval. */
 };
 
-/* Returns the interval for a member with COUNT: INTERVAL_MS if results contradict its status. */
+/* Returns a member's interval: INTERVAL_MS, stretched in a large group unless the member's last
+ * results (COUNT) contradict its status. */
 uint32_t probe_group_interval_ms(const struct probe_group *probe_group,
                                  const struct probe_count *count, uint32_t interval_ms);
 

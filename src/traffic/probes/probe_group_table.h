@@ -7,7 +7,7 @@
 
 struct probe_group_members {
     struct probe_group probe_group;
-    struct queue probes; /* Read-only: the LINK of each member's probe_group_place. */
+    struct queue probes; /* Read-only. The members, by the LINK of their probe_group_place. */
 
     /* Private. */
     struct hash_entry entry;

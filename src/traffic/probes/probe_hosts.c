@@ -28,7 +28,7 @@ struct probe_hosts {
     uv_loop_t *loop;
     struct hash_table table;
     struct echo_socket *sockets[2];    /* For IPv4 and IPv6; NULL until it is needed. */
-    struct route_lookup *route_lookup; /* The same. */
+    struct route_lookup *route_lookup; /* NULL until it is needed. */
 };
 
 struct probe_host {
@@ -51,7 +51,7 @@ static struct probe_host *find(const struct probe_hosts *hosts, const struct ip 
                              struct probe_host, entry);
 }
 
-/* The socket gets only echo replies. A reply to another program also shows that the host is up. */
+/* Notes the senders of ICMP echo replies as alive, also if another program has sent the request. */
 static void read_replies(struct echo_socket *socket)
 {
     for (unsigned n = 0; n < READS_MAX; n++) {
@@ -96,7 +96,6 @@ static bool filter_replies(int fd, bool is_ipv6)
     return setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &filter, sizeof filter) == 0;
 }
 
-/* Returns 0 or an errno value. */
 static int open_socket(struct probe_hosts *hosts, bool is_ipv6)
 {
     struct echo_socket *opened = malloc(sizeof *opened);
@@ -126,8 +125,8 @@ static int open_socket(struct probe_hosts *hosts, bool is_ipv6)
     return 0;
 }
 
-/* A node that has just taken over has never had an echo reply from a dead host, so the host's
- * silence proves nothing. But every host answers ARP or neighbour discovery on its link. */
+/* Makes the kernel resolve HOST's MAC address anew. A host that has never answered a ping may just
+ * ignore pings, but every live host answers ARP or neighbour discovery on its link. */
 static void recheck(struct probe_host *host)
 {
     struct probe_hosts *hosts = host->hosts;
@@ -157,7 +156,7 @@ int probe_host_ping(struct probe_host *host, uint64_t since_ms)
     if (errno_value != 0) {
         return errno_value;
     }
-    checksum_put(checksum_add(0, request, sizeof request), request + 2); /* Only IPv4 uses it. */
+    checksum_put(checksum_add(0, request, sizeof request), request + 2); /* IPv4 only. */
     if (sendto(hosts->sockets[is_ipv6]->fd, request, sizeof request, 0, &address.any,
                sizeof address) < 0) {
         return errno;
@@ -197,7 +196,7 @@ void probe_hosts_note_tcp(struct probe_hosts *hosts, const struct probe_target *
         return;
     }
     if (!has_answered) {
-        /* A firewall may hide one port while another one answers. */
+        /* Only the port that last answered counts as silent: a firewall may hide other ports. */
         if (host->tcp_port == 0 || host->tcp_port == target->port) {
             host->habit = HOST_SHOULD_REPLY;
         }

@@ -13,26 +13,26 @@
 struct probe_hosts;
 struct probe_host;
 
-/* NULL: out of memory. */
+/* Returns an empty table of probed hosts. NULL: out of memory. */
 struct probe_hosts *probe_hosts_new(uv_loop_t *loop);
 
 /* All hosts must be released. The loop frees the memory. HOSTS may be NULL. */
 void probe_hosts_free(struct probe_hosts *hosts);
 
-/* NULL: out of memory. */
+/* Returns a counted reference to the host with ADDRESS, which is added if new. NULL: no memory. */
 struct probe_host *probe_hosts_take(struct probe_hosts *hosts, const struct ip *address);
 void probe_host_release(struct probe_host *host);
 
-/* Notes whether a TCP probe of TARGET has got any answer. Ignored unless the host has been taken. */
+/* Notes whether a TCP probe of TARGET has got any answer, if TARGET's host is in the table. */
 void probe_hosts_note_tcp(struct probe_hosts *hosts, const struct probe_target *target,
                           bool has_answered);
 
-/* Sends an echo request, unless one was sent after SINCE_MS, by the loop's clock. If nothing is
- * known of HOST, the kernel also resolves its MAC address, once. Returns 0 or an errno value. */
+/* Pings HOST, unless it was pinged after SINCE_MS, by the loop's clock. If nothing is known of
+ * HOST, the kernel also resolves its MAC address, once. Returns 0 or an errno value. */
 int probe_host_ping(struct probe_host *host, uint64_t since_ms);
 
-/* True: HOST should have answered after SINCE_MS, and hasn't. IS_EXPECTED: the caller has its own
- * reason to expect an answer. */
+/* True: HOST should have answered a ping, TCP or ARP after SINCE_MS, and hasn't. IS_EXPECTED: a
+ * missing echo reply counts even if HOST has never sent one. */
 bool probe_host_is_dead(struct probe_host *host, uint64_t since_ms, bool is_expected);
 
 #endif

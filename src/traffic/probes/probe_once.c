@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 struct probe_once {
-    struct probe_subject subject; /* First, for on_done(). */
+    struct probe_subject subject; /* First, so that on_done() can cast its pointer. */
     void *data;
     void (*done)(void *data, enum probe_outcome outcome, struct probe_reason reason);
 };

@@ -18,7 +18,7 @@ struct probe_once_options {
     /* The check, whose times and counts are ignored. NULL: only connect, or send an empty datagram. */
     const struct check_settings *settings;
     uint32_t timeout_ms; /* At least 1. With SOURCE or DESTINATION, a control adds up to 0.5 s. */
-    bool skips_control;  /* No control follows a failure, so its reason has no advice. */
+    bool skips_control;  /* No control (see probe_attempt.h) follows a failure to explain it. */
 
     void *data;
     /* Called once, but not before probe_once_start() returns. The probe is freed by then. REASON's text is

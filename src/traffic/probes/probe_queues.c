@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#define TLS_CONNECTIONS_MAX 512 /* In addition to the others, but at most a quarter as many. */
+#define TLS_CONNECTIONS_MAX 512 /* The most running probes in QUEUE_TLS, beside the other queues. */
 
-/* A tenant may be so far ahead of its rate limit, because the timers of probes expire in groups. */
+/* How far a tenant may get ahead of its rate limit. Probes become due in bursts. */
 #define LEAD_US 32000
 
 struct line {
@@ -26,8 +26,8 @@ struct quota {
     struct hash_entry entry;
     uint64_t tenant;
     size_t n_checks;
-    size_t load;                 /* For probe_timing_interval_ms(). */
-    uint64_t paced_us;           /* When its pace would have started its last probe. */
+    size_t load;                 /* The sum of probe_timing_load() over the tenant's checks. */
+    uint64_t paced_us;           /* When the rate limit will have paid off the probes so far. */
     struct usage_counts sources; /* Counts the probes from each listen address, by its hash. */
     struct line lines[QUEUES];
 };
@@ -141,7 +141,7 @@ void probe_queues_push(struct probe_queues *queues, uint64_t tenant, enum queue_
     }
 }
 
-/* While half of the node's places for running probes are free, a tenant may exceed its quota. */
+/* True: under half of the node's limit of KIND probes run, so a tenant may exceed its quota. */
 static bool has_spare_places(const struct probe_queues *queues, enum queue_kind kind)
 {
     return queues->n_running[kind] < queues->limits[kind] / 2;

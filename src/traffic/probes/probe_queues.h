@@ -12,9 +12,9 @@
 #include "traffic/tenants/usage_counts.h"
 
 #define PROBE_QUEUES_TENANT_PER_S 2000 /* Probes that one tenant may start in a second. */
-#define PROBE_QUEUES_HEAVY        5    /* A heavy probe, as with TLS, counts so many times. */
+#define PROBE_QUEUES_HEAVY        5 /* The cost of a probe by TLS, or UDP from a listen address. */
 
-/* A tenant is behind when one of its queues hasn't been empty for so long. */
+/* A tenant is *behind* with its probes when one of its queues hasn't been empty for so long. */
 #define PROBE_QUEUES_BEHIND_MS 5000
 
 /* The quick and the slow queue have half of the connections each, so targets that never answer
@@ -33,7 +33,7 @@ struct probe_queues {
 /* N_CONNECTIONS limits the running probes of the quick and the slow queue together. */
 void probe_queues_init(struct probe_queues *queues, size_t n_connections);
 
-/* All checks must have left. */
+/* Frees QUEUES. probe_queues_leave() must have been called for every check. */
 void probe_queues_close(struct probe_queues *queues);
 
 /* Adds or removes a check with SETTINGS for its tenant. A tenant's last check must leave after its
@@ -58,7 +58,7 @@ size_t probe_queues_count_sources(const struct probe_queues *queues, uint64_t te
 void probe_queues_push(struct probe_queues *queues, uint64_t tenant, enum queue_kind kind,
                        struct queue *link, uint64_t now_ms);
 
-/* Returns a probe that may start, or NULL. Then *RET_IS_PACED says that a rate limit holds one back. */
+/* Dequeues a probe that may start, or returns NULL. *RET_IS_PACED: a rate limit holds one back. */
 struct queue *probe_queues_pop(struct probe_queues *queues, uint64_t now_ms, bool *ret_is_paced);
 
 /* Counts the start of a probe against the rate limit of TENANT. */
@@ -73,7 +73,8 @@ bool probe_queues_have_room(const struct probe_queues *queues, uint64_t tenant,
 bool probe_queues_have_waiting(const struct probe_queues *queues, uint64_t tenant,
                                enum queue_kind kind);
 
-/* Count a probe as running, which needs room, and as ended. True: a waiting probe may now have room. */
+/* The first counts a probe as running, which needs probe_queues_have_room(). The second counts it
+ * as ended, and returns true if a waiting probe may now have room. */
 void probe_queues_occupy(struct probe_queues *queues, uint64_t tenant, enum queue_kind kind);
 bool probe_queues_vacate(struct probe_queues *queues, uint64_t tenant, enum queue_kind kind);
 

@@ -46,7 +46,7 @@ static const struct {
 };
 
 #define GOLDEN_RATIO_32 UINT32_C(2654435769) /* 2^32 divided by the golden ratio. */
-#define TURN_GRAIN_MS   10                   /* Turns that coincide wake the process once. */
+#define TURN_GRAIN_MS   10 /* Probes are due at multiples of this, to save wake-ups. */
 
 struct probe_result probe_result_of_errno(int errno_value)
 {
@@ -145,7 +145,7 @@ enum probe_cause probe_cause_of_old_reason(const char *reason)
     return strstr(reason, "only from the listen address") != NULL ? CAUSE_SOURCE : CAUSE_NONE;
 }
 
-/* Returns the part of CAUSE that blames the listen address or the node's link. */
+/* Returns CAUSE if it blames the listen address or the node's link, and else CAUSE_NONE. */
 static enum probe_cause get_blame(enum probe_cause cause)
 {
     return cause >= CAUSE_LINK ? cause : CAUSE_NONE;

@@ -73,7 +73,7 @@ struct probe_count {
     uint32_t n_against; /* Results in a row that contradict the status. */
 };
 
-/* The latest failures of an offline target, for probe_reason_yields(). It begins zeroed. */
+/* Counts how steady an offline target's reason of failure is, for probe_reason_yields(). */
 struct probe_streak {
     uint32_t text_hash;     /* Of the last reason. */
     uint16_t n_same_text;   /* Failures in a row with that reason. */
@@ -98,8 +98,8 @@ enum probe_cause probe_result_cause(const struct probe_result *result);
 const char *probe_cause_name(enum probe_cause cause);
 enum probe_cause probe_cause_parse(const char *name);
 
-/* Health that release 0.3.0 has stored has no code. Returns the cause that its REASON shows, if a
- * new holder acts on that cause, and else CAUSE_NONE. */
+/* Derives the cause from the text REASON, for health stored by release 0.3.0, which has no code. It
+ * knows only the causes on which a new holder acts, and else returns CAUSE_NONE. */
 enum probe_cause probe_cause_of_old_reason(const char *reason);
 
 static inline bool probe_cause_has_advice(enum probe_cause cause)
@@ -119,10 +119,10 @@ static inline bool probe_cause_is_role(enum probe_cause cause,
     return cause == CAUSE_ANSWER && settings->asks_role;
 }
 
-/* Counts a further failure of a target that is offline for the reason HELD. True: LATEST replaces
- * HELD. Each such change is a write to the store, so a new reason must last for as many failures in a
- * row as take a target offline, and at least two. Only a change in whether or how the listen address
- * or the link is to blame counts at once. A target with another role keeps its first text. */
+/* Counts a further failure, with the reason LATEST, of a target that is offline for the reason
+ * HELD. True: LATEST replaces HELD. That is a write to the store, so LATEST must first recur for
+ * n_failures probes in a row, and at least two. Only a change in the blame on the listen address or
+ * link counts at once. While HELD is "another role" (probe_cause_is_role()), its text stays. */
 bool probe_reason_yields(struct probe_streak *streak, struct probe_reason held,
                          struct probe_reason latest, const struct check_settings *settings);
 
@@ -132,8 +132,8 @@ uint32_t probe_connect_ms(const struct check_settings *settings);
 /* Counts a probe's result towards the target's status. True: the status has changed. */
 bool probe_count(struct probe_count *count, bool has_passed, const struct check_settings *settings);
 
-/* Returns the first turn of the target with the number SERIAL from EARLIEST_MS on. A target's turns
- * are INTERVAL_MS apart. The turns of consecutive numbers are spread evenly over the interval. */
+/* Returns the first *turn*, or scheduled probe time, from EARLIEST_MS on of the target with the
+ * number SERIAL. Turns are INTERVAL_MS apart, and consecutive numbers spread over the interval. */
 uint64_t probe_turn_ms(uint32_t serial, uint32_t interval_ms, uint64_t earliest_ms);
 
 /* Returns when the next probe is due after one that began at STARTED_MS: half an interval to a whole one

@@ -9,15 +9,15 @@
 #include <sys/param.h>
 #include <sys/resource.h>
 
-#define BURST          64 /* Probes that are started between two pauses. */
+#define BURST          64 /* The most probes that start at once; a pause follows. */
 #define BURST_PAUSE_MS 4
 
-/* A datagram from a listen address counts as so many probes. Many of them may go to one host, which
- * sends at most 1,000 ICMP errors a second to all sources together. */
+/* A UDP probe from a listen address counts as so many probes towards BURST. Many of them may go to
+ * one host, which sends at most 1,000 ICMP errors a second to all sources together. */
 #define SOURCE_DATAGRAM_WEIGHT 16
 
-/* Until the last announcement of a new or moved listen address, neighbours may send its answers to
- * another node. A probe that fails only from that address within this time is repeated. */
+/* For so long after a listen address has become a source of probes, neighbours may still send its
+ * packets to another node. A probe that fails only from that address is then repeated. */
 #define LEARNING_MS 3500
 #define REPEAT_MS   100
 
@@ -26,9 +26,9 @@
 #define VOID_RETRY_MS   1000
 #define WARNING_GAP_MS  60000
 
-/* A side probe runs beside an attempt that waits, and counts in the slow queue; see probe_timing.h. */
+/* A further probe of a target whose attempt is still waiting (probe_timing.h). In QUEUE_SLOW. */
 struct side_probe {
-    struct probe_subject subject; /* First, for on_side_done(). */
+    struct probe_subject subject; /* First, so that on_side_done() can cast its pointer. */
     struct probe *probe;
     uint64_t started_ms;
 };
@@ -141,7 +141,8 @@ static bool is_learning(const struct probe *probe)
     return has_source(probe) && probe_subject_source_age_ms(&probe->subject) < LEARNING_MS;
 }
 
-/* A target that recovers between a probe and its control seems to lack a route back. */
+/* True: the offline target may have recovered between a failed probe and its passed control. That
+ * would only look like a missing route to the listen address. */
 static bool may_have_recovered(const struct probe *probe)
 {
     return probe->state.count.status == CHECK_OFFLINE && probe->state.outcome == PROBE_DOWN &&
@@ -153,7 +154,7 @@ static bool is_idle(const struct probe *probe)
     return probe->subject.attempt == NULL && queue_empty(&probe->queue_link);
 }
 
-/* Applies EFFECT to the other members of the group. RESULT has just changed the status of PROBE. */
+/* Applies EFFECT to the rest of PROBE's group (probe_group.h), after RESULT changed its status. */
 static void tell_probe_group(const struct probe *probe, const struct probe_result *result,
                              enum probe_group_effect effect)
 {
@@ -224,7 +225,7 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     }
     gap_ms = probe_timing_gap_ms(&probe->state.timing, &probe->state.count,
                                  interval_in_probe_group_ms(probe), settings);
-    /* After a late answer the next turn has passed already, but the server should get a pause. */
+    /* After a late answer the next probe is due already. Wait a whole gap, to spare the server. */
     wait_for_turn(
         probe, probe_timing_was_late(&probe->state.timing, settings)
                    ? uv_now(probe->scheduler->loop) + gap_ms
@@ -302,7 +303,8 @@ static void plan_first_side(struct probe *probe)
                                                                interval_in_probe_group_ms(probe)));
 }
 
-/* A failed side probe doesn't end the waiting attempt: the server may take one connection at a time. */
+/* A side probe that passes replaces the waiting attempt. One that fails leaves the attempt running,
+ * because the server may take only one connection at a time. */
 static void on_side_done(struct probe_subject *subject, const struct probe_result *result)
 {
     const struct side_probe *side = (struct side_probe *)subject;
@@ -332,7 +334,6 @@ static void on_side_done(struct probe_subject *subject, const struct probe_resul
     }
 }
 
-/* False: out of memory. */
 static bool start_side(struct probe *probe)
 {
     struct probe_tools *tools = &probe->scheduler->tools;
@@ -360,7 +361,7 @@ static bool start_side(struct probe *probe)
     return probe->side != NULL;
 }
 
-/* Side probes take only the places that no other probe waits for. */
+/* Starts a side probe, but only if the slow queue has room and no regular probe waits in it. */
 static void on_side_turn(struct alarm *alarm)
 {
     struct probe *probe = probe_of(alarm);
@@ -375,7 +376,7 @@ static void on_side_turn(struct alarm *alarm)
     }
 }
 
-/* The attempt has taken QUICK_MS, and moves to the slow queue. If that is full, it begins anew there. */
+/* Moves an attempt that has taken QUICK_MS to the slow queue. If that is full, it starts anew. */
 static void on_not_quick(struct alarm *alarm)
 {
     struct probe *probe = probe_of(alarm);
@@ -400,7 +401,7 @@ static void on_not_quick(struct alarm *alarm)
     }
 }
 
-/* A control takes time, so it is skipped while a failure can't change the target's status. */
+/* True: a control follows if this probe fails. It is skipped while a failure changes no status. */
 static bool needs_explanation(const struct probe *probe)
 {
     return probe->state.count.status != CHECK_ONLINE || is_learning(probe) ||

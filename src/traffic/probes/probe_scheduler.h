@@ -1,5 +1,5 @@
-/* probe_scheduler.h - runs the regular probes of each target: their turns, their places in the queues, their
- * side probes, and the counting of their results. A part of prober.h, which has the subscribers. On the loop. */
+/* probe_scheduler.h - starts the regular probes of each target when they are due and their queue
+ * has room, and counts their results. Only prober.c uses it. Everything runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_PROBE_SCHEDULER_H
 #define LBSTATE_TRAFFIC_PROBE_SCHEDULER_H
 
@@ -26,7 +26,7 @@ struct probe_scheduler {
 
 /* The regular probes of one target with one struct probe_key. */
 struct probe {
-    struct probe_subject subject; /* First, for on_done(). */
+    struct probe_subject subject; /* First, so that on_done() can cast its pointer. */
     struct hash_entry entry;      /* For the owner's table. */
     struct queue subscribers;     /* The owner adds and removes them. */
     struct probe_state state;
@@ -36,11 +36,11 @@ struct probe {
     struct queue news_link;  /* In the scheduler's NEWS. */
     struct side_probe *side; /* NULL: no side probe runs. */
 
-    bool is_repeated; /* The last result blamed the source address, and wasn't counted. */
+    bool is_repeated; /* The last probe failed only from the listen address, and is retried. */
     uint8_t queue;    /* An enum queue_kind. */
     uint32_t serial;
     struct queue queue_link; /* Linked while the probe waits in QUEUE. */
-    struct alarm alarm;      /* For the next turn, or for the next step of the attempt. */
+    struct alarm alarm;      /* For the next probe, or for the running attempt's next step. */
     uint64_t started_ms;
     uint64_t next_hurry_ms; /* Until then probe_hurry() does nothing. */
 
@@ -54,12 +54,12 @@ void probe_scheduler_init(struct probe_scheduler *scheduler, uv_loop_t *loop);
 void probe_scheduler_close(struct probe_scheduler *scheduler,
                            void (*closed)(struct probe_scheduler *scheduler));
 
-/* Takes over the settings of KEY. If STATUS is CHECK_UNKNOWN, the first attempt is queued at once. */
+/* Begins to probe a target with STATUS, at once if that is CHECK_UNKNOWN. Takes KEY's settings. */
 struct probe *probe_new(struct probe_scheduler *scheduler, const struct probe_key *key,
                         enum check_status status);
 void probe_free(struct probe *probe);
 
-/* Brings the next turn of an online target forward, at most once in its interval. */
+/* Probes an online target now instead of when it is due, at most once in its interval. */
 void probe_hurry(struct probe *probe);
 
 /* Starts an attempt now, in place of one that is under way. */

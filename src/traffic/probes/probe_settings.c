@@ -17,7 +17,7 @@ struct stored_settings {
     struct check_settings settings;
 };
 
-/* Returns the object that has MEMBER at OFFSET. It is constant only for this file's callers. */
+/* Returns the object that has MEMBER at OFFSET, without the const that other files see. */
 static void *owner_of(const void *member, size_t offset)
 {
     union {
@@ -35,8 +35,8 @@ void probe_settings_close(struct probe_settings *all)
     hash_table_close(&all->texts);
 }
 
-/* The targets of a record are added one after the other. Comparing TEXT, such as a certificate,
- * with the last one is many times as fast as hashing it. NULL: out of memory. */
+/* Returns a counted reference to the stored copy of TEXT. NULL: out of memory. The last text is
+ * tried first: a record's targets share it, and comparing a certificate is faster than hashing. */
 static const char *take_text(struct probe_settings *all, enum check_text kind, const char *text)
 {
     struct stored_text *stored = all->last[kind];
@@ -75,7 +75,6 @@ static void release_texts(struct probe_settings *all, const struct check_setting
     }
 }
 
-/* Each user of the settings is a user of their texts, too. */
 const struct check_settings *probe_settings_take(struct probe_settings *all,
                                                  const struct check_settings *settings)
 {

@@ -13,7 +13,7 @@ struct probe_settings {
     struct stored_text *last[N_CHECK_TEXTS]; /* The text of each kind taken last, or NULL. */
 };
 
-/* All settings must be released. */
+/* Frees ALL. Each probe_settings_take() must have had its probe_settings_release(). */
 void probe_settings_close(struct probe_settings *all);
 
 /* Returns a stored copy of SETTINGS and its texts, valid until probe_settings_release(). NULL: out
@@ -22,7 +22,7 @@ const struct check_settings *probe_settings_take(struct probe_settings *all,
                                                  const struct check_settings *settings);
 void probe_settings_release(struct probe_settings *all, const struct check_settings *settings);
 
-/* Returns the certificates of CA, a text of stored settings, which owns them. NULL: out of memory. */
+/* Returns the parsed form of CA, a PEM text of stored settings, which own it. NULL: no memory. */
 struct tls_trust *probe_settings_trust(const char *ca);
 
 #endif

@@ -52,7 +52,7 @@ static struct nlmsghdr *begin_request(void *out, unsigned type, uint16_t flags,
     return request;
 }
 
-/* The kernel picks another source port if a client's flow has this one. */
+/* Creates FLOW in conntrack with SNAT to SOURCE. The kernel replaces a port that is in use. */
 static int create_flow(const struct probe_source *source, const struct probe_flow *flow,
                        struct error *error)
 {
@@ -83,7 +83,6 @@ void probe_source_end(const struct probe_source *source, const struct probe_flow
     }
 }
 
-/* Returns 0 or an errno value. */
 static int get_local_end(int fd, struct probe_target *ret_local)
 {
     union socket_address address = {.v6 = {0}};
@@ -115,8 +114,8 @@ static int find_local_address(const struct probe_target *target, struct ip *ret_
     return errno_value;
 }
 
-/* Binds the socket only to a port, because a UDP socket sends to many targets. Returns 0 or an
- * errno value. */
+/* Sets FLOW's local address and port. An unbound FD is bound only to a port, because a UDP socket
+ * sends to many targets. Returns 0 or an errno value. */
 static int find_local_end(int fd, struct probe_flow *flow)
 {
     const struct probe_target any = {.address.family = flow->target.address.family};
@@ -135,7 +134,6 @@ static int open_translator(struct probe_translator *translator, struct error *er
     return translator->socket != NULL ? ERROR_NONE : nfnetlink_open(&translator->socket, error);
 }
 
-/* A failure to find the local end isn't logged here, because the probe itself then fails. */
 void probe_source_forget_own(struct probe_translator *translator, int fd,
                              const struct probe_target *target)
 {

@@ -23,7 +23,7 @@ enum probe_responsiveness probe_state_get_responsiveness(const struct probe_stat
 void probe_state_introduce(const struct probe_state *state, const struct check_settings *settings,
                            struct probe_subscriber *subscriber, enum check_status known)
 {
-    /* An edit of the record must not bring back a target that was given up. */
+    /* A target that was taken offline by prober_give_up() stays so when its record is edited. */
     const bool is_given_up = known == CHECK_OFFLINE &&
                              probe_state_get_responsiveness(state, settings) == PROBE_UNRESPONSIVE;
 

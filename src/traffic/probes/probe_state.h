@@ -10,12 +10,12 @@
 
 struct probe;
 
-/* How a target that isn't offline keeps the default timeout. probe_timing.h has the transitions. The
- * functions below rely on the order. */
+/* Whether a target answers within the default timeout. probe_timing.h has the transitions. The
+ * functions below rely on the order of the values. */
 enum probe_responsiveness {
     PROBE_PROMPT,
-    PROBE_LATE, /* It answers late, but that is no news: it always has, or it is offline anyway. */
-    PROBE_SLOW, /* It has begun to miss the timeout. Its status may still be unknown. */
+    PROBE_LATE,         /* It answers late, but has always done so, or is offline anyway. */
+    PROBE_SLOW,         /* It has begun to miss the timeout. Its status may still be unknown. */
     PROBE_UNRESPONSIVE, /* It answered in time, and has stopped answering. */
     PROBE_GIVEN_UP,     /* Unresponsive, and offline for one subscriber; see prober_give_up(). */
 };
@@ -27,11 +27,11 @@ enum probe_freshness {
     PROBE_BLOCKED, /* This node can't send probes. prober_renew() waits for a result again. */
 };
 
-/* One user of a target's probes. Its owner embeds it, and zeroes all but the first two groups. */
+/* One user of a target's probes. Its owner sets the members up to EXPECTS_ANSWER; the rest is 0. */
 struct probe_subscriber {
-    /* A read-only member or the reason has changed, or a side probe of an unresponsive target has
-     * failed. REASON says why the target is offline, is "" otherwise, and is valid during the call.
-     * The function must not add or remove a subscriber. */
+    /* Called when a read-only member or the reason has changed, or a side probe of an unresponsive
+     * target has failed. REASON says why the target is offline, is "" otherwise, and is valid
+     * during the call. The function must not add or remove a subscriber. */
     void (*on_change)(struct probe_subscriber *subscriber, const char *reason);
     void *data;
 
@@ -39,12 +39,12 @@ struct probe_subscriber {
     const struct ip *source;
     /* Instead of a source: the listen address of direct return, which any node can probe. */
     const struct ip *destination;
-    bool rechecks_status; /* The target is probed at once, and the first result decides. */
+    bool rechecks_status; /* The known status is ignored: the first probe, sent at once, decides. */
     bool was_quick;       /* The stored health says that the target answers in time. */
     bool expects_answer;  /* A UDP target fails unless it or its host answers. */
 
-    /* Read-only. probe_state_tell() derives them from the probes' state. Before its next call they
-     * show at once what the subscriber has asked for: a new beginning, a renewal or giving up. */
+    /* Read-only. probe_state_tell() sets these members from the probes' state. prober_remind(),
+     * prober_renew() and prober_give_up() also change them, at once. */
     enum check_status status;   /* Until the first result, the status that prober_add() got. */
     enum probe_cause cause;     /* The code of the last REASON. */
     enum probe_outcome outcome; /* Of the last probe. */
@@ -60,7 +60,7 @@ struct probe_subscriber {
 struct probe_history {
     uint64_t started_ms;    /* When the last probe with a result began. 0: none has one. */
     uint64_t passing_ms;    /* When the first pass since the last failure ended. */
-    uint32_t n_failures;    /* An answer that shows another role doesn't count. */
+    uint32_t n_failures;    /* Failed probes, except those for which probe_cause_is_role(). */
     enum probe_cause cause; /* Of the last probe. */
 };
 
@@ -72,13 +72,13 @@ struct probe_state {
     struct probe_streak streak;
     struct probe_history history;
 
-    /* A node may have 30,000 probes, so these members share a word. While OUTCOME is unknown, the
-     * status in COUNT is the one that the first subscriber knew. */
+    /* Bit fields save memory, as a node may probe 30,000 targets. While OUTCOME is unknown, the
+     * status in COUNT is the one that the first subscriber passed to prober_add(). */
     enum probe_outcome outcome : 8;
     enum probe_cause cause : 8; /* Of REASON. */
     bool has_new_reason : 1;    /* The subscribers haven't been told REASON yet. */
-    bool is_awaited : 1;        /* The next result is told in any case; see prober_renew(). */
-    uint8_t n_voids;            /* Void results in a row, up to PROBE_VOIDS_MAX. */
+    bool is_awaited : 1;        /* Subscribers learn the next result even if it is the same. */
+    uint8_t n_voids;            /* Probes in a row that this node failed to make; capped. */
 };
 
 void probe_state_close(struct probe_state *state);
@@ -93,17 +93,17 @@ static inline bool probe_is_unresponsive(enum probe_responsiveness responsivenes
     return responsiveness >= PROBE_UNRESPONSIVE;
 }
 
-/* True: the next holder must not expect answers in time; see probe_timing_is_late(). */
+/* True: the stored health should say that the target answers late; see probe_timing_is_late(). */
 static inline bool probe_is_late(enum probe_responsiveness responsiveness)
 {
     return responsiveness == PROBE_LATE || responsiveness == PROBE_SLOW;
 }
 
-/* Never returns PROBE_GIVEN_UP, which is a subscriber's own decision. */
+/* Returns the target's responsiveness, but never PROBE_GIVEN_UP, which a subscriber decides. */
 enum probe_responsiveness probe_state_get_responsiveness(const struct probe_state *state,
                                                          const struct check_settings *settings);
 
-/* SUBSCRIBER begins with the status KNOWN and without an outcome. It isn't called. */
+/* Resets SUBSCRIBER to the status KNOWN and to no outcome, without calling its ON_CHANGE. */
 void probe_state_introduce(const struct probe_state *state, const struct check_settings *settings,
                            struct probe_subscriber *subscriber, enum check_status known);
 

@@ -8,7 +8,8 @@
 #define LOAD_PER_S 1000
 #define HTTPS_LOAD 5
 
-/* The wait for an ICMP error in a lan network: three silent probes must bring a target back within 6 s. */
+/* How long a UDP probe waits for an ICMP error, with the defaults of a lan network. Silence passes,
+ * and three passes with their waits must bring an offline target back within 6 s. */
 #define SHORT_SILENCE_MS 1250
 
 #define SHOWN_MAX_MS (UINT64_C(1) << 53) /* JSON parsers keep numbers up to this exactly. */
@@ -39,7 +40,6 @@ static void count_in_time(struct probe_timing *timing, bool has_passed,
     }
 }
 
-/* Side probes would pile up at a slow server that takes one request at a time. */
 bool probe_timing_has_sides(const struct probe_timing *timing,
                             const struct check_settings *settings)
 {
@@ -85,7 +85,7 @@ bool probe_timing_count(struct probe_timing *timing, const struct probe_result *
         count_miss(timing, settings);
     }
     if (has_hung && is_spared) {
-        return false; /* The server may still be answering the earlier side probes. */
+        return false; /* A hanging server may still be busy with earlier side probes. */
     }
     timing->answer_ms = is_answer ? (uint16_t)MIN(result->waited_ms, UINT16_MAX) : 0;
     if (timing->state == PROBE_TIMING_UNRESPONSIVE && result->decision == PROBE_PASSED &&
@@ -120,8 +120,8 @@ bool probe_timing_is_overdue(const struct probe_timing *timing, uint64_t waited_
             waited_ms >= probe_timing_alone_ms(timing, settings->prompt_ms));
 }
 
-/* A recovering target is probed at half the interval. It may return just after a side probe has
- * begun, and whole intervals would then keep its clients away for 7 s. */
+/* With the short defaults, a recovering target is probed at half the interval. If it came back just
+ * after a side probe began, whole intervals would leave it without clients for 7 s. */
 uint32_t probe_timing_gap_ms(const struct probe_timing *timing, const struct probe_count *count,
                              uint32_t interval_ms, const struct check_settings *settings)
 {
@@ -132,7 +132,8 @@ uint32_t probe_timing_gap_ms(const struct probe_timing *timing, const struct pro
                                                                       : interval_ms;
 }
 
-/* No other record's targets may delay the failover of a floating address. */
+/* True: the interval grows with the number of targets. Not so for a floating address, whose
+ * failover the targets of other records must not delay. */
 static bool stretches(const struct check_settings *settings)
 {
     return settings->has_default_interval && !settings->is_floating;
@@ -146,7 +147,7 @@ unsigned probe_timing_load(const struct check_settings *settings)
     return settings->type == CHECK_HTTPS ? HTTPS_LOAD : 1;
 }
 
-/* The interval grows in whole seconds, so that the turns of the probes seldom change. */
+/* The interval grows in whole seconds, so that the schedule of the probes seldom changes. */
 uint32_t probe_timing_interval_ms(const struct check_settings *settings, size_t load)
 {
     size_t stretched_ms = MIN(howmany(load, LOAD_PER_S), CHECK_OVN_INTERVAL_MS / 1000) * 1000;
@@ -189,7 +190,7 @@ struct probe_limits probe_timing_limits(const struct check_settings *settings, u
     if (settings->prompt_ms == 0 || limits.timeout_ms <= settings->prompt_ms) {
         return limits;
     }
-    /* The waiting probe is one miss, and its side probes are the others. */
+    /* The waiting probe counts as one of the n_failures misses, and side probes as the rest. */
     missed_ms = series_ms(MAX(settings->n_failures, 2) - 1, interval_ms, settings->prompt_ms);
     limits.offline_ms =
         MIN(limits.offline_ms, interval_ms + roundup(missed_ms, (uint64_t)settings->timeout_ms));

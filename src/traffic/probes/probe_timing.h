@@ -18,7 +18,7 @@
 
 #include "traffic/probes/probe_rules.h"
 
-/* The longest wait for a datagram's ICMP error. The latest is that of failed ARP, after 3 s. */
+/* The longest wait of a UDP probe for an ICMP error. That for failed ARP comes last, at 3 s. */
 #define PROBE_SILENCE_MAX_MS 5000
 
 enum probe_timing_state { PROBE_TIMING_PROMPT, PROBE_TIMING_UNRESPONSIVE, PROBE_TIMING_SLOW };
@@ -26,7 +26,7 @@ enum probe_timing_state { PROBE_TIMING_PROMPT, PROBE_TIMING_UNRESPONSIVE, PROBE_
 /* Whether a target has ever passed a probe within PROMPT_MS. */
 enum probe_quickness {
     QUICK_NEVER,
-    QUICK_BEFORE, /* Only for an earlier holder or process, as the stored health says. */
+    QUICK_BEFORE, /* Only the stored health says so, from an earlier holder or process. */
     QUICK_HERE,
 };
 
@@ -36,12 +36,13 @@ struct probe_timing {
     enum probe_quickness quickness : 4; /* The owner may begin with QUICK_BEFORE. */
 
     /* Private. */
-    bool has_missed;    /* The waiting probe has been counted as a miss already. */
+    bool has_missed;    /* The running probe has been counted as missing PROMPT_MS. */
     uint16_t answer_ms; /* How long the last answer took. 0: a probe has failed since. */
     uint32_t n_against; /* Probes in a row that contradict the state. */
 };
 
-/* True: the target gets side probes while a probe waits. */
+/* True: the target gets side probes while a probe waits. A target that is known to answer late gets
+ * none, because they would pile up at a server that takes one request at a time. */
 bool probe_timing_has_sides(const struct probe_timing *timing,
                             const struct check_settings *settings);
 
@@ -52,7 +53,7 @@ uint32_t probe_timing_alone_ms(const struct probe_timing *timing, uint32_t inter
 void probe_timing_count_side(struct probe_timing *timing, uint64_t waited_ms,
                              const struct check_settings *settings);
 
-/* Call it when a regular probe begins. */
+/* Resets what TIMING knows of the running probe. Call it when a regular probe begins. */
 void probe_timing_begin(struct probe_timing *timing);
 
 /* Counts the RESULT of a probe, or of a side probe that has passed in its place. True: the target goes
@@ -64,8 +65,8 @@ bool probe_timing_count(struct probe_timing *timing, const struct probe_result *
 bool probe_timing_was_late(const struct probe_timing *timing,
                            const struct check_settings *settings);
 
-/* True: the next holder must not expect answers in time. The stored health has this value. To save
- * writes, answers that vary around the timeout change it only when they change the state. */
+/* True: the target answers later than PROMPT_MS; the stored health tells that to the next holder.
+ * To save writes, answers that vary around PROMPT_MS change the value only along with STATE. */
 bool probe_timing_is_late(const struct probe_timing *timing, const struct check_settings *settings);
 
 /* True: the target misses the provisional timeout, and not because it has always answered late. */
@@ -79,7 +80,7 @@ bool probe_timing_is_overdue(const struct probe_timing *timing, uint64_t waited_
 uint32_t probe_timing_gap_ms(const struct probe_timing *timing, const struct probe_count *count,
                              uint32_t interval_ms, const struct check_settings *settings);
 
-/* Returns what a target with SETTINGS adds to the LOAD of probe_timing_interval_ms(). */
+/* Returns the weight of a target with SETTINGS in the LOAD of probe_timing_interval_ms(). */
 unsigned probe_timing_load(const struct check_settings *settings);
 
 /* Returns the interval in effect: a default interval grows with LOAD, the sum over a tenant's targets. */
@@ -96,7 +97,7 @@ struct probe_limits {
     uint32_t timeout_ms; /* The longest wait of one probe. */
     uint64_t
         offline_ms; /* A target that falls silent is offline within this time. 0: silence passes. */
-    uint64_t give_up_ms; /* The same for a target that is given up. 0: that is no sooner. */
+    uint64_t give_up_ms; /* OFFLINE_MS if prober_give_up() is used. 0: that is no sooner. */
 };
 
 /* SETTINGS and PROTOCOL come from check_settings_resolve(). INTERVAL_MS is the interval in effect. */

@@ -21,7 +21,7 @@ struct probe_tools {
 
     /* Only for probe_attempt.c. */
     struct tls_thread *tls_thread;     /* NULL until a probe needs it. */
-    struct route_lookup *route_lookup; /* The same. */
+    struct route_lookup *route_lookup; /* NULL until a probe needs it. */
     struct probe_translator translator;
     struct detours detours;
     struct probe_hosts *hosts;
@@ -41,7 +41,7 @@ struct probe_sender {
 /* False: out of memory; TOOLS needn't be closed then. */
 bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop);
 
-/* All subjects must be closed. The memory is freed later, by the loop. */
+/* Ends TOOLS, after probe_subject_close() of all targets. The loop frees the memory later. */
 void probe_tools_close(struct probe_tools *tools);
 
 /* Opens ROUTE_LOOKUP unless it is open. False: that has failed, and the next call tries again. */
@@ -50,7 +50,7 @@ bool probe_tools_open_route_lookup(struct probe_tools *tools);
 /* Returns the sender of ADDRESS, which the caller releases. NULL: out of memory. */
 struct probe_sender *probe_tools_take_sender(struct probe_tools *tools, const struct ip *address);
 
-/* SENDER may be NULL. */
+/* Drops a reference from probe_tools_take_sender(). SENDER may be NULL. */
 void probe_tools_release_sender(struct probe_tools *tools, struct probe_sender *sender);
 
 #endif

@@ -12,8 +12,8 @@
 #define ERROR_PAUSE_MS  1100
 #define DATAGRAM_GAP_MS 1 /* Between two datagrams to one host. */
 #define LATE_ERRORS_MAX 4
-#define REFUSAL_MS      3000 /* An error comes each second, and is noted up to a second later. */
-#define READS_MAX       256  /* At a time, from each queue of a socket. */
+#define REFUSAL_MS      3000 /* Silence fails so long after clients got an ICMP error. */
+#define READS_MAX       256  /* The most answers, and the most errors, read in one callback. */
 
 struct udp_socket {
     uv_poll_t poll;
@@ -26,7 +26,7 @@ struct udp_prober {
     struct probe_source source;
     struct udp_socket *sockets[2]; /* For IPv4 and IPv6; NULL until it is needed. */
     struct hash_table hosts;       /* By address. */
-    struct hash_table probes;      /* By target. It has one of each ring of SIBLINGS. */
+    struct hash_table probes; /* By target: one probe each, which links the others as SIBLINGS. */
 };
 
 struct host {
@@ -35,8 +35,8 @@ struct host {
     struct udp_prober *prober;
     size_t n_probes;
     struct queue waiting;
-    struct queue sent; /* In the order of sending. */
-    uv_timer_t timer;  /* It runs while no datagram may be sent. */
+    struct queue sent; /* The probes that await a reply, in the order of sending. */
+    uv_timer_t timer;  /* Runs during the pause before the next datagram to this host. */
 };
 
 struct udp_probe {
@@ -53,8 +53,8 @@ struct udp_probe {
     uint32_t silence_ms;
     uv_timer_t timer;
 
-    /* With a short timeout, the error for a dead host comes after its probe has ended. Each such
-     * error fails a later probe that meets silence. */
+    /* ICMP errors that came after their probe had timed out, as those for a dead host do with a
+     * short timeout. Each such error fails one later probe that gets no reply. */
     unsigned n_late_errors;
     int late_errno;
 
@@ -95,7 +95,8 @@ static void finish(struct udp_probe *probe, struct probe_result result)
 
 static void on_host_ready(uv_timer_t *timer);
 
-/* The host has sent an error for PROBE. Its rate limit may have dropped the errors for later datagrams. */
+/* Pauses sending to the host that has just sent an ICMP error for PROBE. The datagrams sent after
+ * PROBE's are queued again, because the host's rate limit may have dropped their errors. */
 static void pause_host(struct udp_probe *probe)
 {
     struct host *host = probe->host;
@@ -106,13 +107,13 @@ static void pause_host(struct udp_probe *probe)
         last->state = UDP_WAITING;
         uv_timer_stop(&last->timer);
         queue_remove(&last->link);
-        queue_push(host->waiting.next, &last->link); /* Before the first. */
+        queue_push(host->waiting.next, &last->link); /* Inserts at the front. */
     }
     uv_update_time(host->prober->loop);
     uv_timer_start(&host->timer, on_host_ready, ERROR_PAUSE_MS, 0);
 }
 
-/* ERRNO_VALUE is 0 for an answer. */
+/* Ends the probes of the target at ADDRESS with an answer (ERRNO_VALUE is 0) or an ICMP error. */
 static void handle_reply(struct udp_prober *prober, const union socket_address *address,
                          int errno_value, bool is_from_host)
 {
@@ -156,7 +157,7 @@ void udp_prober_note_refusal(struct udp_prober *prober, const struct probe_targe
     } while (probe != first);
 }
 
-/* False: no error is waiting. */
+/* Handles one ICMP error from the socket's error queue. False: the queue is empty. */
 static bool read_error(struct udp_socket *socket)
 {
     struct report {
@@ -187,7 +188,7 @@ static bool read_error(struct udp_socket *socket)
         const struct probe_target sender = probe_target_from_socket(&report.sender);
         const struct probe_target probed = probe_target_from_socket(&target);
 
-        /* A host may send the error from another of its addresses, but only the host itself knows its ports. */
+        /* "Port unreachable" is from the target's host, even if from another of its addresses. */
         handle_reply(socket->prober, &target, (int)report.error.ee_errno,
                      report.error.ee_errno == ECONNREFUSED ||
                          ip_compare(&sender.address, &probed.address) == 0);
@@ -195,7 +196,7 @@ static bool read_error(struct udp_socket *socket)
     return true;
 }
 
-/* False: no answer is waiting. The latest ICMP error also fails one call on the socket. */
+/* Handles one answer. False: none is waiting. A pending ICMP error makes one read fail. */
 static bool read_answer(struct udp_socket *socket)
 {
     union socket_address sender = {0};
@@ -209,7 +210,7 @@ static bool read_answer(struct udp_socket *socket)
     return true;
 }
 
-/* True: no error is left waiting. */
+/* Handles up to READS_MAX ICMP errors. True: the socket's error queue is empty now. */
 static bool read_errors(struct udp_socket *socket)
 {
     unsigned n = 0;
@@ -265,7 +266,6 @@ static void on_silence(uv_timer_t *timer)
     }
 }
 
-/* Returns 0 or an errno value. */
 static int open_socket(struct udp_prober *prober, bool is_ipv6)
 {
     struct udp_socket *opened = malloc(sizeof *opened);
@@ -327,7 +327,7 @@ static struct probe_result send_datagram(struct udp_prober *prober,
             return result;
         }
     }
-    /* A call may fail with the ICMP error of another target, but an error of this datagram persists. */
+    /* sendto() may report another target's pending ICMP error, so only a lasting error counts. */
     for (unsigned n_attempts = 0; n_attempts < 4; n_attempts++) {
         if (sendto(prober->sockets[is_ipv6]->fd, bytes, size, 0, &address.any, sizeof address) >=
             0) {
@@ -371,7 +371,6 @@ void udp_probe_start(struct udp_probe *probe)
     }
 }
 
-/* NULL: out of memory. */
 static struct host *get_host(struct udp_prober *prober, const struct ip *address)
 {
     struct host *host = hash_table_object(hash_table_find(&prober->hosts, address, sizeof *address),

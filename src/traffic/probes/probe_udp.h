@@ -14,8 +14,8 @@
 struct udp_prober;
 struct udp_probe;
 
-/* SOURCE with an address of family 0 means the node's own address. Its translator is borrowed.
- * NULL: out of memory. */
+/* Returns a prober whose datagrams come from SOURCE, or from the node's own address if SOURCE's
+ * address has the family 0. SOURCE's translator is borrowed. NULL: out of memory. */
 struct udp_prober *udp_prober_new(uv_loop_t *loop, struct probe_source source);
 
 /* All probes must have been freed. The memory is freed later, by the loop. */
@@ -25,13 +25,14 @@ void udp_prober_free(struct udp_prober *prober);
  * seconds, silence then fails its probes, because the host's rate limit may drop their errors. */
 void udp_prober_note_refusal(struct udp_prober *prober, const struct probe_target *target);
 
-/* PAYLOAD (healthcheck.send, or NULL) is borrowed. ON_RESULT must not stop or free a probe. NULL: out of memory. */
+/* Returns an idle probe of TARGET that waits SILENCE_MS for a reply. PAYLOAD (healthcheck.send, or
+ * NULL) is borrowed. ON_RESULT must not stop or free a probe. NULL: out of memory. */
 struct udp_probe *udp_probe_new(struct udp_prober *prober, const struct probe_target *target,
                                 const char *payload, uint32_t silence_ms,
                                 void (*on_result)(void *data, const struct probe_result *result),
                                 void *data);
 
-/* ON_RESULT isn't called after either of these. PROBE may be NULL. */
+/* Both functions cancel a running PROBE without calling ON_RESULT. PROBE may be NULL. */
 void udp_probe_stop(struct udp_probe *probe);
 void udp_probe_free(struct udp_probe *probe);
 

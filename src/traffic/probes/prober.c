@@ -8,8 +8,8 @@
 #include <stdlib.h>
 
 struct prober {
-    struct probe_scheduler scheduler; /* First, for on_closed(). */
-    struct hash_table probes;         /* By their keys. */
+    struct probe_scheduler scheduler; /* First, so that on_closed() can cast its pointer. */
+    struct hash_table probes;         /* Each struct probe, by its struct probe_key. */
     void (*closed)(void *data);
     void *closed_data;
 };

@@ -19,11 +19,11 @@ struct prober;
 
 struct prober *prober_open(uv_loop_t *loop);
 
-/* All subscribers must have been removed. CLOSED may be NULL. */
+/* Frees PROBER, which must have no subscribers, and then calls CLOSED, which may be NULL. */
 void prober_close(struct prober *prober, void (*closed)(void *data), void *data);
 
-/* False: ADDRESS must not be a subscriber's source. The node has PROBER_SOURCES_MAX sources, or
- * TENANT has used up its quota of them (usage_counts_bound()). */
+/* True: the listen address ADDRESS may be a source of probes. False: the node has
+ * PROBER_SOURCES_MAX other sources, or TENANT has used up its quota (usage_counts_bound()). */
 bool prober_takes_source(const struct prober *prober, uint64_t tenant, const struct ip *address);
 
 /* Adds to OUT the tenants whose probes have been queued for too long (probe_queues.h). */
@@ -43,17 +43,17 @@ uint32_t prober_get_interval_ms(const struct prober *prober, const struct check_
 /* Returns what all attempts share, for probe_once.h. */
 struct probe_tools *prober_get_tools(struct prober *prober);
 
-/* Probes the target of CHECK. KNOWN is its status so far. If the probes know better,
- * ON_CHANGE is called soon, but not before this returns. An unknown target is probed at once, and
- * its first result decides. To keep a target's state across an edit, add the new subscriber before
- * removing the old one. Of CHECK, only the address, protocol and first port count. The texts
- * of SETTINGS are copied. */
+/* Subscribes to the probes of CHECK's target, whose status so far is KNOWN. If existing probes show
+ * another status, ON_CHANGE is called soon, but not before this returns. An unknown target is
+ * probed at once, and its first result decides. To keep a target's state across an edit, add the
+ * new subscriber before removing the old one. Of CHECK, only the address, protocol and first port
+ * count. The texts of SETTINGS are copied. */
 void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                 const struct service_check *check, enum check_status known,
                 const struct check_settings *settings);
 
-/* For a subscriber that has ignored ON_CHANGE, and takes the target for offline. It begins anew
- * with that status, and soon learns what the probes have found. */
+/* Resets the subscriber's status to offline, so that ON_CHANGE soon tells it again what the probes
+ * have found. For a subscriber that has ignored ON_CHANGE and kept the target offline. */
 void prober_remind(struct probe_subscriber *subscriber);
 
 /* As prober_hurry(), for the subscriber's target. It does nothing after a failed probe, so that

@@ -10,15 +10,15 @@
 #define TIMEOUT_MS     200
 #define TIMEOUT_FACTOR 4
 
-/* The timeout for a target of unknown distance, and for one that has failed. It ends before the
- * kernel repeats the probe's SYN, after a second. */
+/* The timeout if the target's usual time to connect is unknown, or the target has failed. It ends
+ * before the kernel repeats the probe's SYN, after a second. */
 #define LONG_TIMEOUT_MS 900
 
-/* A silent target gets a last SYN, a second after that of its next probe: from the control, or as a
- * repetition. The verdict still comes before the SYN that a client sends after 3 s. */
+/* The timeout for a silent target without a control. It lets the kernel repeat the SYN after 1 s,
+ * as a control would. The result still comes before a waiting client repeats its SYN at 3 s. */
 #define LAST_TIMEOUT_MS 1400
 
-/* After so long the SYN was probably repeated. One such sample says nothing of the target's distance. */
+/* A handshake this long has probably repeated its SYN. One such sample alone is ignored. */
 #define REPEATED_MS  1000
 #define USUAL_MAX_MS 5000
 
@@ -45,8 +45,8 @@ uint32_t quick_probe_timeout_ms(enum quick_probe_state state, uint32_t usual_ms,
     return MAX(is_long ? LONG_TIMEOUT_MS : TIMEOUT_MS, TIMEOUT_FACTOR * usual_ms);
 }
 
-/* Linux limits its ICMP errors, and reports a failure of ARP only every three seconds. So silence
- * doesn't refute an error. */
+/* A timeout leaves a refusing target refusing: Linux limits the rate of its ICMP errors, and
+ * reports a failure of ARP only every three seconds. */
 enum quick_probe_state quick_probe_next_state(enum quick_probe_state state,
                                               enum probe_outcome outcome, enum probe_cause cause)
 {

@@ -24,7 +24,7 @@ enum quick_probe_state {
     QUICK_PROBE_COMPARING,
     QUICK_PROBE_ASKED_AGAIN,
     QUICK_PROBE_SILENT,
-    QUICK_PROBE_STILL_SILENT, /* Silent for two seconds, which is more than a short pause. */
+    QUICK_PROBE_STILL_SILENT, /* No answer for two seconds, which is more than a short pause. */
     QUICK_PROBE_REFUSING,
     QUICK_PROBE_CLEARED,
 };
@@ -37,17 +37,17 @@ struct connect_time {
 
 void connect_time_add(struct connect_time *time, uint64_t sample_ms);
 
-/* In the functions below, USUAL_MS is the member of the target's struct connect_time. */
+/* In the functions below, USUAL_MS is the target's usual time to connect (struct connect_time). */
 
-/* True: a client that has waited for WAITED_MS is a reason to probe. Under direct return the node
- * sees only the client's packets, so the way to the client counts, too. */
+/* True: a client's wait of WAITED_MS for its handshake calls for a quick probe. Direct return
+ * allows longer: the node sees only the client's packets, so the way to the client counts, too. */
 bool quick_probe_is_needed(uint32_t waited_ms, uint32_t usual_ms, bool is_direct);
 
 /* Returns the time that the next probe has to connect. HAS_CONTROL: a control follows its failure. */
 uint32_t quick_probe_timeout_ms(enum quick_probe_state state, uint32_t usual_ms, bool has_control);
 
-/* Returns the state after a probe's result. PROBE_UNKNOWN keeps a state of failure, and ends
- * any other. A cause with advice hides how the probe has failed, so it keeps such a state, too. */
+/* Returns the state after a probe's result. PROBE_UNKNOWN keeps a silent or refusing state, and
+ * clears any other. A CAUSE with advice keeps it too: it doesn't tell a timeout from a refusal. */
 enum quick_probe_state quick_probe_next_state(enum quick_probe_state state,
                                               enum probe_outcome outcome, enum probe_cause cause);
 

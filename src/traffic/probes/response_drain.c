@@ -32,7 +32,8 @@ static void on_timeout(uv_timer_t *timer)
     end(timer->data);
 }
 
-/* Closes from a timer: the last stream closes the streams' sockets, and this may be their callback. */
+/* Discards received data. The connection is closed from a timer, because closing the last stream
+ * (streams.h) closes the socket from whose callback this function may be called. */
 static void on_ready(void *data)
 {
     struct draining_connection *draining = data;

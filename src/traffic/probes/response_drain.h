@@ -9,7 +9,7 @@
 #include "base/queue.h"
 #include "traffic/probes/probe_connection.h"
 
-#define RESPONSE_DRAIN_MAX 64 /* Connections, each with a descriptor. One more ends the oldest. */
+#define RESPONSE_DRAIN_MAX 64 /* The most connections being drained. One more closes the oldest. */
 
 /* The connections being drained. The struct must not move in memory. All members are private. */
 struct response_drain {

@@ -9,17 +9,17 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* Backends answer from the same address to the same few ports. So the high half of a stream's
- * sequence numbers identifies the stream, and all that it sends must fit into the low half. */
+/* All backends answer from the listen address to the same few ports. So the high 16 bits of a
+ * stream's sequence numbers identify the stream, and all its data must fit into the low 16 bits. */
 #define NUMBER_SHIFT 16
 #define SENT_MAX     0x8000U
 #define START_MASK   (~(uint32_t)0xc000)
 
-#define RECEIVED_MAX 65536 /* Bytes that wait to be read. */
+#define RECEIVED_MAX 65536 /* The most received bytes that are buffered for the reader. */
 
-#define SILENCE_MS 3000 /* The kernel's sockets wait as long for a MAC address. */
+#define SILENCE_MS 3000 /* The wait for a backend's MAC address, as in the kernel's sockets. */
 
-/* The first waits before a repetition. Each further wait is twice as long. */
+/* The first and longest waits before retrying a MAC lookup or a segment. Each wait doubles. */
 #define RESOLVE_MS     2
 #define RESOLVE_MAX_MS 128
 #define REPEAT_MS      500
@@ -51,13 +51,13 @@ struct stream {
     int result;
     bool has_ended; /* The backend has sent all its data. */
     bool is_reset;
-    bool owes_ack; /* The handshake's ACK. A probe that only connects sends a reset instead. */
+    bool owes_ack; /* The handshake's last ACK is unsent. A probe without data resets instead. */
     bool is_reminded;
-    bool may_hurry; /* The SYN may be repeated once before the timer does that. */
+    bool may_hurry; /* reset_former() may still repeat the SYN once, ahead of the timer. */
     uint64_t opened_ms;
     uint32_t wait_ms;
     uint32_t start;          /* The sequence number of the SYN. */
-    uint32_t unacknowledged; /* That of the first byte of SENT. */
+    uint32_t unacknowledged; /* The sequence number of the first byte of SENT. */
     uint32_t expected;       /* The backend's next sequence number. */
     struct buffer sent;
     struct buffer received;
@@ -141,7 +141,7 @@ static void wait_again(struct stream *stream, uint32_t first_ms, uint32_t max_ms
     uv_timer_start(&stream->timer, on_timer, stream->is_reminded ? 0 : stream->wait_ms, 0);
 }
 
-/* The MAC address is read for each SYN, because it may have changed. */
+/* Sends the SYN, or waits for the backend's MAC address, which is read anew as it may change. */
 static void send_syn(struct stream *stream)
 {
     if (route_lookup_find_neighbour(stream->streams->route_lookup, stream->interface,
@@ -189,8 +189,8 @@ static bool hear_handshake(struct stream *stream, const struct tcp_segment *segm
     return stream->result != EINPROGRESS;
 }
 
-/* A reset may have overtaken data. If that data is lost, the backend answers the acknowledgement with
- * a reset that fits (RFC 9293, 3.10.7.4). */
+/* Accepts a reset only with the expected sequence number. A reset that has overtaken data gets an
+ * ACK, which the backend answers with a reset that fits (RFC 9293, 3.10.7.4). */
 static bool hear_reset(struct stream *stream, const struct tcp_segment *segment)
 {
     stream->is_reset = segment->sequence == stream->expected;
@@ -237,7 +237,7 @@ static struct queue *queue_of_port(struct streams *streams, uint32_t local_port)
     return &streams->by_port[local_port % STREAMS_PORT_QUEUES];
 }
 
-/* Streams to different backends may have the same addresses and ports. */
+/* True: SEGMENT has STREAM's addresses and ports. Streams to other backends may have them, too. */
 static bool has_same_ends(const struct stream *stream, const struct tcp_segment *segment)
 {
     return segment->to.port == stream->ends.local_port &&
@@ -252,8 +252,8 @@ static bool belongs_to(const struct stream *stream, const struct tcp_segment *se
            segment->acknowledged - (stream->start + 1) < next_sequence(stream) - stream->start;
 }
 
-/* A backend that has missed the end of an earlier connection answers a SYN with that connection's
- * numbers. A reset ends it there (RFC 9293, 3.10.7.3), and any other backend ignores that reset. */
+/* Resets an earlier connection that the backend still has, and with whose numbers it has answered
+ * STREAM's SYN (RFC 9293, 3.10.7.3). Any other backend ignores that reset. */
 static void reset_former(struct stream *stream, const struct tcp_segment *segment)
 {
     send_segment(stream, TH_RST, segment->acknowledged, NULL, 0);
@@ -263,8 +263,8 @@ static void reset_former(struct stream *stream, const struct tcp_segment *segmen
     }
 }
 
-/* Handles a segment whose acknowledgement identifies no stream. The wire also shows packets that the
- * node only forwards, so a segment without the addresses and ports of a stream must get no answer. */
+/* Handles a segment whose acknowledgement identifies no stream. The packet socket also gets
+ * forwarded packets, so a segment without the addresses and ports of a stream gets no answer. */
 static void hear_stray(struct streams *streams, const struct tcp_segment *segment)
 {
     struct queue *all = queue_of_port(streams, segment->to.port);
@@ -297,8 +297,8 @@ static void on_segment(void *data, const struct tcp_segment *segment)
     }
 }
 
-/* The random first sequence number chooses the port. If the ports took turns, each of 16 targets would always
- * get the same one, and a firewall may take that for the previous connection. False: all are in use. */
+/* Chooses a free source port at random. False: all are in use. In rotation, each of 16 targets
+ * would always get the same port, and a firewall may take that for the previous connection. */
 static bool choose_port(struct stream *stream)
 {
     for (unsigned i = 0; i < WIRE_PORTS; i++) {

@@ -19,7 +19,7 @@
 
 struct stream;
 
-/* What all streams share. Its sockets are open only while it has users. The owner zeroes it and sets LOOP. */
+/* What all streams share. The owner zeroes it and sets LOOP. Without users it has no sockets. */
 struct streams {
     uv_loop_t *loop;
 
@@ -47,7 +47,7 @@ struct stream_options {
     struct probe_target backend;
     struct hop hop; /* The route to the backend: HOP_INTERFACE, without a router. */
 
-    /* The handshake has ended, or stream_receive() has data or an end. The function may close the stream. */
+    /* Called when the handshake ends, or data, FIN or RST arrives. It may close the stream. */
     void (*on_ready)(void *data);
     void *data;
 };

@@ -10,7 +10,7 @@
 
 #define CLIENT_HOPS 64
 
-#define RECEIVED_DATA_MAX 1220 /* So much data fits into the least MTU of IPv6. */
+#define RECEIVED_DATA_MAX 1220 /* The announced MSS: it fits into the least MTU of IPv6. */
 
 size_t tcp_segment_write(const struct tcp_segment *segment, uint8_t out[TCP_SEGMENT_SIZE_MAX])
 {

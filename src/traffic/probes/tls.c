@@ -13,7 +13,7 @@
 #include <stdlib.h>
 
 #define RESUMPTION_US (TLS_RESUMPTION_MS * UINT64_C(1000))
-#define PAUSE_US      (30 * RESUMPTION_US) /* No tickets are offered after one may have failed. */
+#define PAUSE_US      (30 * RESUMPTION_US) /* No resumption for so long after one has failed. */
 
 struct tls_thread {
     uv_async_t async;
@@ -29,15 +29,15 @@ struct tls_thread {
 };
 
 struct tls_trust {
-    size_t n_users;    /* Only the loop counts them. */
-    X509_STORE *store; /* The thread makes it. */
+    size_t n_users;    /* The reference count. Only the loop's thread uses it. */
+    X509_STORE *store; /* The TLS thread parses PEM into it when it is first needed. */
     char pem[];
 };
 
 struct tls_session {
     struct tls_thread *thread;
     struct queue link;
-    bool is_waiting; /* In BEGUN or FRESH. */
+    bool is_waiting; /* Queued for the TLS thread, in its BEGUN or FRESH. */
 
     /* Only for the loop. */
     void (*on_step)(void *data); /* NULL: the session is closed, and freed after its step. */
@@ -48,9 +48,9 @@ struct tls_session {
     struct tls_ticket *ticket; /* Borrowed until the session is closed, or NULL. */
     uint64_t created_us;
 
-    /* These belong to the thread while IS_BUSY. */
+    /* The members below belong to the TLS thread while IS_BUSY is true. */
     struct tls_trust *trust;
-    SSL_SESSION *offer; /* NULL: it resumes nothing. */
+    SSL_SESSION *offer; /* The earlier session to resume, or NULL for a full handshake. */
     SSL *ssl;           /* NULL before the first step. */
     struct buffer input;
     struct buffer request;
@@ -60,7 +60,6 @@ struct tls_session {
 
 /* -- On the thread --------------------------------------------------------- */
 
-/* NULL: out of memory. */
 static SSL_CTX *new_context(void)
 {
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
@@ -73,7 +72,7 @@ static SSL_CTX *new_context(void)
     return context;
 }
 
-/* Each certificate is an anchor, also an intermediate or the target's own. NULL: out of memory. */
+/* Returns a store that trusts each certificate in PEM, even if it is no root. NULL: no memory. */
 static X509_STORE *new_store(const char *pem)
 {
     X509_STORE *store = X509_STORE_new();
@@ -95,7 +94,7 @@ static X509_STORE *new_store(const char *pem)
     return store;
 }
 
-/* False: out of memory. */
+/* Sets the server name (SNI), and how the certificate is verified. False: out of memory. */
 static bool set_checks(struct tls_session *s)
 {
     struct tls_trust *trust = s->trust;
@@ -116,7 +115,6 @@ static bool set_checks(struct tls_session *s)
                        : X509_VERIFY_PARAM_set1_host(SSL_get0_param(s->ssl), s->name, 0)) == 1;
 }
 
-/* False: out of memory. */
 static bool begin(struct tls_session *s)
 {
     struct tls_thread *thread = s->thread;
@@ -133,7 +131,7 @@ static bool begin(struct tls_session *s)
            (s->offer == NULL || SSL_set_session(s->ssl, s->offer) == 1);
 }
 
-/* The texts are OpenSSL's own, so they have no bytes of the target. */
+/* Returns the result for OpenSSL's last error. Its text has no bytes that the target has sent. */
 static struct probe_result describe_failure(const struct tls_session *s)
 {
     struct probe_result result = {.decision = PROBE_FAILED, .cause = CAUSE_TLS};
@@ -157,7 +155,8 @@ static struct probe_result describe_failure(const struct tls_session *s)
     return result;
 }
 
-/* Returns the result of the last call of OpenSSL, or 1 if the response's buffer is full. */
+/* Does the handshake, sends the request and reads the response, as far as the input allows. Returns
+ * the result of the last call of OpenSSL, or 1 if the response's buffer is full. */
 static int talk(struct tls_session *s)
 {
     struct buffer *response = &s->output.response;
@@ -270,7 +269,7 @@ static void free_session(struct tls_session *session)
     free(session);
 }
 
-/* Takes only the sessions that are done by now, so a busy thread can't keep the loop here. */
+/* Calls ON_STEP for the steps finished so far, not later ones, so that the loop isn't kept here. */
 static void on_done(uv_async_t *async)
 {
     struct tls_thread *thread = async->data;

@@ -34,7 +34,7 @@ struct tls_output {
     struct buffer response; /* Decrypted; at most EXCHANGE_RESPONSE_MAX bytes. */
     bool has_shaken_hands;
     bool is_closed;              /* The target has closed the session. */
-    struct probe_result failure; /* PROBE_PENDING: there is none. */
+    struct probe_result failure; /* Its decision is PROBE_PENDING unless TLS has failed. */
 };
 
 struct tls_options {
@@ -49,7 +49,7 @@ struct tls_options {
 /* NULL: the system lacks memory or threads. */
 struct tls_thread *tls_thread_start(uv_loop_t *loop);
 
-/* All sessions must be closed. The call waits for at most one step. THREAD may be NULL. */
+/* Ends THREAD, which may be NULL, after its current step. All sessions must be closed. */
 void tls_thread_stop(struct tls_thread *thread);
 
 /* Makes a set of trusted CAs. PEM is copied, and parsed when a step first needs it. NULL: out of memory. */
@@ -60,10 +60,10 @@ void tls_trust_release(struct tls_trust *trust);
 
 void tls_ticket_close(struct tls_ticket *ticket);
 
-/* The NAME of OPTIONS is copied. NULL: out of memory. */
+/* Returns a new client session. The NAME of OPTIONS is copied. NULL: out of memory. */
 struct tls_session *tls_session_new(struct tls_thread *thread, const struct tls_options *options);
 
-/* No ON_STEP follows. SESSION may be NULL. */
+/* Frees SESSION, which may be NULL. Its ON_STEP isn't called again. */
 void tls_session_close(struct tls_session *session);
 
 /* Starts a step with bytes from the target, which are copied. The first step has none. ON_STEP
@@ -73,11 +73,11 @@ void tls_session_step(struct tls_session *session, const void *data, size_t size
 /* Returns what the steps have produced. NULL: a step is under way. */
 struct tls_output *tls_session_output(struct tls_session *session);
 
-/* The next two functions tell the ticket how the probe has ended. No step may be under way. */
+/* The next two functions update the ticket after the probe's result. No step may be under way. */
 void tls_session_note_success(struct tls_session *session);
 
-/* True: the ticket may have caused the failure, because some servers end a handshake that offers
- * one. The next sessions then offer none. */
+/* True: offering the ticket may have caused the failure, because some servers abort such a
+ * handshake. The next sessions then offer no ticket. */
 bool tls_session_note_failure(struct tls_session *session);
 
 /* Returns the time that the session's steps have taken so far, including their wait for the thread. */

@@ -7,13 +7,13 @@
 #include <unistd.h>
 
 #define PACKET_SIZE_MAX (TCP_SEGMENT_WINDOW + 120) /* A network card may join segments. */
-#define READS_MAX       256                        /* At a time. */
+#define READS_MAX       256                        /* The most packets read in one callback. */
 
 #define N_RECENT 64
 
 #define DROP BPF_STMT(BPF_RET | BPF_K, 0)
 
-/* A segment that was received, and where. */
+/* A received segment and its interface, remembered for is_duplicate(). */
 struct arrival {
     uint32_t sequence;
     uint32_t acknowledged;
@@ -29,7 +29,7 @@ struct wire {
     int sinks[WIRE_PORTS];
     uint16_t ports[WIRE_PORTS];
     unsigned n_sinks;
-    struct arrival recent[N_RECENT]; /* By a hash of the numbers. */
+    struct arrival recent[N_RECENT]; /* The last segments, by a hash of their sequence numbers. */
     wire_receiver *receive;
     void *data;
 };
@@ -41,7 +41,7 @@ static bool attach(int fd, struct sock_filter *code, size_t n)
     return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0;
 }
 
-/* False: see errno. */
+/* Reserves a source port with a listening socket that drops every packet. False: see errno. */
 static bool add_sink(struct wire *wire, int family)
 {
     union socket_address address =
@@ -62,7 +62,7 @@ static bool add_sink(struct wire *wire, int family)
     return true;
 }
 
-/* Passes only TCP for this host and the wire's ports. False: see errno. */
+/* Attaches a BPF filter that passes only TCP to this host's source ports. False: see errno. */
 static bool attach_ports(const struct wire *wire, bool is_ipv4)
 {
     enum { N_FIRST = 11 };
@@ -76,7 +76,7 @@ static bool attach_ports(const struct wire *wire, bool is_ipv4)
         BPF_STMT(BPF_LD | BPF_B | BPF_ABS, is_ipv4 ? 9 : 6),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, IPPROTO_TCP, 1, 0),
         DROP,
-        /* The size of the IP header. */
+        /* Loads the size of the IP header, and then the TCP destination port. */
         BPF_STMT(is_ipv4 ? BPF_LDX | BPF_B | BPF_MSH : BPF_LDX | BPF_IMM, is_ipv4 ? 0 : 40),
         BPF_STMT(BPF_LD | BPF_H | BPF_IND, 2),
         [N_FIRST + WIRE_PORTS] = DROP,
@@ -90,8 +90,8 @@ static bool attach_ports(const struct wire *wire, bool is_ipv4)
     return attach(wire->fd, code, sizeof code / sizeof *code);
 }
 
-/* Newer kernels serve a packet socket for IP after the IP stack, and must then copy each packet
- * that they forward. A socket for all protocols is served before the IP stack. False: see errno. */
+/* Opens the sockets. False: see errno. The packet socket is bound to all protocols: newer kernels
+ * serve one for IP alone after the IP stack, and must then copy each forwarded packet. */
 static bool open_sockets(struct wire *wire, int family)
 {
     const struct sockaddr_ll address = {.sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL)};
@@ -102,7 +102,7 @@ static bool open_sockets(struct wire *wire, int family)
             return false;
         }
     }
-    /* Without a protocol the socket receives nothing, until it has its filter and is bound. */
+    /* With the protocol 0 the socket receives nothing before it has its filter and is bound. */
     wire->fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     return wire->fd >= 0 && attach_ports(wire, family == 4) && probe_socket_enlarge(wire->fd) &&
            setsockopt(wire->fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof on) == 0 &&
@@ -119,8 +119,8 @@ static void close_sockets(const struct wire *wire)
     }
 }
 
-/* The socket gets a frame from the physical interface, and again from its bond, bridge or VLAN. A segment
- * that the backend repeats arrives on the same interface, and isn't taken for such a duplicate. */
+/* True: SEGMENT has just arrived on another interface. The socket gets a frame from the physical
+ * interface, and again from its bond, bridge or VLAN. A retransmission has the same interface. */
 static bool is_duplicate(struct wire *wire, const struct tcp_segment *segment, int interface)
 {
     struct arrival *last = &wire->recent[(segment->sequence ^ segment->acknowledged) % N_RECENT];
