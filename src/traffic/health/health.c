@@ -21,9 +21,9 @@ struct health_target {
     uint8_t stored;           /* The enum check_status in the store, as last noted. */
     uint8_t cause;            /* The enum probe_cause of REASON. */
     uint8_t bar;              /* The enum probe_cause that forces the target offline, if any. */
-    uint8_t verdict;  /* An enum target_condition from the quick probes; unknown while they pass. */
-    bool is_slow : 1; /* From the prober. The flag is inherited until the first result. */
-    bool is_late : 1; /* From the prober, and inherited like IS_SLOW. */
+    uint8_t verdict;  /* The enum target_condition by the quick probes; unknown while they pass. */
+    bool is_slow : 1; /* probe_is_slow(). Until a result, as in the last version or the store. */
+    bool is_late : 1; /* probe_is_late(). Until a result, as in the last version or the store. */
     bool was_quick : 1;  /* The stored health says that the target answers in time. */
     bool is_paused : 1;  /* A backend with this target is drained or off. */
     bool was_paused : 1; /* IS_PAUSED in the previous version of the record. */
@@ -79,7 +79,7 @@ static void set_reason(struct health_target *target, struct probe_reason reason)
     }
 }
 
-/* Copies the state of the check SAME in BEFORE to the check at INDEX. SAME may be NULL. */
+/* Copies the state of the check SAME, which may be NULL, in BEFORE to the check at INDEX. */
 static void inherit_check(struct health *health, size_t index, const struct health *before,
                           const struct service_check *same)
 {
@@ -100,8 +100,8 @@ static void inherit_check(struct health *health, size_t index, const struct heal
     }
 }
 
-/* A port's checks change their identity when the port gets its first per-port key, or loses its
- * last. The port's targets still keep their state, as with any other change of a key. */
+/* Copies the targets' state from BEFORE for a port that has got its first per-port health check key
+ * or lost its last. Such a port's checks have a new identity, so they weren't found there. */
 static void inherit_by_ports(struct health *health, const struct health *before)
 {
     const struct service *service = health->service;
@@ -163,7 +163,7 @@ struct health *health_new(const struct catalog_record *record, const struct heal
     health->is_swept = health->is_drained + record->n_backends;
     health->n_backends = record->n_backends;
 
-    /* A backend that no port leads to has no connections. */
+    /* Only a backend that no port leads to begins as drained, as it has no connections. */
     memset(health->is_drained, true, health->n_backends);
     for (size_t i = 0; i < health->service->n_ports && health->n_backends > 0; i++) {
         const struct service_port *port = &health->service->ports[i];
@@ -270,7 +270,7 @@ static void log_status(const struct health *health, size_t index, bool was_unkno
               LOG_INTEGER("port", check->first), LOG_TEXT(is_offline ? "reason" : NULL, reason));
 }
 
-/* The caller must call on_changed() afterwards. */
+/* Sets and logs the status of TARGET. The caller must call HEALTH's ON_CHANGED afterwards. */
 static void set_status(struct health *health, struct health_target *target,
                        enum check_status status, struct probe_reason reason)
 {
@@ -448,13 +448,13 @@ void health_start_probes(struct health *health, struct prober *prober)
             .rechecks_status = health->trust == HEALTH_RECHECK_ALL ||
                                (health->trust == HEALTH_RECHECK_OFFLINE && is_offline),
             .was_quick = health->targets[i].was_quick,
-            /* Silence passes a UDP check, so a new holder would take a dead host for online. */
+            /* Silence passes UDP probes, so a host known as dead would otherwise go online. */
             .expects_answer = is_offline && cause == CAUSE_DEAD_HOST,
             .on_change = on_probes_change,
         };
         prober_add(prober, subscriber, &service->checks[i], health->targets[i].status,
                    &service->settings[service->checks[i].settings]);
-        /* An enabled backend may have restarted, and `host enable --wait` needs a new probe. */
+        /* A newly enabled backend may have restarted; `host enable --wait` needs a probe. */
         if (health->targets[i].was_paused && !health->targets[i].is_paused) {
             prober_repeat(subscriber);
         }
@@ -522,8 +522,8 @@ static uint64_t find_answering_ms(const struct health *health, const struct serv
     return since_ms;
 }
 
-/* While no target answers, the cause may be overload, and clients have no better target. Afterwards
- * the targets return one by one. So only failures since another target began to answer count. */
+/* Takes offline PORT's unresponsive targets that have failed a probe since another target began to
+ * answer. Earlier failures may be from an overload, after which targets return one by one. */
 static void give_up_in_port(struct health *health, const struct service_port *port)
 {
     const uint64_t answering_ms = find_answering_ms(health, port);
@@ -631,8 +631,7 @@ bool health_is_stored_as_drained(const struct catalog_record *record, size_t bac
     return false;
 }
 
-/* A drained backend gets no connection until the record changes, so an earlier holder's report
- * stays true. */
+/* A drained backend gets no connection until the record changes, so an old report stays true. */
 bool health_is_drained(const struct health *health, const struct catalog_record *record,
                        size_t backend, bool trusts_store)
 {

@@ -23,14 +23,13 @@ struct health {
     bool *is_too_slow;
     int64_t version;
     struct prober *prober; /* NULL: this node doesn't probe the targets. */
-    /* The probes should have the listen address as their source, but the prober has reached its
-     * limit of source addresses. */
+    /* The probes should come from the listen address, but prober_takes_source() has refused it. */
     bool lacks_listen_source;
 
     /* Private. */
     struct health_target *targets; /* One for each check. */
     bool *is_drained;              /* For each backend of the record: the drain has ended. */
-    bool *is_swept; /* For each backend: it has no conntrack flows. Direct return has others. */
+    bool *is_swept; /* For each backend: conntrack has no flows to it. Direct return has others. */
     size_t n_backends;
     /* Whether the first probe overrides a known status, once the probes start. */
     enum { HEALTH_TRUSTED, HEALTH_RECHECK_OFFLINE, HEALTH_RECHECK_ALL } trust;
@@ -48,7 +47,7 @@ void health_free(struct health *health);
 /* Replaces the state of the targets by the stored health of RECORD. HEALTH must not be probing. */
 void health_follow_store(struct health *health, const struct catalog_record *record);
 
-/* health_note_stored() only remembers the stored statuses, for health_is_stored_offline(). */
+/* Remembers the statuses in RECORD's stored health, only for health_is_stored_offline(). */
 void health_note_stored(const struct health *health, const struct catalog_record *record);
 bool health_is_stored_offline(const struct health *health, size_t check);
 
@@ -67,7 +66,7 @@ const struct service_check *health_find_dissent(const struct health *health,
                                                 const struct catalog_record *record,
                                                 enum check_status status);
 
-/* The probes use the same source address as the service's traffic, or the node's address for
+/* Starts probing from the source address of the service's traffic, or the node's address for
  * SOURCE_CLIENT. So this node must answer for the listen address, except with direct return. */
 void health_start_probes(struct health *health, struct prober *prober);
 void health_stop_probes(struct health *health);
@@ -97,8 +96,8 @@ enum probe_cause health_get_cause(const struct health *health, size_t check);
 /* Returns when the target got its status, in seconds on the wall clock. */
 int64_t health_get_since_s(const struct health *health, size_t check);
 
-/* A BAR of CAUSE_ARP or CAUSE_LINK forces the target offline, whatever its probes say. CAUSE_NONE
- * lifts the bar. HEALTH must be probing, and forgets the bar when the probes stop. */
+/* Forces the target offline with the cause BAR, CAUSE_ARP or CAUSE_LINK, whatever its probes say.
+ * CAUSE_NONE ends that, and so does stopping the probes. HEALTH must be probing. */
 void health_bar(struct health *health, size_t check, enum probe_cause bar);
 
 /* Sets the VERDICT of the quick probes on a target (second_try.h). BLAMES_LISTEN: the target fails
@@ -114,10 +113,10 @@ bool health_is_source_refused(const struct health *health, size_t check, size_t 
  * port was answering. Call this after each ON_CHANGED. */
 void health_give_up_unresponsive(struct health *health);
 
-/* Updates IS_TOO_SLOW from PLAN, which must have the current conditions. True: a flag changed. */
+/* Sets IS_TOO_SLOW for the slow targets that the up-to-date PLAN diverts. True: a flag changed. */
 bool health_follow_plan(struct health *health, const struct plan *plan);
 
-/* Call prober_hurry_one() and prober_get_connect_ms() for a target. HEALTH must be probing. */
+/* Wrappers of prober_hurry_one() and prober_get_connect_ms(). HEALTH must be probing. */
 void health_hurry(struct health *health, size_t check);
 uint32_t health_get_connect_ms(const struct health *health, size_t check);
 

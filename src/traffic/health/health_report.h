@@ -1,12 +1,12 @@
-/* health_report.h - the report with which a holder stores its health (health.h). RECORD must have
- * the version that HEALTH was made for. No I/O. */
+/* health_report.h - the report by which a holder writes the health of its targets (health.h) to the
+ * store. RECORD must have the version that HEALTH was made for. No I/O. */
 #ifndef LBSTATE_TRAFFIC_HEALTH_REPORT_H
 #define LBSTATE_TRAFFIC_HEALTH_REPORT_H
 
 #include "base/json_writer.h"
 #include "traffic/health/health.h"
 
-/* The most targets in a report. With more checks, only offline and chosen targets are listed. */
+/* The most targets in a report. With more, it has only offline ones and a single port's choice. */
 #define HEALTH_REPORTED_MAX HEALTH_STORED_CHECKS_MAX
 
 /* True: a report would change the targets or the drained backends in the store. */

@@ -5,9 +5,9 @@
 /* How much a target's condition affects clients, from least to most. */
 enum weight { WEIGHT_NONE, WEIGHT_SLOW, WEIGHT_DIVERTED, WEIGHT_DELAYING, WEIGHT_FAILING };
 
-/* A target that operators see as offline doesn't count. Without service_trusts_checks(), a target
- * may fail its probes and still serve clients. IS_SPARED: repeated SYNs avoid the silent
- * targets. */
+/* Returns how much TARGET harms clients; none if it is shown as offline. Without
+ * service_trusts_checks(), a target may fail its probes and still serve clients. IS_SPARED: a
+ * client's repeated SYN avoids the silent targets. */
 static enum weight weigh(const struct plan *plan, const bool *is_too_slow,
                          const struct target *target, bool is_spared)
 {

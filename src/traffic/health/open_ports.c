@@ -29,8 +29,8 @@ static bool is_closed(const struct plan *plan, const struct service_port *port,
     return true;
 }
 
-/* Reports that the port with the index FIRST is CLOSED. An address has only one finding of a topic,
- * so the finding lists the later closed ports, too. */
+/* Sets the finding that the port with the index FIRST has no usable backend, as CLOSED says. An
+ * address has only one finding of a topic, so the finding lists the later such ports, too. */
 static void report_closed(struct findings *findings, const struct plan *plan, size_t first,
                           const struct closed_port *closed)
 {
@@ -50,7 +50,7 @@ static void report_closed(struct findings *findings, const struct plan *plan, si
                           protocol_of(port), port->first);
         }
     }
-    /* No number is given, because each further closed port would then change the finding. */
+    /* The rest isn't counted, because each further closed port would then change the finding. */
     buffer_append_string(&cause, n_others > OTHER_PORTS_MAX ? " and more" : "");
     snprintf(text.cause, sizeof text.cause, "%s", xalloc_string(&cause));
     buffer_close(&cause);
@@ -116,8 +116,8 @@ static bool warn_of_primaries(struct findings *findings, const struct plan *plan
     return false;
 }
 
-/* Returns the host of the port's chosen target. NULL: the target is missing or unusable, or PORT
- * only continues a range. */
+/* Returns the address of the one target that gets all of PORT's clients (traffic.balance=single).
+ * NULL: there is no such usable target, or PORT only continues a range. */
 static const struct ip *find_single_host(const struct plan *plan, const struct service_port *port)
 {
     const struct target *chosen = port->continues ? NULL : plan_choice(plan, port)->target;
@@ -125,7 +125,7 @@ static const struct ip *find_single_host(const struct plan *plan, const struct s
     return chosen != NULL && target_is_usable(plan->conditions, chosen) ? &chosen->address : NULL;
 }
 
-/* Sets the finding if single ports that belong together lead to different hosts. False: none do. */
+/* Warns of two ports with single_ports_belong_together() but different hosts. False: none are. */
 static bool warn_of_hosts(struct findings *findings, const struct plan *plan)
 {
     const struct service_port *const end = plan->service->ports + plan->service->n_ports;

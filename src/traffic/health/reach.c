@@ -8,23 +8,23 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* A holder waits this long before it becomes unfit. By then the leader knows whether the other
- * nodes reach the backends, or have the same fault. */
+/* A holder that has lost a port's backends waits this long before it reports itself as unfit. By
+ * then the leader knows whether the other nodes reach the backends, or have the same fault. */
 #define NOTICE_US (FAILOVER_NOTICE_MS * UINT64_C(1000))
 
-/* How long a node stays unfit after its second loss of the address in a row. Each further loss
- * makes the time four times as long. */
+/* How long a node stays unfit after failed probes have cost it the address twice in a row. Each
+ * further loss makes the time four times as long. */
 #define BARRED_US        UINT64_C(5000000)
 #define BARRED_STEPS_MAX 4
 
 #define NAME_SIZE 32
 
-/* Counts of the active targets of one port. Each address is the first target of its kind. */
+/* Counts the active targets of one port by their state. Each address is the first such target. */
 struct port_state {
     const struct service_port *port; /* NULL: the default target of a forward. */
     size_t n_active;
     size_t n_cut;         /* Targets to which the kernel has no working route. */
-    size_t n_down;        /* Targets that are offline here, not counting a missing way back. */
+    size_t n_down;        /* Offline here, unless they fail only with the listen address. */
     size_t n_holder_down; /* Like N_DOWN, but in the stored health of another holder. */
     size_t n_stored_down; /* Targets that are offline in the store, and not online here. */
     size_t n_stored_up;   /* Targets that aren't offline in the store. */
@@ -37,14 +37,14 @@ struct port_state {
     enum way cut_way;
     const struct ip *without_way_back;
     const char *reason;        /* Why the target WITHOUT_WAY_BACK is offline. */
-    const struct ip *unproven; /* A target on another link whose way back no probe has shown. */
+    const struct ip *unproven; /* A target on another link with an untested way back. */
 };
 
 /* The first port with each kind of fault. N_ACTIVE is 0 if no port has that fault. */
 struct summary {
-    struct port_state cut;     /* A port without a route to all targets, or to an unchecked one. */
-    struct port_state down;    /* A port whose targets are all down. */
-    struct port_state failing; /* A port whose targets are all failing. */
+    struct port_state cut;         /* A port with no route to any target, or to an unchecked one. */
+    struct port_state down;        /* A port whose targets are all down. */
+    struct port_state failing;     /* A port whose targets are all failing. */
     struct port_state stored_down; /* A port whose targets are all down in the store. */
     /* A port that has a usable target, although the standby probe reaches none of its targets. */
     struct port_state missed;
@@ -53,7 +53,7 @@ struct summary {
     bool is_better;          /* The standby probe reaches a port that is down at the holder. */
     bool has_unpassed_port;  /* A checked port has no passing target. */
     bool has_unreached_port; /* The standby probe reaches no target of a checked port. */
-    bool has_hope; /* A port is down, but some of its targets may pass their next probe. */
+    bool has_hope; /* A port is down, but not all its targets have failed their last probe here. */
     struct port_state without_way_back;
     struct port_state unproven;
 };
@@ -71,8 +71,8 @@ static void add_way(struct port_state *state, const struct ip *target, enum way 
     }
 }
 
-/* Behind BGP each node probes for itself. A node that isn't the holder must still count the
- * holder's failures, so the stored status is used, too. */
+/* Counts a TARGET with a health check in STATE. A node that isn't the holder also counts the
+ * holder's stored failures, even behind BGP, where each node probes for itself. */
 static void add_checked(struct port_state *state, const struct reach *reach,
                         const struct health *health, const struct target *target, enum way way)
 {
@@ -238,7 +238,7 @@ static void say_setup(struct finding_text *finding, const struct port_state *sta
     }
 }
 
-/* True: a first or a further port is down, and the store already has this holder's report of it. */
+/* True: more ports are down than when UNFIT_US was set, and the store has this holder's report. */
 static bool has_stored_news(const struct reach *reach, const struct reach_facts *facts,
                             const struct summary *summary)
 {
@@ -251,7 +251,7 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
                          const struct summary *summary, struct finding_text *finding)
 {
     bool is_cut = summary->cut.n_active > 0;
-    /* Wait while a port may be about to come up here, or other nodes would wrongly seem better. */
+    /* Not while a down port may still pass a probe here: other nodes would wrongly seem better. */
     bool is_failing = summary->failing.n_active > 0 && !summary->has_hope;
     bool is_unfit;
 
@@ -262,21 +262,21 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
     } else if (is_cut ? reach->unfit_us == 0 : has_stored_news(reach, facts, summary)) {
         reach->unfit_us = facts->now_us + NOTICE_US;
         reach->n_down_ports = summary->n_down_ports;
-        /* The other nodes start probing now. The holder must see a recovery before they do. */
+        /* The other nodes start standby probes now. The holder must see a recovery first. */
         health_repeat_failed(facts->health);
     }
     reach->n_down_ports = MIN(reach->n_down_ports, summary->n_down_ports);
     is_unfit = reach->unfit_us != 0 && facts->now_us >= reach->unfit_us;
     reach->is_waiting = reach->unfit_us != 0 && !is_unfit;
-    /* HAS_FAILED stays during a wait for a further port: the leader may be moving the address. */
+    /* HAS_FAILED stays while a further down port renews the wait: the address may be moving. */
     reach->has_failed = !is_cut && (is_unfit || (reach->has_failed && reach->is_waiting));
     if (is_cut) {
         say_cut(finding, &summary->cut, is_unfit ? FINDING_UNFIT : FINDING_UNSERVED);
     } else if (is_unfit) {
         say_unreached(finding, &summary->failing);
     } else if (facts->stands_in && summary->stored_down.n_active > 0) {
-        /* Without a finding, the leader would prefer this stand-in to a holder with the same
-         * fault. */
+        /* Report the stored failure as this node's own. Otherwise the leader would prefer this
+         * stand-in to a holder with the same fault. */
         say_unreached(finding, &summary->stored_down);
     } else if (facts->health->service->source == SOURCE_LISTEN) {
         say_way_back(finding, summary);
@@ -342,8 +342,8 @@ static enum standby_occasion find_occasion(const struct reach *reach,
     return reach->were_ports_up && facts->is_confirmed ? STANDBY_REPORTED : STANDBY_STORED;
 }
 
-/* An outdated standby probe is freed last, so that the prober keeps the targets that the new probe
- * has, too. */
+/* Starts or replaces the standby probe, and fills SUMMARY. IS_OUTDATED: the record has changed. The
+ * old standby probe is then freed last, so that common targets keep their results. */
 static void update_standby_probe(struct reach *reach, const struct reach_facts *facts,
                                  bool is_outdated, struct summary *summary)
 {
@@ -403,7 +403,7 @@ void reach_update(struct reach *reach, const struct reach_facts *facts, struct f
     reach->lacks_port = false;
     reach->reaches_all = reach->was_asked && !reach->is_cut && !summary.has_unreached_port;
     if (is_taken && summary.down.n_active > 0) {
-        health_recheck_offline(facts->health); /* The previous holder may have been at fault. */
+        health_recheck_offline(facts->health); /* The fault may have been the last holder's. */
     }
     (facts->is_held ? judge_holder : judge_other)(reach, facts, &summary, &finding);
     if (!needs_standby_probe(reach, facts, &summary)) {

@@ -10,8 +10,8 @@
 #include "traffic/health/standby_probe.h"
 #include "traffic/health/target_routes.h"
 
-/* Embedded in its owner, who zeroes it and sets the callback in SERVICE_ROUTES. The standby probe
- * calls that callback, too. The owner should then call reach_update(). */
+/* Whether this node reaches the backends of one address. Its owner zeroes it and sets ON_CHANGED in
+ * SERVICE_ROUTES, which the standby probe calls, too, and which should cause reach_update(). */
 struct reach {
     struct service_routes service_routes;
 
@@ -22,18 +22,18 @@ struct reach {
     bool is_waiting;      /* The finding will change when a deadline passes. */
     bool is_cut;          /* The kernel has no working route to the backends of some port. */
     bool is_cut_from_all; /* The kernel has no working route to any target. */
-    /* The node has the address, and reaches no backend of some port. Unlike the finding, this flag
-     * doesn't wait until the health is stored. */
+    /* The node has the address, and reaches no backend of some port. This flag is set at once,
+     * whereas the finding waits until the health is stored. */
     bool lacks_port;
-    bool reaches_all; /* The node was asked to take over, and reaches a backend of each port. */
+    bool reaches_all; /* The holder asks for a hand-over, and this node reaches each port. */
     /* Failed probes have made this node unfit or cost it the address, and haven't passed since. */
     bool has_failed;
 
     /* Private. */
     bool was_held;
     bool was_asked;
-    bool were_ports_up; /* This flag and the two above describe the last update. */
-    int64_t version;    /* The record's version in SERVICE_ROUTES and STANDBY_PROBE. */
+    bool were_ports_up; /* No port was down. Like the two flags above, as of the last update. */
+    int64_t version;    /* The version of the record for SERVICE_ROUTES and STANDBY_PROBE. */
     struct standby_probe *standby_probe;
     uint64_t unfit_us;   /* When a port that is down makes this holder unfit. 0: no port is down. */
     size_t n_down_ports; /* The ports that were down when UNFIT_US was set, and still are. */

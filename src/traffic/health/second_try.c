@@ -19,17 +19,18 @@
 #define TICK_MS 100
 #define REST_MS 500 /* The pause before a target's next probe, after a verdict or a pass. */
 
-/* Targets with and without a verdict have separate limits, so neither starves the other. */
+/* Limits on quick probes. Targets without a verdict (ASKED) and with one (JUDGED) count separately,
+ * so neither kind starves the other. */
 #define ASKED_STARTS_MAX  48 /* The most probes that start in one tick. */
 #define JUDGED_STARTS_MAX 16
 #define RUNNING_MAX       160
 
-/* The quota of suspected targets for each address or tenant. Targets beyond the quota are probed
- * last, and leave this many of the running probes to other addresses. */
+/* The quota of targets with quick probes for each address or tenant. Targets beyond the quota are
+ * probed last, and leave this many of the running probes to other addresses. */
 #define SHARE 16
 
-/* After a verdict, up to this many other targets of the port are probed. A lone client's next SYN
- * then meets no further dead target, or gets a reset if all targets are dead. */
+/* When a target fails its quick probes, up to this many other targets of the port are probed. A
+ * lone client's next SYN then meets no further dead target, or gets a reset if all are dead. */
 #define SIBLINGS_MAX 8
 
 /* A control probe (probe_attempt.h) shows whether a target fails only with the listen address, but
@@ -41,7 +42,7 @@
  * target recovered between the probe and its control. */
 #define BLAMING_CONTROLS 2
 
-/* Suspected targets that wait for their probes, with the counts for the limits. */
+/* The targets that wait for a quick probe, either all with a verdict or all without one. */
 struct lane {
     struct queue waiting;
     struct queue surplus; /* Targets beyond the quota, and probes from a source pool. */
@@ -55,11 +56,11 @@ struct suspected_target {
     struct service_check key;
     size_t check;         /* The index of KEY in the service's checks. */
     uint16_t listen_port; /* The port at which clients wait. */
-    bool is_sibling;      /* The clients wait for another target of that port. */
+    bool is_sibling;      /* Probed only because another target of that port has failed. */
     struct ip source;     /* An address of the source pool, or zeros for the usual source. */
     uint64_t tenant;
     bool is_surplus;
-    bool was_spared; /* The verdict was put off once, as the port's last; see judge_target(). */
+    bool was_spared; /* Its verdict was delayed once, as its port had no other target left. */
 
     unsigned n_judged_probes;    /* The probes that have ended since the verdict. */
     unsigned n_blaming_controls; /* Controls in a row that blame the listen address. */
@@ -343,7 +344,7 @@ static void judge_target(struct suspected_target *suspected, enum probe_outcome 
     if (before == CONDITION_UNKNOWN && after != CONDITION_UNKNOWN) {
         suspect_siblings(suspected);
     } else if (condition_is_silent(before) && after == CONDITION_UNKNOWN) {
-        health_hurry(health, suspected->check); /* The target may just have become slower. */
+        health_hurry(health, suspected->check); /* It may only be slower now: measure that. */
     }
     plan_probe(suspected);
 }
@@ -371,7 +372,7 @@ static void on_probed(void *data, enum probe_outcome outcome, struct probe_reaso
     start_waiting(second_try);
 }
 
-/* In a range of ports, only the checked port is known to be open. */
+/* Returns the port for a quick probe. In a range, only healthcheck.port is known to be open. */
 static uint16_t choose_port(const struct service *service, const struct service_check *check)
 {
     uint16_t checked = service->settings[check->settings].port;
@@ -414,7 +415,7 @@ static void start_probe(struct lane *lane, struct suspected_target *suspected)
     if (probe_once_start(health->prober, &options, &suspected->probe, &error) == ERROR_NONE) {
         lane->n_running++;
     } else {
-        /* The error is a lack of memory, which the regular probes log. */
+        /* The probe can fail to start only for lack of memory, which the regular probes log. */
         take_result(suspected, PROBE_UNKNOWN, CAUSE_NONE);
     }
 }
@@ -457,7 +458,8 @@ static void end_rests(struct second_try *second_try)
     }
 }
 
-/* A missing table is no failure here: it is being replaced, or the reason is reported elsewhere. */
+/* Reads from the kernel which targets have waiting clients, and queues quick probes for them. A
+ * missing nftables table isn't logged: it is being replaced, or is reported elsewhere. */
 static void read_waiting_targets(struct second_try *second_try)
 {
     struct error error;

@@ -20,7 +20,7 @@ struct second_try;
 struct vip;
 struct vips;
 
-/* VIPS must already have its prober. ERROR_IO: the netlink socket can't be opened. */
+/* Starts to watch for waiting clients. VIPS must have its prober. ERROR_IO: no netlink socket. */
 MUST_CHECK int second_try_open(struct vips *vips, struct second_try **ret_second_try,
                                struct error *error);
 
@@ -28,8 +28,8 @@ MUST_CHECK int second_try_open(struct vips *vips, struct second_try **ret_second
  * afterwards, to free the memory. */
 void second_try_close(struct second_try *second_try);
 
-/* Call it after each update of the health of VIP, which must not be NULL. A verdict outlives an
- * edit of the record, and ends when the target goes offline or the node stops probing. */
+/* Applies the verdicts to VIP's health, which must not be NULL, after each of its updates. A
+ * verdict outlives an edit of the record, and ends when the target is offline or probing stops. */
 void second_try_follow(struct vip *vip);
 
 /* Ends the quick probes of VIP. Call it before the health of VIP is freed for good. */

@@ -6,13 +6,14 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* Allows for no repeated SYN, which might pass only because the target has just recovered. */
+/* The timeout to connect. It allows no repeated SYN, which might reach a just recovered target. */
 #define CONNECT_MS 1000
 
-/* Addresses may share a probe, whose result must be renewed before the next hand-over request. */
+/* The timeout to connect during a hand-over. Addresses may share a probe, whose result must be
+ * renewed before the holder's next request. */
 #define ASKED_CONNECT_MS (FAILOVER_HANDOVER_GAP_MS * 4 / 5)
 
-/* How late the holder may see a recovery: the gap between the SYNs of a probe that is running. */
+/* The most by which the holder may see a recovery late: the gap between its probe's SYNs. */
 #define HOLDER_DELAY_MS 4000
 
 struct standby_target {
@@ -36,8 +37,8 @@ static void on_probes_change(struct probe_subscriber *subscriber, const char *re
     standby_probe->on_changed(standby_probe->data);
 }
 
-/* The holder withdraws its finding at its first passed probe. A standby probe must be slower, so it
- * needs several passes. The holder may have stretched a default interval to its maximum. */
+/* Returns CHECK's settings for a standby probe. It needs several passes, so that the holder sees a
+ * recovery first, even if the holder has stretched a default interval to its maximum. */
 static struct check_settings settings_of(const struct service *service,
                                          const struct service_check *check, bool is_asked)
 {
@@ -49,7 +50,7 @@ static struct check_settings settings_of(const struct service *service,
     }
     settings.n_successes = 3 + (MIN(connect_ms, HOLDER_DELAY_MS) - 1) / settings.interval_ms;
     settings.n_failures = 1;
-    settings.prompt_ms = 0; /* Prompt repeats would shorten the gaps between the passes. */
+    settings.prompt_ms = 0; /* Side probes (probe_timing.h) would make the passes come sooner. */
     settings.connect_ms = MIN(connect_ms, is_asked ? ASKED_CONNECT_MS : CONNECT_MS);
     return settings;
 }

@@ -16,13 +16,13 @@ enum standby_occasion {
     STANDBY_STILL_ASKED, /* The holder's request is older, so any target may be offline there. */
 };
 
-/* Call health_note_stored() for HEALTH first; HEALTH isn't kept. ON_CHANGED is called when a result
- * of standby_probe_reaches() changes. The caller frees the result with standby_probe_free(). */
+/* Starts probing HEALTH's targets. Call health_note_stored() first; HEALTH isn't kept. ON_CHANGED
+ * is called when standby_probe_reaches() changes. End it with standby_probe_free(). */
 struct standby_probe *standby_probe_new(struct prober *prober, const struct health *health,
                                         enum standby_occasion occasion,
                                         void (*on_changed)(void *data), void *data);
 
-/* STANDBY_PROBE may be NULL. */
+/* Stops the probes, and frees STANDBY_PROBE, which may be NULL. */
 void standby_probe_free(struct standby_probe *standby_probe);
 
 /* Call it after each change of the stored health. False: a target that has passed is newly offline

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* With these limits, the lookups take about a twentieth of a CPU while they run. */
+/* The pace of route lookups. With these values they take about 5% of a CPU while they run. */
 #define START_DELAY_MS 50
 #define SLICE_LOOKUPS  128
 #define SLICE_PAUSE_MS 10
@@ -25,9 +25,9 @@ struct memo {
     struct ip next_hop; /* ADDRESS itself, or the router that leads to it. */
     enum way way;       /* Never WAY_OTHER_LINK, which depends on the service. */
     uint32_t interface; /* The outgoing interface. 0: unknown, or the address is local. */
-    bool is_checked;    /* IS_CUT_OFF has the link's answer for INTERFACE. */
+    bool is_checked;    /* IS_CUT_OFF is valid: link_check_backends() has been asked. */
     bool is_cut_off;
-    struct ip lent_source; /* See struct service_routes. */
+    struct ip lent_source; /* The route's source if INTERFACE has no global IPv6 address. */
 };
 
 struct target_routes {
@@ -40,7 +40,7 @@ struct target_routes {
 
     struct queue due;
     struct queue done;
-    bool is_outdated; /* The services in DONE need a new lookup, once DUE is empty. */
+    bool is_outdated; /* The routes have changed: DONE is looked up again once DUE is empty. */
 
     struct memo memos[MEMO_SIZE]; /* A cache: many ports and services have the same targets. */
     unsigned n_lookups;           /* The lookups in the current run of the timer. */
@@ -110,8 +110,8 @@ void target_routes_expect_gateway(struct target_routes *target_routes, int famil
     }
 }
 
-/* For a target that IS_CHECKED, the route of the node's own packets counts, because the probes need
- * it; the probes also find a dead link. False: out of memory. */
+/* Sets *RET_WAY to the enum way to TARGET. False: out of memory. If TARGET IS_CHECKED, the route of
+ * the node's own packets counts, as the probes use it; they also find a dead link. */
 static bool find_way(struct target_routes *target_routes, const struct service *service,
                      const struct ip *target, bool is_checked, uint32_t listen_interface,
                      uint8_t *ret_way)
@@ -169,7 +169,7 @@ static struct ip find_lent_source(struct target_routes *target_routes,
     return source;
 }
 
-/* Updates LENT_SOURCE of SERVICE_ROUTES. True: the source has changed. */
+/* Updates the IPv6 source that the routes name (LENT_SOURCE). True: it has changed. */
 static bool note_lent_source(struct target_routes *target_routes,
                              struct service_routes *service_routes)
 {
@@ -228,7 +228,7 @@ static bool find_ways(struct target_routes *target_routes, struct service_routes
         has_memory &= find_way(target_routes, service, &service->default_target, false, interface,
                                &ways[n - 1]);
     }
-    /* The gateway comes last, so that it stays among the link's expected neighbours. */
+    /* The link expects answers from only so many neighbours. Added last, the gateway is kept. */
     target_routes_expect_gateway(target_routes, service->address.family, interface);
     if (!has_memory) {
         free(ways);
@@ -328,7 +328,7 @@ void target_routes_set(struct target_routes *target_routes, struct service_route
         want_slice(target_routes);
         return;
     }
-    /* Look the ways up at once, or a finding would vanish briefly and the leader might act. */
+    /* A way was unusual. Look up at once, or its finding would briefly vanish for the leader. */
     queue_push(&target_routes->done, &service_routes->link);
     if (!find_ways(target_routes, service_routes, &has_changed)) {
         xalloc_die();

@@ -55,7 +55,7 @@ struct service_routes {
 MUST_CHECK int target_routes_open(uv_loop_t *loop, struct link *link, struct prober *prober,
                                   struct target_routes **ret_target_routes, struct error *error);
 
-/* All services must have been removed. The loop frees the memory. TARGET_ROUTES may be NULL. */
+/* Frees TARGET_ROUTES, which may be NULL, through the loop. All services must have been removed. */
 void target_routes_close(struct target_routes *target_routes);
 
 /* Follows the routes of SERVICE, which is borrowed, in place of an earlier service. PARENT is the
