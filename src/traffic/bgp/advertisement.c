@@ -9,10 +9,10 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* An unconfirmed node is stale after this, which outlasts an election or a restart of lbstated. */
+/* A node is stale if no leader has confirmed it so long. That outlasts an election or a restart. */
 #define STALE_AFTER_US UINT64_C(10000000)
 
-/* The holder reports a change at most an interval plus this time after another node sees it. */
+/* The holder reports a failure at most a check's interval plus REPORT_MS after another node. */
 #define REPORT_MS    1000
 #define GRACE_MAX_MS 11000
 
@@ -26,7 +26,7 @@ enum fitness {
 /* The reason for an offer's rank. choose_state() takes the first that applies. */
 enum offer_state {
     OFFER_STATE_REFUSED,     /* The node can't serve the address, or its network has no BGP. */
-    OFFER_STATE_PENDING,     /* The first offer waits for the lease, the rules or the flows. */
+    OFFER_STATE_PENDING,     /* The first offer waits for the lease, or the rules or flows. */
     OFFER_STATE_ADOPTED,     /* The offer of the last run stays until the node knows better. */
     OFFER_STATE_WITHHELD,    /* Clients would fail here, or the node should get no clients. */
     OFFER_STATE_LAST_RESORT, /* A standby, because another node may serve better. */
@@ -81,7 +81,7 @@ static const struct service_check *find_own_failure(const struct vip *vip,
                : health_find_dissent(vip->health, record, CHECK_OFFLINE);
 }
 
-/* True: the VIP's whole route has NAT, whose connections a change of the rank would reset. */
+/* True: VIP's whole route has a NAT address, whose connections a change of rank would reset. */
 static bool shares_rank_with_nat(const struct vip *vip, const struct catalog_record *record)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
@@ -95,8 +95,8 @@ static struct vip *get_vip_in_grace_period(const struct queue *link)
     return queue_object(link, struct vip, advertisement.in_grace_periods);
 }
 
-/* A port that is down only here gets a grace period, because the holder may not have noticed the
- * same failure yet. RECORD is NULL unless the node serves it. */
+/* Starts or ends the time for which a port that is down only here doesn't lower the rank: the
+ * holder may just not have noticed the failure yet. RECORD is NULL unless the node serves it. */
 static void update_grace_period(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *own = &vip->advertisement;
@@ -167,8 +167,8 @@ static void update_outage(struct vip *vip, const struct catalog_record *record)
     }
 }
 
-/* The leader can't give an address to a node that it doesn't hear, so only hellos show that such a
- * node has backends. This node waits before it gives way, in case the other is only late. */
+/* Withholds, after a wait, the offers without a usable backend here if a node without a leader has
+ * backends, as only its hellos show. The wait lets that node notice the same failure. */
 static void review_outages(struct vips *vips)
 {
     struct advertisements *all = &vips->advertisements;
@@ -210,12 +210,13 @@ bool advertisement_has_backends(const struct vips *vips)
            all->n_unserved == 0 && all->uplinks != NULL && !uplinks_lack_peering(all->uplinks);
 }
 
-/* A node-wide finding about backends is a fault of conntrack, which direct return doesn't need. */
+/* Returns how well this node serves VIP. Direct return ignores the node-wide finding about
+ * backends, which is a fault of conntrack. */
 static enum fitness judge(const struct vip *vip, const struct catalog_record *record)
 {
     const struct vips *vips = vip->vips;
 
-    /* No offer at all: as a standby, a holder that no leader replaces would keep some clients. */
+    /* These get no offer at all: even as a standby, the node would keep some of the clients. */
     if ((vip->reach.is_cut_from_all && is_stale(vips)) || vip->advertisement.outage.gives_way) {
         return FITNESS_DOWN;
     }
@@ -230,7 +231,7 @@ static enum fitness judge(const struct vip *vip, const struct catalog_record *re
     return has_online_target(vip->health) ? FITNESS_PARTIAL : FITNESS_DOWN;
 }
 
-/* True: lo has the address, too. FRR prefers that route to a bridge's; FRR 8 confuses the two. */
+/* True: lo has the address, too, and FRR prefers that route to the offer, or confuses the two. */
 static bool is_hidden(const struct vip *vip, const struct catalog_record *record)
 {
     const struct vips *vips = vip->vips;
@@ -240,7 +241,8 @@ static bool is_hidden(const struct vip *vip, const struct catalog_record *record
            link_is_on_loopback(vips->link, &vip->address);
 }
 
-/* IS_CUT_OFF lasts until the node is confirmed, since the evidence ends when clients leave. */
+/* Sets IS_CUT_OFF if the node is stale and a link to VIP's backends is dead. The flag stays until a
+ * leader confirms the node, because the evidence ends when the clients leave. */
 static void update_cut_off(struct vip *vip)
 {
     const struct advertisements *all = &vip->vips->advertisements;
@@ -253,8 +255,8 @@ static void update_cut_off(struct vip *vip)
     }
 }
 
-/* An unfit holder still offers, because the other nodes may have the same fault. RECORD is NULL
- * unless the node serves it. */
+/* Decides how VIP is offered. An unfit holder still offers, because the other nodes may have the
+ * same fault. RECORD is NULL unless the node serves it. */
 static enum offer_state choose_state(const struct vip *vip, const struct catalog_record *record)
 {
     bool has_lease = vip->vips->member_id != 0;
@@ -276,7 +278,7 @@ static enum offer_state choose_state(const struct vip *vip, const struct catalog
         (!vip->is_assigned && (!wants || fitness == FITNESS_NONE))) {
         return OFFER_STATE_WITHHELD;
     }
-    /* Without health checks, only IS_CUT_OFF tells a stale holder that it has lost its backends. */
+    /* Without checks, only a dead link (IS_CUT_OFF) shows a stale holder its lost backends. */
     if (fitness != FITNESS_FULL || (!wants && record->service->is_direct) ||
         (vip->is_assigned && record->service->n_checks == 0 && vip->advertisement.is_cut_off)) {
         return OFFER_STATE_LAST_RESORT;
@@ -284,8 +286,8 @@ static enum offer_state choose_state(const struct vip *vip, const struct catalog
     return OFFER_STATE_USUAL;
 }
 
-/* Counts the checked addresses that this node can't serve, so that no other node gives way to it.
- * RECORD may be NULL. */
+/* Updates N_UNSERVED, the addresses with checks that this node can't serve. While it has any, no
+ * other node withholds an offer in its favour. RECORD may be NULL. */
 static void count_unserved(struct vip *vip, const struct catalog_record *record,
                            enum offer_state state)
 {
@@ -331,8 +333,8 @@ static bool report_missing_backends(struct vip *vip)
     return true;
 }
 
-/* Connections through other nodes go on, because each node resets them only in its own rules. A
- * node in its grace period resets none: it is about to give way, and they then survive. */
+/* The resets affect no connection through another node. A node in its grace period resets none: its
+ * rank is about to fall, and the connections then survive at another node. */
 bool advertisement_closes_missed(const struct vip *vip, const struct catalog_record *record)
 {
     return vip->advertisement.missing_backends.is_behind &&
@@ -373,8 +375,8 @@ enum drain {
     DRAIN_HERE,
 };
 
-/* A node that makes no offer has no connections, so it relies on the holder's stored result. Only
- * with direct return does a node see the other nodes' connections. */
+/* Returns where VIP's draining backends may still have connections. A node without an offer has
+ * none, and relies on the holder's stored result. Only direct return sees those of other nodes. */
 static enum drain find_drain(const struct vip *vip, const struct catalog_record *record)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
@@ -401,8 +403,8 @@ static enum drain find_drain(const struct vip *vip, const struct catalog_record 
                : DRAIN_NONE;
 }
 
-/* A withdrawal stays done, although a drained backend counts as draining for a moment after each
- * change: an offer would attract another site's clients. RECORD is NULL unless it is served. */
+/* Updates the progress of traffic.withdraw. A finished withdrawal ignores drains, which seem to
+ * resume after each edit: an offer would attract another site's clients. RECORD may be NULL. */
 static void update_withdrawal(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *own = &vip->advertisement;
@@ -443,7 +445,8 @@ static const struct ip *find_covered_target(const struct vips *vips, const struc
                : NULL;
 }
 
-/* Only warns: a narrower route may reach the backend, and a refusal would end the whole route. */
+/* Warns of a backend inside the offered whole route. True: it has warned. The address isn't
+ * refused: a narrower route may reach the backend, and a refusal would end the whole route. */
 static bool report_covered_target(struct vip *vip, const struct catalog_record *record,
                                   const struct route *route)
 {
@@ -470,8 +473,8 @@ static bool report_subnet(struct vip *vip, const struct catalog_record *record)
     return true;
 }
 
-/* After a move, the router sends to the new holder, which resets the connections of NAT. This node
- * forgets their flows, which would otherwise hold up each drain for days. */
+/* Has this node's NAT flows for VIP deleted when another node becomes the holder. That node gets
+ * and resets the connections, and the leftover flows would hold up each drain for days. */
 static void note_holder(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *advertisement = &vip->advertisement;
@@ -486,7 +489,7 @@ static void note_holder(struct vip *vip, const struct catalog_record *record)
     advertisement->knows_holder = record != NULL;
 }
 
-/* Marks the VIP that offers the route of AGGREGATE, which may be NULL, unless it is UPDATED. */
+/* Schedules an update of the VIP that offers AGGREGATE's route, unless it is UPDATED or missing. */
 static void mark_anchor(const struct aggregate *aggregate, const struct vip *updated)
 {
     struct aggregate_member *anchor = aggregate_get_anchor(aggregate);
@@ -496,7 +499,8 @@ static void mark_anchor(const struct aggregate *aggregate, const struct vip *upd
     }
 }
 
-/* Stale records alone keep SERVING_FULL: each change of a route's rank moves NAT connections. */
+/* Returns how VIP counts for the rank of its whole route. Stale records alone don't lower that
+ * rank, because each change of it moves NAT connections. */
 static enum serving judge_serving(const struct vip *vip, const struct catalog_record *record,
                                   enum offer_state state)
 {
@@ -513,7 +517,7 @@ static enum serving judge_serving(const struct vip *vip, const struct catalog_re
     if (rank == OFFER_NONE) {
         return SERVING_NONE;
     }
-    /* With NAT the rank doesn't show a lacking port, because a standby has that rank anyway. */
+    /* lacks_port() is needed besides RANK: with NAT, all but the holder are standbys anyway. */
     return is_willing(vip->vips) && rank == get_usual_rank(vip, record) &&
                    !lacks_port(vip, record) &&
                    vip->vips->advertisements.records != RECORDS_OUTDATED &&
@@ -522,7 +526,8 @@ static enum serving judge_serving(const struct vip *vip, const struct catalog_re
                : SERVING_WEAK;
 }
 
-/* A record that no node can serve doesn't count for the rank of its route. */
+/* Passes VIP's offer to offers.h. In a whole route only the anchor (aggregates.h) is offered, at
+ * the route's rank, for which a record that no node can serve doesn't count. */
 static void update_offer(struct vip *vip, const struct catalog_record *record,
                          const struct route *route, enum offer_state state)
 {
@@ -607,7 +612,7 @@ void advertisement_forget(struct vip *vip)
     missing_backends_forget(vip);
 }
 
-/* Counts the isolated links to backends, since no leader tells a stale node that one is dead. */
+/* Counts the links on which no neighbour answers. A stale node has no leader to learn that from. */
 static size_t count_dead_links(struct vips *vips, const struct link_survey *survey)
 {
     return survey->n_isolated > 0 && (survey->has_confirmed ||
@@ -637,7 +642,6 @@ static bool judge_records(struct vips *vips)
     return all->records != before || all->n_dead_links > n_dead_before;
 }
 
-/* Without records the node has no health checks, and its rules may lack an address of the route. */
 void advertisement_review_adopted(struct vips *vips)
 {
     if (vips->advertisements.n_offered > 0 && judge_records(vips) &&

@@ -31,7 +31,7 @@ enum records_state {
 struct outage {
     uint64_t revision;  /* The revision of the address's record. */
     uint64_t wait_ms;   /* How long after BETTER_US this node gives way. */
-    uint64_t better_us; /* Since when an unconfirmed daemon has had backends, or 0. */
+    uint64_t better_us; /* Since when a daemon without a leader has had backends, or 0. */
     bool gives_way;     /* This node withholds its offer in favour of that daemon. */
     struct queue link;
 };
@@ -48,7 +48,7 @@ struct advertisement {
     bool knows_holder;
     /* The node is stale, and has found its link to one of the address's backends dead. */
     bool is_cut_off;
-    bool is_unserved; /* The VIP is counted in advertisements.n_unserved. */
+    bool is_unserved; /* The VIP has checks and can't be served here; see N_UNSERVED. */
     enum withdrawal withdrawal;
     struct aggregate_member in_aggregate; /* Only with bgp-routes. */
     struct queue in_exceptions;
@@ -64,7 +64,7 @@ struct advertisements {
     uint64_t started_us;     /* When the daemon started. */
     size_t n_offered;
     struct aggregates aggregates;
-    struct queue missing_backends; /* The VIPs whose counts other nodes must learn. */
+    struct queue missing_backends; /* The VIPs whose missed backends other nodes must learn. */
 
     /* Private. */
     size_t n_logged; /* N_OFFERED at the last log message. */
@@ -74,7 +74,7 @@ struct advertisements {
     struct queue grace_periods; /* The VIPs in a grace period, ordered by GRACE_END_US. */
     size_t n_unserved;          /* Checked VIPs that the node refuses, withholds or is unfit for. */
     struct queue outages;
-    uint64_t serving_revision; /* link_survey.serving_revision at the last review of OUTAGES. */
+    uint64_t serving_revision; /* The last survey's serving_revision (link/segments.h). */
 };
 
 /* Sets the rank of VIP from its findings, which must be up to date. RECORD is NULL unless its
@@ -86,16 +86,16 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
 /* Removes VIP from all lists and counts. Call it before VIP is freed. */
 void advertisement_forget(struct vip *vip);
 
-/* Marks the VIPs whose grace period has ended, reviews the whole routes, and decides whether the
- * records are stale. Call it after the marked VIPs were updated, and several times a second. True:
+/* Schedules updates of the VIPs whose grace period has ended, reviews the whole routes, and decides
+ * whether the records are stale. Call it after the VIPs' updates, and several times a second. True:
  * all VIPs behind BGP must be updated again. */
 bool advertisement_review(struct vips *vips);
 
-/* Takes the place of advertisement_review() until the catalog is loaded. A node that has had no
- * records for too long becomes a standby for the whole routes of its last run. */
+/* Replaces advertisement_review() until the catalog is loaded. A node without records for too long,
+ * and so without health checks, becomes a standby for the whole routes of its last run. */
 void advertisement_review_adopted(struct vips *vips);
 
-/* True: the node offers each checked address with a usable backend. Its private frames say so. */
+/* True: the node offers all its checked addresses, each with a usable backend. Hellos say so. */
 bool advertisement_has_backends(const struct vips *vips);
 
 /* Warns of an uplink that is lost while another works. Call it when the uplinks have changed. */
@@ -116,7 +116,7 @@ void advertisement_follow_holder(struct vip *vip, const struct catalog_record *r
  * texts are valid until the loop goes on. */
 const char *advertisement_get_obstacle(const struct vip *vip, const char **ret_remedy);
 
-/* Writes the JSON member "sessions", unless the node has a BGP session over FAMILY. */
+/* Writes the JSON member "sessions", which says how FAMILY lacks a BGP session, if it lacks one. */
 void advertisement_write_sessions(struct json_writer *w, const struct uplinks *uplinks, int family);
 
 /* Writes the members of a lease that describe the offers. Writes nothing if no network has BGP. */

@@ -26,7 +26,7 @@ struct aggregate {
     enum offer_rank rank;
     size_t n_nat;     /* The members that use NAT. */
     size_t n_needing; /* The members that have a backend or a connection on this node. */
-    bool is_unneeded; /* For 5 s, no other node has needed the route for a member. */
+    bool is_unneeded; /* For 5 s, no other node has had a backend or connection in the route. */
 
     /* Private. */
     struct hash_entry entry;

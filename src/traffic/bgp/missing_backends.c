@@ -4,20 +4,20 @@
 
 #include <sys/param.h>
 
-/* The limits of one answer. A node that would exceed one sends no counts. */
+/* The most addresses and routes in an answer to another node. With more, no counts are sent. */
 #define ADDRESSES_MAX   1024
 #define WEAK_ROUTES_MAX 16
 
-/* Sent instead of a count, for an address or a whole route that this node serves badly. */
+/* Sent in place of a count of missed targets, for an address or route with a lowered rank. */
 #define WEAK (-1)
 
-/* Another node notices a death up to an interval later, and its result takes this long. */
+/* Another node sees a backend die up to an interval later; its count then takes this long. */
 #define DELAY_MS 1000
 
-/* After this time without a better node, the wait for CONFIRM_MS starts again. */
+/* If no node has missed fewer targets for this time, the wait for CONFIRM_MS starts again. */
 #define GAP_US UINT64_C(1500000)
 
-/* After this time without a better node, IS_BEHIND ends. It outlasts that node's lost probe. */
+/* IS_BEHIND ends if no node has missed fewer targets for this time. That outlasts a lost probe. */
 #define HOLD_US UINT64_C(6000000)
 
 static void count_target(struct vip *vip, const struct target *target)
@@ -82,7 +82,7 @@ void missing_backends_forget(struct vip *vip)
     queue_remove(&vip->advertisement.missing_backends.link);
 }
 
-/* One weak address makes the node a standby for its whole route. */
+/* Returns VIP's whole route if VIP's lowered rank makes the node a standby for it, or else NULL. */
 static const struct aggregate *get_weak_route(const struct vip *vip)
 {
     return vip->advertisement.missing_backends.is_weak ? vip->advertisement.in_aggregate.aggregate
@@ -100,7 +100,7 @@ struct census {
     const struct aggregate *routes[WEAK_ROUTES_MAX];
 };
 
-/* False: an answer has no room for VIP. */
+/* Counts VIP towards the limits of an answer to another node. False: a limit is exceeded. */
 static bool add_to_census(struct census *census, const struct vip *vip)
 {
     const struct aggregate *route = get_weak_route(vip);
@@ -156,9 +156,9 @@ void missing_backends_write(const struct vips *vips, struct json_writer *w)
     json_write_object_end(w);
 }
 
-/* The other node's count includes uncertain targets, and this node's only failing ones. So nodes
- * that notice a change at different times seldom differ. A node that is behind counts its offline
- * targets, and so stays behind until they are online. */
+/* True: by its counts TOLD, another node misses fewer of VIP's targets. Its count includes
+ * uncertain targets, and this node's only failing ones, so the nodes' timing seldom matters. A node
+ * that is behind counts its offline targets, and so stays behind until they are online. */
 static bool is_better(const json_t *told, const struct vip *vip)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
@@ -180,8 +180,8 @@ static bool is_better(const json_t *told, const struct vip *vip)
     return n >= 0 && n < (own->is_behind ? own->n_offline : own->n_failing);
 }
 
-/* In a route with NAT, a preferred node that is behind resets connections. So the wait begins only
- * when the node is preferred again, and its other targets have that time to recover, too. */
+/* True: VIP's whole route has NAT, and this node isn't preferred. It then isn't behind, or it would
+ * reset connections once it is preferred again, before its targets had time to recover. */
 static bool awaits_return(const struct vip *vip)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;

@@ -30,15 +30,15 @@ struct missing_backends {
     struct queue link;
 };
 
-/* Counts the targets of VIP, whose health must be up to date. IS_WEAK: the address is behind BGP,
- * and the node lacks the best rank of its role for another reason than IS_BEHIND. */
+/* Counts the targets of VIP that this node misses. VIP's health must be up to date. IS_WEAK: the
+ * address is behind BGP, and its rank is lowered for another reason than IS_BEHIND. */
 void missing_backends_update(struct vip *vip, bool is_weak);
 
-/* Removes VIP from the list. Call it before VIP is freed. */
+/* Removes VIP from advertisements.missing_backends. Call it before VIP is freed. */
 void missing_backends_forget(struct vip *vip);
 
-/* Writes the counts as "shortfalls" into a JSON answer for another node. Writes nothing if this
- * node can't be the better one. */
+/* Writes the counts of missed targets as "shortfalls" into a JSON answer for another node. Writes
+ * nothing if this node has no offer or BGP session, and so can't be the better one. */
 void missing_backends_write(const struct vips *vips, struct json_writer *w);
 
 /* Compares with TOLD, another node's "shortfalls", and marks each VIP whose IS_BEHIND changes.

@@ -11,12 +11,12 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* A turn has at most this many changes, and as many renewals. A larger burst could overflow the
- * routing daemon's netlink socket. */
+/* Every TURN_MS, at most TURN_MAX addresses are changed on the bridges, and as many renewed. A
+ * larger burst could overflow the routing daemon's netlink socket. */
 #define TURN_MAX 32
 #define TURN_MS  10
 
-/* Offers are renewed each second. The longer lifetime covers a stall or a crash of the daemon. */
+/* The lifetime of an address on a bridge. It is renewed each second; the rest covers a stall. */
 #define LIFETIME_S 3
 #define STOPPING_S (FAILOVER_STOPPING_MS / 1000)
 
@@ -26,7 +26,7 @@ struct offer {
     struct hash_entry entry;
     struct exported_address wanted;
     struct exported_address shown;
-    bool has_waited; /* get_next_change() has put the change behind the others once. */
+    bool has_waited; /* The end of this route's offer was put behind the other changes once. */
     uint64_t renewed_us;
     struct queue in_changes;
     struct queue in_renewals;
@@ -40,9 +40,9 @@ struct offers {
     size_t n_offers;
     struct queue changes;
     struct queue renewals; /* The oldest first. */
-    struct queue new;      /* IPv6 addresses that the kernel is about to make local. */
+    struct queue new;      /* New IPv6 offers, whose local routes must still be deleted. */
 
-    uint64_t turn_us;   /* The earliest time of the next turn. */
+    uint64_t turn_us;   /* The earliest time for the next changes and renewals. */
     uint64_t repair_us; /* The earliest time to check the bridges again. */
     bool has_bridges;
 
@@ -92,8 +92,8 @@ static bool is_route(const struct exported_address *shown)
            shown->subnet.prefix < (shown->subnet.address.family == 4 ? 32 : 128);
 }
 
-/* Removes the address that has stood for OFFER's route so far. If that address were removed later,
- * the kernel or the routing daemon would drop the route with it. */
+/* Removes from its bridge the address by which OFFER's whole route was offered so far. If that
+ * address were removed later, the kernel or the routing daemon would drop the route with it. */
 static void take_former_anchor(struct offers *offers, const struct offer *offer)
 {
     HASH_TABLE_FOR_EACH(struct offer, other, &offers->table, entry) {
@@ -106,8 +106,8 @@ static void take_former_anchor(struct offers *offers, const struct offer *offer)
     }
 }
 
-/* Applies OFFER. The old address is removed first, because FRR 8 confuses the routes of an address
- * that is on both bridges. After a failure, the next renewal adds the address. */
+/* Puts OFFER's address on the bridge of its rank, or renews or removes it. It leaves the old bridge
+ * first, as FRR 8 confuses an address on both. After a failure the next renewal adds it. */
 static void show(struct offers *offers, struct offer *offer)
 {
     int family = offer->wanted.subnet.address.family;
@@ -153,7 +153,7 @@ static void repair(struct offers *offers, uint64_t now_us)
     }
 }
 
-/* Pops a change; there must be one. A route's offer ends only after its replacements have begun. */
+/* Dequeues the next change; there must be one. The end of a whole route's offer comes last. */
 static struct offer *get_next_change(struct offers *offers)
 {
     for (;;) {
@@ -203,7 +203,7 @@ static void take_turn(struct offers *offers, uint64_t now_us)
     for (unsigned n = 0; n < TURN_MAX && !queue_empty(&offers->changes); n++) {
         show(offers, get_next_change(offers));
     }
-    /* Offers that are due soon are renewed now, so that a few offers need few turns. */
+    /* Offers that are due within 0.1 s are renewed now, too, so that the timer runs less often. */
     for (unsigned n = 0; n < TURN_MAX && get_renewal_us(offers) <= now_us + SECOND_US / 10; n++) {
         show(offers, get_oldest(offers));
     }
@@ -254,7 +254,7 @@ void offers_set(struct offers *offers, const struct exported_address *wanted)
     }
     offer = offer != NULL ? offer : add(offers, &wanted->subnet);
     offer->wanted = *wanted;
-    /* A route comes first, because it replaces the offers of its addresses. */
+    /* A whole route is queued first, because it replaces the offers of its single addresses. */
     queue_remove(&offer->in_changes);
     queue_push(is_route(wanted) ? offers->changes.next : &offers->changes, &offer->in_changes);
 } /* NOLINT(clang-analyzer-unix.Malloc): the table owns OFFER. */
@@ -278,7 +278,7 @@ const char *offers_get_failure(const struct offers *offers, int family)
     return offers->n_offers > 0 && failure->code != ERROR_NONE ? failure->message : NULL;
 }
 
-/* An address that the list repeats, or that is on both bridges, is adopted once. */
+/* Takes over the addresses that an earlier run has left on the bridges, each only once. */
 static void adopt(struct offers *offers,
                   bool (*adopts)(void *data, const struct exported_address *shown), void *data)
 {

@@ -16,7 +16,7 @@
 /* The bytes that open a session in each direction: the shortest OPEN and a KEEPALIVE (RFC 4271). */
 #define GREETING_SIZE (29 + 19)
 
-/* <netinet/tcp.h> has these states, but its struct tcp_info lacks the counters of bytes. */
+/* TCP states. <netinet/tcp.h> has them, but isn't used: its struct tcp_info lacks byte counters. */
 #define STATE_ESTABLISHED 1
 #define STATE_SYN_SENT    2
 
@@ -73,7 +73,8 @@ static void add(struct peerings *peerings, const struct nlmsghdr *message)
     }
 }
 
-/* mnl_cb_run() would ignore the error that ends the dump of a kernel without tcp_diag. */
+/* Adds FAMILY's TCP sockets with port 179 at the local or remote end to PEERINGS. False: an error,
+ * such as a kernel without tcp_diag, which mnl_cb_run() would ignore. */
 static bool dump(struct mnl_socket *socket, uint8_t family, bool is_local_port,
                  struct peerings *peerings)
 {

@@ -14,20 +14,20 @@
 
 #define INTERVAL_MS 1000
 
-/* A session may be missing so long, so that a restart of the routing daemon moves no address. */
+/* A BGP session counts as lost only after this, so a routing daemon's restart moves no address. */
 #define RESTART_US (FAILOVER_STOPPING_MS * UINT64_C(1000))
 
 /* A peer is remembered for longer than a routing daemon waits to reconnect: BIRD up to 5 min. */
 #define PEER_MEMORY_US (600 * UINT64_C(1000000))
 
 /* A router may keep the routes of a lost session so long, as FRR does in a graceful restart.
- * Meanwhile a delivered packet proves a session only for SHORT_PROOF_US. */
+ * Meanwhile a packet from the router counts as proof of a session only for SHORT_PROOF_US. */
 #define STALE_ROUTES_US (360 * UINT64_C(1000000))
 #define SHORT_PROOF_US  (20 * UINT64_C(1000000))
 
 static_assert(PEERINGS_MAX <= UPLINK_ROUTERS_MAX, "Each session may have a router");
 
-/* The struct has no padding, so that lists of routers can be compared as bytes. */
+/* The next hop to a BGP peer. It has no padding, so that routers can be compared as bytes. */
 struct router {
     uint32_t interface;
     struct ip next_hop;
@@ -35,11 +35,11 @@ struct router {
 };
 
 struct peer {
-    struct ip address; /* The family 0: the entry is free. */
+    struct ip address; /* Its family is 0 if the entry is free. */
     uint64_t seen_us;
 };
 
-/* An interface that has had a peer on its link. */
+/* An interface that has had a BGP peer directly on its link. */
 struct peered {
     char name[IF_NAMESIZE];
     uint64_t seen_us;
@@ -51,7 +51,7 @@ struct family {
     uint64_t lacks_after_us; /* LACKS_PEERING is set then, unless a session is seen before. */
     bool lacks_peering;
     bool has_had_peering;
-    uint64_t proven_until_us; /* Until then a delivered packet counts as proof of a session. */
+    uint64_t proven_until_us; /* Until then a packet from a router proves a session. */
 };
 
 struct uplinks {
@@ -74,7 +74,7 @@ static bool carries(const struct ip *peer, int family)
     return peer->family == family || ip_is_link_local6(peer);
 }
 
-/* NULL: the interface of ROUTER is gone, or is no Ethernet. */
+/* Returns the interface of ROUTER, or NULL if it is gone or isn't Ethernet. */
 static const struct interface *find_interface(const struct uplinks *uplinks,
                                               const struct router *router)
 {
@@ -92,7 +92,7 @@ static struct router find_router(struct uplinks *uplinks, const struct peering *
         return router;
     }
     hop = route_lookup_find(uplinks->route_lookup, &peering->peer);
-    /* A socket that is bound to an Ethernet interface may reach its peer without that route. */
+    /* Follow the route, unless the socket is bound to a different Ethernet interface. */
     if (hop.interface.index == peering->interface || find_interface(uplinks, &router) == NULL) {
         router.interface = hop.interface.index;
         router.next_hop = hop.gateway.family != 0 ? hop.gateway : peering->peer;
@@ -220,7 +220,7 @@ static bool find_gateway(struct uplinks *uplinks, int family)
     return compare_routers(gateway, &before) != 0;
 }
 
-/* PEERINGS is NULL if the kernel hasn't listed the sessions. */
+/* Notes whether a BGP session carries FAMILY. PEERINGS is NULL if the sessions are unknown. */
 static bool judge_family(struct uplinks *uplinks, const struct peerings *peerings, int family)
 {
     struct family *state = &uplinks->families[family == 6];
@@ -308,7 +308,7 @@ void uplinks_close(struct uplinks *uplinks)
     }
 }
 
-/* False: the peer may be a route reflector on or behind a management link; see uplinks.h. */
+/* True: clients may come from ROUTER. Else its peer may be only a route reflector (uplinks.h). */
 static bool brings_clients(const struct uplinks *uplinks, const struct router *router, int family,
                            const char *parent)
 {

@@ -34,7 +34,7 @@ MUST_CHECK int uplinks_open(uv_loop_t *loop, const struct interfaces *interfaces
                             void (*on_changed)(void *data), void *data,
                             struct uplinks **ret_uplinks, struct error *error);
 
-/* UPLINKS may be NULL. The loop must run afterwards. */
+/* Frees UPLINKS, which may be NULL. The loop must run afterwards. */
 void uplinks_close(struct uplinks *uplinks);
 
 /* Writes the routers of FAMILY whose interfaces have a carrier, in a stable order, and returns
@@ -65,7 +65,8 @@ const char *uplinks_find_lost(const struct uplinks *uplinks);
  * the other family may do so, too. The start and end of SESSIONS_PROVEN cause no ON_CHANGED. */
 enum offer_sessions uplinks_get_sessions(const struct uplinks *uplinks, int family);
 
-/* True: only a router's packet can prove that a session carries FAMILY, and none has for good. */
+/* True: only the other family has a BGP session, and no packet from a router has yet proved for
+ * good that this session carries FAMILY, too. */
 bool uplinks_await_delivery(const struct uplinks *uplinks, int family);
 
 /* Call it when a router has just delivered a packet for a listen address of FAMILY. */
