@@ -12,14 +12,14 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The kernel answers for an address so many whole seconds after the daemon's last turn. This
- * outlasts any silence that causes no move, and ends before the next holder's last announcement. */
+/* The kernel answers for an address so many seconds after the daemon last vouched (mute.h). This
+ * outlasts any stall that causes no move, and ends before the next holder's last announcement. */
 #define ANSWER_S MUTE_VOUCH_MIN_S
 #define TURN_US  UINT64_C(500000)
 
-/* ntpd looks for new addresses only after 2 s without a netlink message about any address, and each
- * renewal causes one. So an address that mute.h guards gets a longer lifetime, and all addresses
- * are renewed together. The kernel may remove an address a second late. */
+/* The lifetime of an address that mute.h guards, and the interval at which all are renewed
+ * together. ntpd looks for new addresses only after 2 s without a netlink message about any
+ * address, and each renewal causes one. The kernel may remove an address a second late. */
 #define LIFETIME_S 7
 #define RENEWAL_US UINT64_C(4000000)
 
@@ -46,7 +46,7 @@ static unsigned get_lifetime_s(const struct floating *floating)
     return LIFETIME_S + floating->extra_failover_ms / 1000;
 }
 
-/* Makes the rules forget ADDRESS, so that they don't mute it if an administrator adds it again. */
+/* Makes mute.nft forget ADDRESS, so that it isn't muted if an administrator adds it again. */
 static void stop_vouching(const struct vips *vips, const struct ip *address)
 {
     forwarding_vouch(vips->forwarding, address, 0);
@@ -158,7 +158,7 @@ static const struct interface *find_interface(const struct vip *vip, const struc
     return route == NULL ? NULL : link_find_place(vip->vips->link, &vip->address, route->parent);
 }
 
-/* The interface needs an IPv4 address of its own: losing the last one deletes all IPv4 routes. */
+/* Refuses an IPv4 address if INTERFACE has no other: losing the last one deletes its routes. */
 static void judge_interface(struct floating *floating, const struct interface *interface)
 {
     floating->is_refused =
@@ -186,7 +186,7 @@ void floats_follow(struct vip *vip, const struct catalog_record *record, const s
     const struct interface *interface = find_interface(vip, route);
 
     floating->extra_failover_ms = MAX(record->failover_ms, FAILOVER_SILENT_MS) - FAILOVER_SILENT_MS;
-    /* Without backends, the gateway may be the only neighbour by which to test the link. */
+    /* A floating address has no backends, so only the gateway may show that the link works. */
     if (interface != NULL) {
         target_routes_expect_gateway(vip->vips->target_routes, vip->address.family,
                                      (uint32_t)interface->index);
@@ -229,8 +229,8 @@ bool floats_has_other_role(const struct vip *vip)
     return own_service_has_other_role(&vip->floating->service);
 }
 
-/* A node without a first result refuses only if another holder exists. Otherwise it would move a
- * new address, and the addresses that are tied to it. */
+/* Before its check's first result, a node refuses the address only if another node holds it.
+ * Otherwise its refusal would move a new address, and the addresses that are tied to it. */
 const char *floats_get_refusal(const struct vip *vip, bool has_other_holder)
 {
     const struct floating *floating = vip->floating;
@@ -251,7 +251,7 @@ static void report(struct vip *vip)
 {
     const struct floating *floating = vip->floating;
 
-    /* On a standby, another role is no fault. The node's refusal keeps the address away. */
+    /* Another role, such as replica, is a fault only on the holder; other nodes just refuse. */
     if (floats_has_other_role(vip) && !floats_is_ready(vip) && !vip->is_assigned) {
         findings_clear(vip->findings, OWNER_FLOATS);
     } else {
@@ -272,7 +272,7 @@ void floats_release(struct vip *vip)
 {
     if (vip->floating != NULL) {
         set_interface(vip->floating, 0);
-        vips_mark(vip); /* The VIP may have a refusal now. */
+        vips_mark(vip); /* floats_get_refusal() may have changed. */
     }
 }
 
@@ -286,7 +286,7 @@ void floats_update(struct vip *vip, const struct route *route)
     report(vip);
 }
 
-/* ERROR_CONFLICT is ignored: review() finds an address that the interface has already. */
+/* Adds the address to its interface. If it is there already (ERROR_CONFLICT), review() finds it. */
 static void add(struct floating *floating)
 {
     const struct placed_address address = {floating->vip->address, floating->interface};
@@ -322,13 +322,13 @@ void floats_on_announcing(struct vip *vip)
 enum upkeep {
     UPKEEP_NONE,
     UPKEEP_TURN,
-    UPKEEP_RENEWAL, /* A turn that also renews the long lifetimes. */
+    UPKEEP_RENEWAL, /* As UPKEEP_TURN, which vouches, but also renews the long lifetimes. */
     UPKEEP_PARTING
 };
 
-/* Vouches for the address (mute.h), and renews it. An unverified address isn't vouched for: after a
- * freeze of the daemon, the kernel must stay silent until the contest is over. An address that the
- * rules don't guard gets a short lifetime, which ends the kernel's answers instead. */
+/* Vouches for the address (mute.h), and renews its lifetime. While another node may have the
+ * address, as after a freeze of the daemon, this node doesn't vouch, so the kernel stays silent.
+ * Without vouching the address gets a short lifetime, which ends the kernel's answers instead. */
 static int keep(struct floating *floating, enum upkeep upkeep, struct error *error)
 {
     const struct vips *vips = floating->vip->vips;
@@ -388,7 +388,7 @@ static int review(struct vips *vips, enum upkeep upkeep, struct error *error)
     return rv;
 }
 
-/* The kernel would answer at once, so an unverified address stays off the interface. */
+/* Adds the missing addresses, except those that another node may have: the kernel would answer. */
 static void add_missing(struct vips *vips)
 {
     QUEUE_FOR_EACH(struct floating, i, &vips->floats.all, link) {
@@ -449,7 +449,7 @@ void floats_settle(struct vips *vips)
     }
 }
 
-/* The addresses get a short lifetime, because the rules no longer guard them. */
+/* The addresses that stay get a short lifetime, because mute.nft no longer guards them. */
 void floats_part(struct vips *vips)
 {
     struct floats *floats = &vips->floats;

@@ -24,10 +24,10 @@ struct floating {
     /* Private. */
     struct vip *vip;
     struct queue link;
-    bool is_vouched;            /* mute.h guards the address, so it has the long lifetime. */
+    bool is_vouched;            /* The daemon vouches for it (mute.h), so its lifetime is long. */
     unsigned extra_failover_ms; /* How far traffic.failover_ms exceeds the default. */
     bool passes;
-    uint64_t grace_end_us; /* Until then a failed service doesn't block the address. 0: unset. */
+    uint64_t grace_end_us; /* Until then the node takes the address despite a failed check, or 0. */
     uint64_t retry_us;     /* When to add the address again after an error. 0: no error. */
     char refusal[FINDING_TEXT_MAX];
     struct finding_text fault; /* The service's fault. CODE_NONE: it has none. */
@@ -36,7 +36,7 @@ struct floating {
 /* All floating addresses of the node. Embedded in struct vips. All members are private. */
 struct floats {
     struct queue all;
-    uint64_t turn_us;    /* When the next turn is due; there are two a second. */
+    uint64_t turn_us;    /* When the addresses are next vouched for (mute.h), twice a second. */
     uint64_t renewal_us; /* When the long lifetimes are renewed next. */
     bool has_changed;    /* An address must be added or removed. */
     uint64_t next_warning_us;
@@ -62,7 +62,7 @@ void floats_forget(struct vip *vip);
  * keeps it, whatever its service does. A node still takes it for 2 s after its service fails. */
 const char *floats_get_refusal(const struct vip *vip, bool has_other_holder);
 
-/* False: the node must not answer for VIP, even without a refusal. */
+/* False: the node must not answer for VIP, because its own service hasn't passed the check. */
 bool floats_is_ready(const struct vip *vip);
 
 /* True: the node has an interface for VIP, and its service passes now. */
@@ -82,13 +82,13 @@ void floats_update(struct vip *vip, const struct route *route);
  * do nothing for a VIP that isn't a floating address. */
 void floats_release(struct vip *vip);
 
-/* Call it when the claim to VIP is verified. The next floats_settle() adds the address. */
+/* Call it once no other node claims VIP on the link. floats_settle() then adds the address. */
 void floats_on_gained(struct vip *vip);
 
 /* Adds the address to the interface at once, because the node is about to announce it. */
 void floats_on_announcing(struct vip *vip);
 
-/* Adds, removes and renews addresses. Call it at least ten times a second. May mark VIPs. */
+/* Adds, removes and renews addresses. Call it ten times a second or more. May call vips_mark(). */
 void floats_settle(struct vips *vips);
 
 /* Call it when the daemon ends. The addresses stay for a restart, unless the node is leaving. */

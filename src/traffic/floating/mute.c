@@ -11,7 +11,7 @@
 #define LOOPBACK_INDEX 1
 #define DISCARD_PORT   9
 
-/* The ARP message has no operation, so a kernel without the rules ignores it. */
+/* Sends the vouching packet for ADDRESS: ARP without an operation, which the kernel ignores. */
 static bool send_ipv4(int fd, const struct ip *address)
 {
     const struct sockaddr_ll to = {.sll_family = AF_PACKET,
@@ -27,7 +27,7 @@ static bool send_ipv4(int fd, const struct ip *address)
     return sendto(fd, &message, sizeof message, 0, (const struct sockaddr *)&to, sizeof to) >= 0;
 }
 
-/* The rules drop the datagram, so EPERM means success. */
+/* Sends the vouching packet for ADDRESS: a datagram that mute.nft drops, so EPERM means success. */
 static bool send_ipv6(int fd, const struct ip *address)
 {
     struct sockaddr_in6 to = {.sin6_family = AF_INET6, .sin6_port = htons(DISCARD_PORT)};

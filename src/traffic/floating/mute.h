@@ -13,14 +13,14 @@
 
 #include "rules/ip.h"
 
-/* A vouching packet has this priority plus its seconds. Setting that needs capabilities. */
+/* The packet priority of a vouching packet is this plus its seconds. It needs capabilities. */
 #define MUTE_VOUCH_PRIORITY 0xfffa0000U
 
-/* The range of VOUCH_S, in seconds. */
+/* The range of the argument VOUCH_S of mute_vouch(), in seconds. */
 #define MUTE_VOUCH_MIN_S 2
 #define MUTE_VOUCH_MAX_S 12
 
-/* The kernel is muted for so many seconds after VOUCH_S. The address must have expired by then. */
+/* The rules mute the kernel so many seconds after vouching ends. The address expires sooner. */
 #define MUTE_S 7
 
 /* The sockets for vouching. For one thread, and zeroed at first. All members are private. */

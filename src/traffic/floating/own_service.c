@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-/* Some services open a socket for each address, which takes a moment after an address appears. */
+/* How long the service may lack a socket at a new floating address: some open one per address. */
 #define DEAF_AFTER_US UINT64_C(2000000)
 
 static bool is_probed(const struct own_service *service)
@@ -16,7 +16,7 @@ static bool is_probed(const struct own_service *service)
     return service->check.address.family != 0;
 }
 
-/* After an error, *RET_AT_OWN and *RET_AT_FLOATING are undefined. */
+/* Finds whether a socket listens at the node's and at the floating address. Undefined on errors. */
 static int find_sockets(const struct own_service *service, bool *ret_at_own, bool *ret_at_floating,
                         struct error *error)
 {
@@ -34,7 +34,7 @@ static bool has_new_rules(const struct own_service *service)
     return service->firewall_epoch != service->readings->firewall_epoch;
 }
 
-/* True: the socket may be Docker's proxy. Only rules that were read after it appeared can tell. */
+/* True: the listening socket may be Docker's proxy, as the firewall rules read so far are older. */
 static bool may_be_proxy(const struct own_service *service)
 {
     return service->readings->firewall.has_docker &&
@@ -159,7 +159,7 @@ void own_service_follow(struct own_service *service, struct prober *prober,
         ip_compare(&check.address, &service->check.address) == 0) {
         return;
     }
-    /* The earlier probes couldn't reach the service, so their result doesn't count. */
+    /* The earlier probes couldn't reach the container, so their result is forgotten. */
     if (is_container && service->has_socket) {
         service->status = CHECK_UNKNOWN;
         service->listens_us = 0;

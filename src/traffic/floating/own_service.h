@@ -23,7 +23,7 @@ struct own_service {
 
     /* Read-only. */
     struct probe_target own;        /* The checked port at the node's own address. */
-    struct service_check check;     /* Its address has the family 0 while nothing is probed. */
+    struct service_check check;     /* What is probed. Its address' family is 0 if nothing is. */
     enum check_status status;       /* What the probes of CHECK say. */
     char reason[PROBE_REASON_SIZE]; /* Why the status is CHECK_OFFLINE. */
     enum probe_cause cause;         /* The code for REASON. */
@@ -40,11 +40,11 @@ struct own_service {
     int64_t version;
     const struct host_readings *readings;
     uint64_t firewall_epoch; /* The version of the firewall's rules by which CHECK was chosen. */
-    bool trusts_socket;      /* A listening socket is as good as a probe: probes only connect. */
+    bool trusts_socket;      /* The check only connects, so a listening socket can replace it. */
     /* When a socket at FLOATING was first seen. 0: not checked yet. UINT64_MAX: none is open. */
     uint64_t opened_us;
     uint64_t time_to_fail_us; /* How long failing probes would take to set the service offline. */
-    uint64_t listens_us;      /* HAS_SOCKET holds until then. */
+    uint64_t listens_us;      /* HAS_SOCKET stays true until then. */
     uint64_t deaf_since_us;   /* Since when only the node's address has had a socket, or 0. */
 };
 
