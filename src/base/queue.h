@@ -77,6 +77,16 @@ static inline struct queue *queue_pop(struct queue *queue)
     return link;
 }
 
+/* Removes the first object of QUEUE and runs a block for it, until QUEUE is empty. The block may
+ * change QUEUE. The arguments are those of QUEUE_FOR_EACH(). */
+#define QUEUE_FOR_EACH_POP(type, each, queue, member)                                              \
+    for (type * each; ((each) = queue_pop_object(queue, offsetof(type, member))) != NULL;)
+
+static inline void *queue_pop_object(struct queue *queue, size_t offset)
+{
+    return queue_empty(queue) ? NULL : (char *)queue_pop(queue) - offset;
+}
+
 /* Moves all links of FROM to the end of TO. */
 static inline void queue_move(struct queue *to, struct queue *from)
 {

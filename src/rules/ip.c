@@ -1,6 +1,7 @@
 #include "rules/ip.h"
 
 #include <arpa/inet.h>
+#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -94,18 +95,24 @@ static void format_v4(const uint8_t bytes[4], char *out)
     }
 }
 
-void ip_format(const struct ip *ip, char out[IP_TEXT_SIZE])
+const char *ip_format(const struct ip *ip, char out[IP_TEXT_SIZE])
 {
     if (ip->family == 4) {
         format_v4(ip->bytes, out);
     } else {
         format_v6(ip->bytes, out);
     }
+    return out;
+}
+
+const char *ip_protocol_name(unsigned protocol)
+{
+    return protocol == IPPROTO_TCP ? "tcp" : "udp";
 }
 
 void ip_format_host(const struct ip *ip, char out[IP_TEXT_SIZE])
 {
-    struct ip_subnet subnet = {.address = *ip, .prefix = bits_of(ip)};
+    struct ip_subnet subnet = ip_host_subnet(ip);
 
     ip_subnet_format(&subnet, out);
 }
@@ -116,6 +123,11 @@ int ip_compare(const struct ip *a, const struct ip *b)
         return a->family < b->family ? -1 : 1;
     }
     return memcmp(a->bytes, b->bytes, sizeof a->bytes);
+}
+
+int ip_compare_leading(const void *a, const void *b)
+{
+    return ip_compare(a, b);
 }
 
 bool ip_next(const struct ip *ip, struct ip *ret_ip)
@@ -203,13 +215,14 @@ bool ip_subnet_overlaps(const struct ip_subnet *a, const struct ip_subnet *b)
     return ip_subnet_contains_subnet(a, b) || ip_subnet_contains_subnet(b, a);
 }
 
-void ip_subnet_format(const struct ip_subnet *subnet, char out[IP_TEXT_SIZE])
+const char *ip_subnet_format(const struct ip_subnet *subnet, char out[IP_TEXT_SIZE])
 {
     size_t used;
 
     ip_format(&subnet->address, out);
     used = strlen(out);
     snprintf(out + used, IP_TEXT_SIZE - used, "/%u", subnet->prefix);
+    return out;
 }
 
 /* Clears the host bits, or sets them all. */

@@ -28,13 +28,37 @@ struct ip_range {
 };
 
 bool ip_parse(const char *text, struct ip *ret_ip);
-void ip_format(const struct ip *ip, char out[IP_TEXT_SIZE]);
+
+/* Returns OUT. */
+const char *ip_format(const struct ip *ip, char out[IP_TEXT_SIZE]);
+
+/* These return a text that is valid until the end of the enclosing block. */
+#define IP_TEXT(ip)            ip_format((ip), (char[IP_TEXT_SIZE]){0})
+#define IP_SUBNET_TEXT(subnet) ip_subnet_format((subnet), (char[IP_TEXT_SIZE]){0})
+
+/* Returns the bytes that the family of IP uses: 4 or 16. */
+static inline size_t ip_size(const struct ip *ip)
+{
+    return ip->family == 4 ? 4 : 16;
+}
+
+/* Returns the subnet that has only IP. */
+static inline struct ip_subnet ip_host_subnet(const struct ip *ip)
+{
+    return (struct ip_subnet){*ip, ip->family == 4 ? 32 : 128};
+}
+
+/* Returns "tcp" for IPPROTO_TCP, and otherwise "udp". */
+const char *ip_protocol_name(unsigned protocol);
 
 /* Writes IP as a subnet: "198.51.100.10/32", or ".../128". */
 void ip_format_host(const struct ip *ip, char out[IP_TEXT_SIZE]);
 
 /* Orders IPv4 before IPv6, then by number, as lists are ordered. */
 int ip_compare(const struct ip *a, const struct ip *b);
+
+/* The same for qsort() and bsearch(): A and B are, or begin with, a struct ip. */
+int ip_compare_leading(const void *a, const void *b);
 
 /* Returns the next address; false after the last one of the family. */
 bool ip_next(const struct ip *ip, struct ip *ret_ip);
@@ -44,7 +68,8 @@ bool ip_subnet_contains(const struct ip_subnet *subnet, const struct ip *ip);
 /* Whether OUTER contains all of INNER. */
 bool ip_subnet_contains_subnet(const struct ip_subnet *outer, const struct ip_subnet *inner);
 bool ip_subnet_overlaps(const struct ip_subnet *a, const struct ip_subnet *b);
-void ip_subnet_format(const struct ip_subnet *subnet, char out[IP_TEXT_SIZE]);
+/* Returns OUT. */
+const char *ip_subnet_format(const struct ip_subnet *subnet, char out[IP_TEXT_SIZE]);
 
 /* Return the first address (the network's), and the last one (for IPv4 the broadcast address). */
 struct ip ip_subnet_first(const struct ip_subnet *subnet);

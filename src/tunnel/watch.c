@@ -1,5 +1,7 @@
 #include "tunnel/internal.h"
 
+#include "base/handle.h"
+
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -45,16 +47,11 @@ void watch_set(struct watch *watch, int events)
     }
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 void watch_free(struct watch *watch)
 {
     if (watch == NULL) {
         return;
     }
-    uv_close((uv_handle_t *)&watch->poll, on_closed);
+    uv_close((uv_handle_t *)&watch->poll, handle_free_data);
     close(watch->fd);
 }

@@ -301,7 +301,15 @@ static void queue_loops_visit_each_object_in_order(void **state)
     QUEUE_FOR_EACH(const struct item, item, &queue, queue) {
         fail();
     }
-    assert_int_equal(digits, 123123);
+    queue_push(&queue, &items[2].queue);
+    QUEUE_FOR_EACH_POP(const struct item, item, &queue, queue) {
+        digits = 10 * digits + item->value;
+        if (item == &items[2]) {
+            queue_push(&queue, &items[0].queue);
+        }
+    }
+    assert_true(queue_empty(&queue));
+    assert_int_equal(digits, 12312331);
 }
 
 static void hash_table_loops_visit_each_object_once(void **state)

@@ -4,6 +4,7 @@
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "base/clock.h"
+#include "base/handle.h"
 #include "base/json_read.h"
 #include "base/traffic_rpc.h"
 #include "http/peers.h"
@@ -571,11 +572,6 @@ int rpcs_open(struct api *api, struct error *error)
     return ERROR_NONE;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 void rpcs_close(struct api *api)
 {
     struct rpcs *rpcs = api->rpcs;
@@ -597,5 +593,5 @@ void rpcs_close(struct api *api)
             api_fail(call, ERROR_UNAVAILABLE, "lbstate is shutting down");
         }
     }
-    uv_close((uv_handle_t *)&rpcs->timer, on_closed);
+    uv_close((uv_handle_t *)&rpcs->timer, handle_free_data);
 }

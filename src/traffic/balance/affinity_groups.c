@@ -1,6 +1,7 @@
 #include "traffic/balance/affinity_groups.h"
 
 #include "base/fnv.h"
+#include "traffic/balance/single_port.h"
 #include "traffic/plan/diversion.h"
 
 #include <assert.h>
@@ -30,16 +31,6 @@ static size_t count_translations(const struct service_port *port)
         }
     }
     return n;
-}
-
-static bool have_same_hosts(const struct service_port *a, const struct service_port *b)
-{
-    bool is_same = a->n_targets == b->n_targets;
-
-    for (size_t i = 0; is_same && i < a->n_targets; i++) {
-        is_same = ip_compare(&a->targets[i].address, &b->targets[i].address) == 0;
-    }
-    return is_same;
 }
 
 static int compare_hashes(const void *left, const void *right)
@@ -105,7 +96,7 @@ static bool form_groups(struct affinity_groups *groups, const struct plan *plan)
             continue;
         }
         while (group < n_groups &&
-               !have_same_hosts(&plan->service->ports[first_ports[group]], port)) {
+               !single_ports_have_same_hosts(&plan->service->ports[first_ports[group]], port)) {
             group++;
         }
         n_translations += count_translations(port);

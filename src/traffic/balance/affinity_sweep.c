@@ -102,7 +102,8 @@ static const struct affinity_target *find_target(const struct address *address,
                                                  const struct flow *flow)
 {
     const struct plan *plan = address->plan;
-    const struct service_port *port = plan == NULL ? NULL : nat_find_port(plan->service, flow);
+    const struct service_port *port =
+        plan == NULL ? NULL : service_find_port(plan->service, flow->protocol, flow->port);
     const struct affinity_target *targets =
         port == NULL ? NULL : address->groups.of_port[port->index];
 

@@ -82,15 +82,11 @@ static void read_file(const struct single_target_file *file)
 
 static void write_choice(struct json_writer *w, const struct saved_single_target *saved)
 {
-    char text[IP_TEXT_SIZE];
-
     json_write_object_begin(w);
-    ip_format(&saved->address, text);
-    json_write_member(w, "address", text);
-    json_write_member(w, "protocol", saved->choice.protocol == IPPROTO_TCP ? "tcp" : "udp");
+    json_write_member(w, "address", IP_TEXT(&saved->address));
+    json_write_member(w, "protocol", ip_protocol_name(saved->choice.protocol));
     json_write_integer_member(w, "listen_port", saved->choice.listen_port);
-    ip_format(&saved->choice.target, text);
-    json_write_member(w, "target", text);
+    json_write_member(w, "target", IP_TEXT(&saved->choice.target));
     json_write_integer_member(w, "port", saved->choice.target_port);
     json_write_integer_member(w, "generation", saved->choice.generation);
     json_write_object_end(w);

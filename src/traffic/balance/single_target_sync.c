@@ -195,15 +195,11 @@ static void follow_record(struct vip *vip)
 
 static void log_choice(const struct vip *vip, const struct single_target *choice)
 {
-    char address[IP_TEXT_SIZE];
-    char target[IP_TEXT_SIZE];
-
-    ip_format(&vip->address, address);
-    ip_format(&choice->target, target);
     log_event(vip->is_held ? LOG_LEVEL_INFO : LOG_LEVEL_DEBUG, "traffic",
-              "All clients of a port go to one target", LOG_TEXT("address", address),
-              LOG_TEXT("protocol", choice->protocol == IPPROTO_TCP ? "tcp" : "udp"),
-              LOG_INTEGER("listen_port", choice->listen_port), LOG_TEXT("target", target),
+              "All clients of a port go to one target", LOG_TEXT("address", IP_TEXT(&vip->address)),
+              LOG_TEXT("protocol", ip_protocol_name(choice->protocol)),
+              LOG_INTEGER("listen_port", choice->listen_port),
+              LOG_TEXT("target", IP_TEXT(&choice->target)),
               LOG_INTEGER("port", choice->target_port));
 }
 

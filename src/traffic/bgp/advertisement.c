@@ -534,8 +534,7 @@ static void update_offer(struct vip *vip, const struct catalog_record *record,
     struct advertisements *all = &vip->vips->advertisements;
     struct aggregate_member *member = &vip->advertisement.in_aggregate;
     bool counts = record != NULL && record->is_whole && record->service != NULL && route != NULL;
-    struct exported_address wanted = {{vip->address, vip->address.family == 4 ? 32 : 128},
-                                      vip->advertisement.rank};
+    struct exported_address wanted = {ip_host_subnet(&vip->address), vip->advertisement.rank};
 
     if (member->aggregate != NULL &&
         (!counts || memcmp(&member->aggregate->route, &route->subnet, sizeof route->subnet) != 0)) {

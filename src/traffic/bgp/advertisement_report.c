@@ -74,7 +74,6 @@ static void write_route(void *data, const struct route *route, const char *fault
     const struct aggregate *aggregate =
         aggregates_find(&writer->vips->advertisements.aggregates, &route->subnet);
     const char *remedy = "Repair the interface, or correct the network's routes or parent";
-    char text[IP_TEXT_SIZE];
 
     if (writer->n++ >= ROUTES_MAX) {
         return;
@@ -82,9 +81,8 @@ static void write_route(void *data, const struct route *route, const char *fault
     if (fault == NULL) {
         fault = get_fault(writer->vips, route->subnet.address.family, &remedy);
     }
-    ip_subnet_format(&route->subnet, text);
     json_write_object_begin(writer->w);
-    json_write_member(writer->w, "route", text);
+    json_write_member(writer->w, "route", IP_SUBNET_TEXT(&route->subnet));
     if (aggregate != NULL) {
         json_write_bool_member(writer->w, "is_whole", true);
         json_write_member(writer->w, "rank", offer_rank_name(aggregate->rank));
@@ -118,11 +116,9 @@ void advertisement_write(const struct vips *vips, struct json_writer *w)
     json_write_array_begin(w);
     for (size_t n = 0; link != exceptions && n < OFFER_EXCEPTIONS_MAX; link = link->next, n++) {
         const struct vip *vip = queue_object(link, struct vip, advertisement.in_exceptions);
-        char address[IP_TEXT_SIZE];
 
-        ip_format(&vip->address, address);
         json_write_object_begin(w);
-        json_write_member(w, "address", address);
+        json_write_member(w, "address", IP_TEXT(&vip->address));
         json_write_member(w, "rank", offer_rank_name(vip->advertisement.rank));
         json_write_object_end(w);
     }

@@ -109,8 +109,6 @@ struct aggregate_member *aggregate_get_anchor(const struct aggregate *aggregate)
 
 void aggregates_write(const struct aggregates *aggregates, struct json_writer *w)
 {
-    char text[IP_TEXT_SIZE];
-
     if (aggregates->table.n_entries == 0) {
         return;
     }
@@ -118,8 +116,7 @@ void aggregates_write(const struct aggregates *aggregates, struct json_writer *w
     json_write_array_begin(w);
     HASH_TABLE_FOR_EACH(const struct aggregate, i, &aggregates->table, entry) {
         if (i->n_needing > 0) {
-            ip_subnet_format(&i->route, text);
-            json_write_string(w, text);
+            json_write_string(w, IP_SUBNET_TEXT(&i->route));
         }
     }
     json_write_array_end(w);

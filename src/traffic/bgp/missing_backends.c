@@ -125,7 +125,6 @@ void missing_backends_write(const struct vips *vips, struct json_writer *w)
 {
     const struct advertisements *all = &vips->advertisements;
     struct census census = {0};
-    char text[IP_TEXT_SIZE];
 
     if (vips->n_direct == 0 || all->n_offered == 0 || all->uplinks == NULL ||
         uplinks_lack_peering(all->uplinks)) {
@@ -140,17 +139,16 @@ void missing_backends_write(const struct vips *vips, struct json_writer *w)
     json_write_key(w, "shortfalls");
     json_write_object_begin(w);
     for (size_t i = 0; i < census.n_routes; i++) {
-        ip_subnet_format(&census.routes[i]->route, text);
-        json_write_integer_member(w, text, WEAK);
+        json_write_integer_member(w, IP_SUBNET_TEXT(&census.routes[i]->route), WEAK);
     }
     QUEUE_FOR_EACH(const struct vip, vip, &all->missing_backends,
                    advertisement.missing_backends.link) {
         const struct missing_backends *missing_backends = &vip->advertisement.missing_backends;
 
         if (is_told_singly(vip)) {
-            ip_format(&vip->address, text);
             json_write_integer_member(
-                w, text, missing_backends->is_weak ? WEAK : (int64_t)missing_backends->n_uncertain);
+                w, IP_TEXT(&vip->address),
+                missing_backends->is_weak ? WEAK : (int64_t)missing_backends->n_uncertain);
         }
     }
     json_write_object_end(w);
@@ -163,20 +161,17 @@ static bool is_better(const json_t *told, const struct vip *vip)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
     const struct missing_backends *own = &vip->advertisement.missing_backends;
-    char text[IP_TEXT_SIZE];
     json_int_t n;
 
     if (!json_is_object(told)) {
         return false;
     }
     if (aggregate != NULL) {
-        ip_subnet_format(&aggregate->route, text);
-        if (json_object_get(told, text) != NULL) {
+        if (json_object_get(told, IP_SUBNET_TEXT(&aggregate->route)) != NULL) {
             return false;
         }
     }
-    ip_format(&vip->address, text);
-    n = json_integer_value(json_object_get(told, text));
+    n = json_integer_value(json_object_get(told, IP_TEXT(&vip->address)));
     return n >= 0 && n < (own->is_behind ? own->n_offline : own->n_failing);
 }
 

@@ -1,6 +1,7 @@
 #include "traffic/bgp/offers.h"
 
 #include "base/clock.h"
+#include "base/handle.h"
 #include "base/hash_table.h"
 #include "base/log.h"
 #include "base/queue.h"
@@ -326,11 +327,6 @@ void offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct export
     }
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 void offers_close(struct offers *offers, bool withdraws)
 {
     struct error error;
@@ -351,5 +347,5 @@ void offers_close(struct offers *offers, bool withdraws)
     }
     hash_table_close(&offers->table);
     export_interface_close(&offers->exports);
-    uv_close((uv_handle_t *)&offers->timer, on_closed);
+    uv_close((uv_handle_t *)&offers->timer, handle_free_data);
 }

@@ -23,11 +23,7 @@
 /* Copies up to SIZE bytes of the attribute with TYPE, if MESSAGE has one. */
 static void read_attribute(const struct nlmsghdr *message, uint16_t type, void *out, size_t size)
 {
-    const char *end = mnl_nlmsg_get_payload_tail(message);
-
-    for (const struct nlattr *at =
-             mnl_nlmsg_get_payload_offset(message, sizeof(struct inet_diag_msg));
-         mnl_attr_ok(at, (int)(end - (const char *)at)); at = mnl_attr_next(at)) {
+    RTNETLINK_FOR_EACH_ATTRIBUTE(at, message, sizeof(struct inet_diag_msg)) {
         if (mnl_attr_get_type(at) == type) {
             memcpy(out, mnl_attr_get_payload(at), MIN(size, mnl_attr_get_payload_len(at)));
         }
@@ -115,9 +111,7 @@ bool peerings_list(struct peerings *ret_peerings)
     for (unsigned i = 0; is_known && i < 4; i++) {
         is_known = dump(socket, i < 2 ? AF_INET : AF_INET6, i % 2 == 1, ret_peerings);
     }
-    if (socket != NULL) {
-        mnl_socket_close(socket);
-    }
+    rtnetlink_close(socket);
     return is_known;
 }
 

@@ -1,6 +1,7 @@
 #include "traffic/bgp/uplinks.h"
 
 #include "base/clock.h"
+#include "base/handle.h"
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "rules/traffic/failover.h"
@@ -295,16 +296,11 @@ int uplinks_open(uv_loop_t *loop, const struct interfaces *interfaces,
     return ERROR_NONE;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 void uplinks_close(struct uplinks *uplinks)
 {
     if (uplinks != NULL) {
         route_lookup_close(uplinks->route_lookup);
-        uv_close((uv_handle_t *)&uplinks->timer, on_closed);
+        uv_close((uv_handle_t *)&uplinks->timer, handle_free_data);
     }
 }
 

@@ -138,8 +138,7 @@ const struct catalog_record *catalog_find(const struct catalog *catalog, const s
         if (*ret_route != NULL) {
             listing->route = **ret_route;
         } else if (best->record.fault == NULL && best->network->type == LBSTATE_NETWORK_TYPE_LAN) {
-            listing->route = (struct route){.subnet = {*address, address->family == 4 ? 32 : 128},
-                                            .is_stray = 1};
+            listing->route = (struct route){.subnet = ip_host_subnet(address), .is_stray = 1};
             memcpy(listing->route.parent, best->network->parent, ROUTE_PARENT_SIZE);
         } else {
             return &best->record;

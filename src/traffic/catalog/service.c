@@ -9,6 +9,27 @@
 
 #define WEIGHT_MAX 1000
 
+const struct service_port *service_find_port(const struct service *service, uint8_t protocol,
+                                             uint16_t number)
+{
+    size_t low = 0;
+    size_t high = service->n_ports;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        const struct service_port *port = &service->ports[middle];
+
+        if (port->protocol < protocol || (port->protocol == protocol && port->last < number)) {
+            low = middle + 1;
+        } else if (port->protocol > protocol || port->first > number) {
+            high = middle;
+        } else {
+            return port;
+        }
+    }
+    return NULL;
+}
+
 int service_compare_checks(const void *left, const void *right)
 {
     const struct service_check *a = left;

@@ -122,6 +122,10 @@ void service_unref(const struct service *service);
 /* Returns the element of the service's source pool that equals ADDRESS, or NULL. */
 const struct ip *service_find_source(const struct service *service, const struct ip *address);
 
+/* Returns the port whose range has the listen port NUMBER, or NULL. */
+const struct service_port *service_find_port(const struct service *service, uint8_t protocol,
+                                             uint16_t number);
+
 /* The order of a service's checks, for qsort(). */
 int service_compare_checks(const void *left, const void *right);
 

@@ -69,7 +69,7 @@ bool answered_ports_are_full(const struct answered_ports *ports)
 static uint32_t get_id(const struct target *target, uint16_t listen_port)
 {
     const uint16_t port = htons(target->port != 0 ? target->port : listen_port);
-    uint32_t id = crc32_add(0, target->address.bytes, target->address.family == 4 ? 4 : 16);
+    uint32_t id = crc32_add(0, target->address.bytes, ip_size(&target->address));
 
     id = crc32_add(id, &port, sizeof port);
     return MAX(id, FLOATING_TARGET + 1);
@@ -157,20 +157,12 @@ static int64_t get_left_ms(uint64_t until_us, uint64_t now_us)
     return until_us > now_us ? (int64_t)((until_us - now_us) / 1000) : 0;
 }
 
-static void write_address(const struct ip *address, struct json_writer *w)
-{
-    char text[IP_TEXT_SIZE];
-
-    ip_format(address, text);
-    json_write_string(w, text);
-}
-
 static void write_port(const struct answered_port *port, const struct transfer_summary *summary,
                        uint64_t now_us, struct json_writer *w)
 {
     json_write_object_begin(w);
     json_write_key(w, "address");
-    write_address(&port->key.address, w);
+    json_write_string(w, IP_TEXT(&port->key.address));
     json_write_integer_member(w, "port", port->key.number);
     json_write_integer_member(w, "expected_ms", get_left_ms(summary->expected_until_us, now_us));
     json_write_integer_member(w, "waits_ms", get_left_ms(summary->waits_until_us, now_us));
@@ -187,7 +179,7 @@ static void write_port(const struct answered_port *port, const struct transfer_s
     json_write_array_begin(w);
     for (size_t i = 0; i < summary->n_clients; i++) {
         json_write_array_begin(w);
-        write_address(&summary->clients[i].address, w);
+        json_write_string(w, IP_TEXT(&summary->clients[i].address));
         json_write_bool(w, summary->clients[i].is_routed);
         json_write_integer(w, get_left_ms(summary->clients[i].new_until_us, now_us));
         json_write_integer(w, get_left_ms(summary->clients[i].recent_until_us, now_us));

@@ -10,7 +10,7 @@ static int find_in(struct mnl_socket *socket, bool is_direct, const char *set,
                    const struct ip *address, uint8_t protocol, uint16_t port, const void *rest,
                    size_t rest_size, struct error *error)
 {
-    size_t size = address->family == 4 ? 4 : 16;
+    size_t size = ip_size(address);
     uint8_t key[16 + 8 + 16] = {0}; /* Each field is padded to four bytes. */
 
     memcpy(key, address->bytes, size);
@@ -78,7 +78,7 @@ static int find_client_in(struct mnl_socket *socket, bool is_direct, const char 
                           bool *ret_is_present, struct error *error)
 {
     int rv = find_in(socket, is_direct, set, address, IPPROTO_TCP, port, client->bytes,
-                     client->family == 4 ? 4 : 16, error);
+                     ip_size(client), error);
 
     return take_presence(rv, ret_is_present, error);
 }

@@ -12,21 +12,22 @@
 static size_t write_key(const struct port_backend *of, const struct ip *client,
                         uint8_t key[KEY_SIZE_MAX])
 {
-    const size_t ip_size = of->address.family == 4 ? 4 : 16;
+    const size_t address_size = ip_size(&of->address);
     const uint32_t id = direct_target_id(&of->backend);
-    const size_t backend_size = of->is_direct ? sizeof id : ip_size;
-    const size_t size = ip_size + 8 + backend_size;
+    const size_t backend_size = of->is_direct ? sizeof id : address_size;
+    const size_t size = address_size + 8 + backend_size;
 
-    memcpy(key, of->address.bytes, ip_size);
-    key[ip_size] = of->protocol;
-    key[ip_size + 4] = (uint8_t)(of->port >> 8);
-    key[ip_size + 5] = (uint8_t)of->port;
-    memcpy(key + ip_size + 8, of->is_direct ? (const void *)&id : of->backend.bytes, backend_size);
+    memcpy(key, of->address.bytes, address_size);
+    key[address_size] = of->protocol;
+    key[address_size + 4] = (uint8_t)(of->port >> 8);
+    key[address_size + 5] = (uint8_t)of->port;
+    memcpy(key + address_size + 8, of->is_direct ? (const void *)&id : of->backend.bytes,
+           backend_size);
     if (client == NULL) {
         return size;
     }
-    memcpy(key + size, client->bytes, ip_size);
-    return size + ip_size;
+    memcpy(key + size, client->bytes, address_size);
+    return size + address_size;
 }
 
 static void read_age(void *data, const struct raw_element *element)

@@ -108,10 +108,8 @@ bool shared_ports_are_needed(const struct shared_ports *shared)
 static void write_ports(const struct address_ports *ports, int32_t now_s, struct json_writer *w)
 {
     const struct known_port *known = ports->known.ports;
-    char address[IP_TEXT_SIZE];
 
-    ip_format(&ports->address, address);
-    json_write_key(w, address);
+    json_write_key(w, IP_TEXT(&ports->address));
     json_write_array_begin(w);
     for (size_t i = 0; i < KNOWN_PORTS_MAX && known[i].protocol != 0; i++) {
         json_write_array_begin(w);

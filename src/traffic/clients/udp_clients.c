@@ -135,14 +135,10 @@ unsigned udp_clients_count(const struct udp_clients *clients, const struct ip *a
 static void write_client(const struct udp_port_key *key, const struct udp_client *client,
                          uint64_t now_us, struct json_writer *w)
 {
-    char text[IP_TEXT_SIZE];
-
     json_write_array_begin(w);
-    ip_format(&key->address, text);
-    json_write_string(w, text);
+    json_write_string(w, IP_TEXT(&key->address));
     json_write_integer(w, key->number);
-    ip_format(&client->address, text);
-    json_write_string(w, text);
+    json_write_string(w, IP_TEXT(&client->address));
     json_write_integer(w, (int64_t)((client->until_us - now_us) / 1000));
     json_write_array_end(w);
 }

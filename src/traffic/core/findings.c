@@ -479,10 +479,7 @@ static void write_routes(struct json_writer *w, const struct selection *selectio
     json_write_key(w, "omitted_gateway_routes");
     json_write_array_begin(w);
     for (size_t i = 0; i < selection->n_routes; i++) {
-        char text[IP_TEXT_SIZE];
-
-        ip_subnet_format(selection->routes[i].subnet, text);
-        json_write_string(w, text);
+        json_write_string(w, IP_SUBNET_TEXT(selection->routes[i].subnet));
     }
     json_write_array_end(w);
 }

@@ -303,11 +303,8 @@ void routes_write(const struct routes *routes, struct json_writer *w)
 {
     json_write_array_begin(w);
     HASH_TABLE_FOR_EACH(const struct checked_route, i, &routes->checked, entry) {
-        char text[IP_TEXT_SIZE];
-
         if (i->fault[0] == '\0') {
-            ip_subnet_format(&i->route.subnet, text);
-            json_write_string(w, text);
+            json_write_string(w, IP_SUBNET_TEXT(&i->route.subnet));
         }
     }
     json_write_array_end(w);

@@ -66,16 +66,12 @@ static void log_change(const struct vip *vip, enum vip_state state, const struct
 {
     bool is_move = cause->warning != NULL;
     enum log_level level = is_move ? choose_level(&vip->vips->states) : LOG_LEVEL_DEBUG;
-    char address[IP_TEXT_SIZE];
     char peer[PEER_TEXT_SIZE];
 
-    if (!log_enabled(level)) {
-        return;
-    }
-    ip_format(&vip->address, address);
     log_event(level, "traffic", is_move ? cause->warning : "An address has another state",
-              LOG_TEXT("address", address), LOG_TEXT("before", states[vip->state].name),
-              LOG_TEXT("state", states[state].name), LOG_TEXT("reason", cause->reason),
+              LOG_TEXT("address", IP_TEXT(&vip->address)),
+              LOG_TEXT("before", states[vip->state].name), LOG_TEXT("state", states[state].name),
+              LOG_TEXT("reason", cause->reason),
               LOG_TEXT(cause->peer_key,
                        is_move ? name_peer(&vip->vips->catalog, cause->peer_id, peer) : NULL));
 }

@@ -130,13 +130,8 @@ static bool set_text(char **text, const char *value)
 static void log_vip(enum log_level level, const char *message, const struct vip *vip,
                     const char *reason)
 {
-    char address[IP_TEXT_SIZE];
-
-    if (log_enabled(level)) {
-        ip_format(&vip->address, address);
-        log_event(level, "traffic", message, LOG_TEXT("address", address),
-                  LOG_TEXT(reason == NULL ? NULL : "reason", reason));
-    }
+    log_event(level, "traffic", message, LOG_TEXT("address", IP_TEXT(&vip->address)),
+              LOG_TEXT(reason == NULL ? NULL : "reason", reason));
 }
 
 void vip_set_kernel_refusal(struct vip *vip, const char *reason)
@@ -204,7 +199,7 @@ static void count_bgp_nat(struct vip *vip, const struct facts *facts)
 static const char *find_owner(const struct vips *vips, const struct ip *address,
                               const struct catalog_record *record)
 {
-    const struct ip_subnet host = {*address, address->family == 4 ? 32 : 128};
+    const struct ip_subnet host = ip_host_subnet(address);
     const struct uplinks *uplinks = vips->advertisements.uplinks;
 
     /* With direct return this node may be a backend, and then has the address on its loopback. */
@@ -359,7 +354,7 @@ static void remove_rules(struct vip *vip)
 static void update_bgp_conflict_check(struct vip *vip, const struct facts *facts)
 {
     static const struct route by_subnet;
-    const struct ip_subnet host = {vip->address, vip->address.family == 4 ? 32 : 128};
+    const struct ip_subnet host = ip_host_subnet(&vip->address);
     struct conflict_check *check = &vip->conflict_check;
     struct vips *vips = vip->vips;
     bool is_wanted =

@@ -396,10 +396,8 @@ static int check_routes(struct vips *vips, struct error *error)
 
 static void update_marked(struct vips *vips)
 {
-    struct queue *link;
-
-    while ((link = queue_pop(&vips->marked)) != NULL) {
-        vip_update(queue_object(link, struct vip, in_marked));
+    QUEUE_FOR_EACH_POP(struct vip, vip, &vips->marked, in_marked) {
+        vip_update(vip);
     }
 }
 
@@ -546,14 +544,13 @@ void vips_leave(struct vips *vips)
 void vips_confirm(struct vips *vips, uint64_t until_us)
 {
     bool was_confirmed = link_is_confirmed(vips->link);
-    struct queue *link;
 
     assert(vips->catalog.is_loaded && vips->member_id != 0 && queue_empty(&vips->marked));
     vips->rechecks_health = false;
     link_confirm(vips->link, until_us);
     vip_failover_confirm(vips, until_us, was_confirmed);
-    while ((link = queue_pop(&vips->waiting)) != NULL) {
-        vips_mark(queue_object(link, struct vip, in_waiting));
+    QUEUE_FOR_EACH_POP(struct vip, vip, &vips->waiting, in_waiting) {
+        vips_mark(vip);
     }
 }
 

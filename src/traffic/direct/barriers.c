@@ -41,13 +41,6 @@ static int ask(struct mnl_socket **socket, union rtnetlink_buffer *buffer, mnl_c
     return *socket == NULL ? errno : rtnetlink_ask(socket, buffer, take, data);
 }
 
-static void close_socket(struct mnl_socket *socket)
-{
-    if (socket != NULL) {
-        mnl_socket_close(socket);
-    }
-}
-
 /* Completes and sends the request in BUFFER for ADDRESS' barrier. SELECTOR points into BUFFER. */
 static int ask_about(struct mnl_socket **socket, union rtnetlink_buffer *buffer,
                      struct xfrm_selector *selector, const struct ip *address)
@@ -102,13 +95,9 @@ static void forget(struct barriers *barriers, struct barrier *barrier)
 
 static bool reads_mark(const struct nlmsghdr *message)
 {
-    const char *end = mnl_nlmsg_get_payload_tail(message);
     struct xfrm_mark mark = {0};
 
-    for (const struct nlattr *attribute =
-             mnl_nlmsg_get_payload_offset(message, sizeof(struct xfrm_userpolicy_info));
-         mnl_attr_ok(attribute, (int)(end - (const char *)attribute));
-         attribute = mnl_attr_next(attribute)) {
+    RTNETLINK_FOR_EACH_ATTRIBUTE(attribute, message, sizeof(struct xfrm_userpolicy_info)) {
         if (mnl_attr_get_type(attribute) == XFRMA_MARK &&
             mnl_attr_get_payload_len(attribute) == sizeof mark) {
             memcpy(&mark, mnl_attr_get_payload(attribute), sizeof mark);
@@ -132,7 +121,7 @@ static int collect(const struct nlmsghdr *message, void *data)
     if (policy.action == XFRM_POLICY_BLOCK && policy.priority == PRIORITY) {
         struct ip address = {.family = policy.sel.family == AF_INET ? 4 : 6};
 
-        memcpy(address.bytes, &policy.sel.daddr, address.family == 4 ? 4 : 16);
+        memcpy(address.bytes, &policy.sel.daddr, ip_size(&address));
         buffer_append(&policies->barriers, &address, sizeof address);
     } else {
         policies->read_mark |= reads_mark(message);
@@ -204,7 +193,7 @@ static void update_kernel(struct barriers *barriers, bool has_rules, bool renews
             }
         }
     }
-    close_socket(socket);
+    rtnetlink_close(socket);
     if (errno_value != 0 && errno_value != barriers->failure) {
         error_errno(&error, ERROR_IO, errno_value, "Can't change the policies of XFRM");
         log_event(LOG_LEVEL_WARNING, "forwarding",
@@ -326,7 +315,7 @@ int barriers_clean_up(struct error *error)
     struct mnl_socket *socket = NULL;
     int errno_value = review(&socket, &(struct barriers){0});
 
-    close_socket(socket);
+    rtnetlink_close(socket);
     return errno_value == 0 || errno_value == UNSUPPORTED
                ? ERROR_NONE
                : error_errno(error, ERROR_IO, errno_value, "Can't remove the policies of XFRM");

@@ -225,10 +225,7 @@ static void write_too_big(struct conn_sync *conn_sync, struct json_writer *w)
 
 static void finish_questions(struct conn_sync *conn_sync, struct queue *questions)
 {
-    while (!queue_empty(questions)) {
-        const struct conn_sync_question *question =
-            queue_object(queue_pop(questions), struct conn_sync_question, link);
-
+    QUEUE_FOR_EACH_POP(const struct conn_sync_question, question, questions, link) {
         if (question->has_notes) {
             json_write_key(question->writer, "removed");
             removed_targets_write(&conn_sync->removed_targets, question->writer);

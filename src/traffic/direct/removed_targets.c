@@ -65,11 +65,6 @@ static bool add(struct removed_targets *removed_targets, const struct ip *addres
     return true;
 }
 
-static int compare_addresses(const void *a, const void *b)
-{
-    return ip_compare(a, b);
-}
-
 /* The targets aren't due, because the loader has added their elements with the change. */
 bool removed_targets_note_change(struct removed_targets *removed_targets,
                                  const struct service *before, const struct service *after,
@@ -87,14 +82,14 @@ bool removed_targets_note_change(struct removed_targets *removed_targets,
     ok = !buffer_failed(&staying);
     n = staying.size / sizeof(struct ip);
     if (n > 0) {
-        qsort(staying.data, n, sizeof(struct ip), compare_addresses);
+        qsort(staying.data, n, sizeof(struct ip), ip_compare_leading);
     }
     for (size_t i = 0; i < before->n_ports; i++) {
         for (size_t j = 0; j < before->ports[i].n_targets && ok; j++) {
             const struct ip *target = &before->ports[i].targets[j].address;
 
             if (n == 0 ||
-                bsearch(target, staying.data, n, sizeof *target, compare_addresses) == NULL) {
+                bsearch(target, staying.data, n, sizeof *target, ip_compare_leading) == NULL) {
                 ok = add(removed_targets, &before->address, target, false, now_s);
             }
         }
@@ -129,13 +124,10 @@ void removed_targets_write(const struct removed_targets *removed_targets, struct
 
     json_write_array_begin(w);
     HASH_TABLE_FOR_EACH(const struct removed_target, removed, &removed_targets->table, entry) {
-        char address[IP_TEXT_SIZE];
-        char target[IP_TEXT_SIZE];
-
         if (removed->is_used && n < REMOVED_TARGETS_MAX) {
-            ip_format(&removed->name.address, address);
-            ip_format(&removed->target, target);
-            json_write_strings(w, (const char *const[]){address, target}, 2);
+            const char *const pair[] = {IP_TEXT(&removed->name.address), IP_TEXT(&removed->target)};
+
+            json_write_strings(w, pair, 2);
             n++;
         }
     }
@@ -175,7 +167,7 @@ int removed_targets_read(struct removed_targets *removed_targets, const json_t *
 static void add_elements(const struct removed_target *removed, const struct link *link,
                          struct elements *out)
 {
-    const struct ip_subnet host = {removed->target, removed->target.family == 4 ? 32 : 128};
+    const struct ip_subnet host = ip_host_subnet(&removed->target);
     const struct interface *interface = link_locate(link, &host, "");
     const struct element key = {.address = removed->name.address, .classid = removed->name.target};
     struct element element = key;

@@ -4,7 +4,7 @@
 
 static const struct interface *locate(const struct link *link, const struct target *target)
 {
-    const struct ip_subnet host = {target->address, target->address.family == 4 ? 32 : 128};
+    const struct ip_subnet host = ip_host_subnet(&target->address);
 
     return link_locate(link, &host, "");
 }

@@ -180,10 +180,7 @@ static void forget(struct counters *counters)
 
 static void respond(const struct counters *counters, struct queue *requests)
 {
-    while (!queue_empty(requests)) {
-        const struct counters_request *request =
-            queue_object(queue_pop(requests), struct counters_request, link);
-
+    QUEUE_FOR_EACH_POP(const struct counters_request, request, requests, link) {
         request->done(request->data, counters->has_failed ? NULL : &counters->counts,
                       counters->has_failed ? counters->error.message : NULL);
     }

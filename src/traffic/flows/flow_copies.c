@@ -42,11 +42,6 @@ struct due {
     atomic_bool is_cancelled;
 };
 
-static int compare(const void *a, const void *b)
-{
-    return ip_compare(a, b);
-}
-
 static size_t count_addresses(const struct flow_copies *copies)
 {
     return copies->addresses.size / sizeof(struct due);
@@ -69,7 +64,7 @@ static bool reports_flow(void *data, const struct flow *flow)
     struct flow_copies *copies = data;
     const struct due *due = flow->is_translated && flow->is_assured
                                 ? bsearch(&flow->address, copies->addresses.data,
-                                          count_addresses(copies), sizeof *due, compare)
+                                          count_addresses(copies), sizeof *due, ip_compare_leading)
                                 : NULL;
 
     if (due == NULL || !includes(copies, due, flow) || atomic_load(&due->is_cancelled)) {
@@ -213,7 +208,8 @@ static void on_tick(uv_timer_t *timer)
         list_addresses(copies);
     }
     if (count_addresses(copies) > 0) {
-        qsort(copies->addresses.data, count_addresses(copies), sizeof(struct due), compare);
+        qsort(copies->addresses.data, count_addresses(copies), sizeof(struct due),
+              ip_compare_leading);
         error_clear(&copies->error);
         copies->is_running = true;
         uv_queue_work(timer->loop, &copies->work, run_pass, finish_pass);

@@ -31,7 +31,7 @@ static struct ip get_address(const struct nf_conntrack *entry, enum nf_conntrack
     const void *bytes = nfct_get_attr(entry, ip.family == 4 ? ipv4 : ipv6);
 
     if (bytes != NULL) {
-        memcpy(ip.bytes, bytes, ip.family == 4 ? 4 : 16);
+        memcpy(ip.bytes, bytes, ip_size(&ip));
     }
     return ip;
 }

@@ -1,6 +1,7 @@
 #include "traffic/flows/resets.h"
 
 #include "traffic/net/checksum.h"
+#include "traffic/net/ip_packet.h"
 #include "traffic/net/probe_target.h"
 
 #include <errno.h>
@@ -11,12 +12,6 @@
 #define IPV6_HEADER_SIZE 40
 #define HOP_LIMIT        64
 #define SYN_ACK          0x12
-
-static void put_16(uint8_t *out, uint32_t value)
-{
-    out[0] = (uint8_t)(value >> 8);
-    out[1] = (uint8_t)value;
-}
 
 /* Writes a SYN-ACK to the zeroed OUT, and returns its size. The kernel completes an IPv4 header. */
 static size_t write_packet(uint8_t *out, const struct probe_target *from,
@@ -33,14 +28,14 @@ static size_t write_packet(uint8_t *out, const struct probe_target *from,
         out[9] = IPPROTO_TCP;
     } else {
         out[0] = 0x60;
-        put_16(out + 4, SEGMENT_SIZE);
+        ip_packet_put_16(out + 4, SEGMENT_SIZE);
         out[6] = IPPROTO_TCP;
         out[7] = HOP_LIMIT;
     }
     memcpy(addresses, from->address.bytes, address_size);
     memcpy(addresses + address_size, to->address.bytes, address_size);
-    put_16(segment, from->port);
-    put_16(segment + 2, to->port);
+    ip_packet_put_16(segment, from->port);
+    ip_packet_put_16(segment + 2, to->port);
     segment[12] = SEGMENT_SIZE / 4 << 4;
     segment[13] = SYN_ACK;
     checksum_put(

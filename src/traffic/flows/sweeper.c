@@ -301,11 +301,6 @@ void sweeper_note_loss(struct sweeper *sweeper, const struct ip *address)
     task->is_lost = true;
 }
 
-static int compare_addresses(const void *a, const void *b)
-{
-    return ip_compare(a, b);
-}
-
 static bool is_own_address(const struct sweeper *sweeper, const struct ip *ip)
 {
     for (const struct ifaddrs *own = sweeper->own_addresses; own != NULL; own = own->ifa_next) {
@@ -364,7 +359,7 @@ static bool is_from_other_node(const struct sweeper *sweeper, const struct item 
 static bool is_taken_over(const struct sweeper *sweeper, const struct ip *address)
 {
     const struct item *item = bsearch(address, sweeper->items, sweeper->n_items,
-                                      sizeof(*sweeper->items), compare_addresses);
+                                      sizeof(*sweeper->items), ip_compare_leading);
 
     return item != NULL && item->is_taken_over && !atomic_load(&item->is_outdated);
 }
@@ -380,7 +375,7 @@ static bool keeps_flow(void *data, const struct flow *flow)
 {
     struct sweeper *sweeper = data;
     struct item *item = bsearch(&flow->address, sweeper->items, sweeper->n_items,
-                                sizeof(*sweeper->items), compare_addresses);
+                                sizeof(*sweeper->items), ip_compare_leading);
 
     if (item == NULL && !flow->is_translated && is_taken_over(sweeper, &flow->client)) {
         /* The flow holds replies of a backend on this node, and would be stale at the next move. */
@@ -450,7 +445,7 @@ static int sweep_unanswered(struct sweeper *sweeper)
 
     for (size_t i = 0; code == ERROR_NONE && i < listed.size / sizeof(*keys); i++) {
         if (bsearch(&keys[i].address, sweeper->items, sweeper->n_items, sizeof(*sweeper->items),
-                    compare_addresses) != NULL) {
+                    ip_compare_leading) != NULL) {
             keys[n_keys++] = keys[i];
         }
     }
@@ -685,7 +680,7 @@ static void start_sweep(uv_timer_t *timer)
         }
         return;
     }
-    qsort(sweeper->items, sweeper->n_items, sizeof(*sweeper->items), compare_addresses);
+    qsort(sweeper->items, sweeper->n_items, sizeof(*sweeper->items), ip_compare_leading);
     for (size_t i = 0; i < sweeper->n_items; i++) {
         find_task(sweeper, &sweeper->items[i].address)->item = &sweeper->items[i];
     }

@@ -256,17 +256,14 @@ static void log_status(const struct health *health, size_t index, bool was_unkno
     bool is_offline = condition_is_offline(health->conditions[index]) || health->is_too_slow[index];
     bool has_failed = is_offline && health->conditions[index] != CONDITION_OTHER_ROLE;
     enum log_level level = was_unknown ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO;
-    char address[IP_TEXT_SIZE];
-    char target[IP_TEXT_SIZE];
 
-    ip_format(&health->service->address, address);
-    ip_format(&check->address, target);
     log_event(has_failed ? LOG_LEVEL_WARNING : level, "health",
               has_failed   ? "A target is offline"
               : is_offline ? "A target has another role"
                            : "A target is online",
-              LOG_TEXT("address", address), LOG_TEXT("target", target),
-              LOG_TEXT("protocol", check->protocol == IPPROTO_TCP ? "tcp" : "udp"),
+              LOG_TEXT("address", IP_TEXT(&health->service->address)),
+              LOG_TEXT("target", IP_TEXT(&check->address)),
+              LOG_TEXT("protocol", ip_protocol_name(check->protocol)),
               LOG_INTEGER("port", check->first), LOG_TEXT(is_offline ? "reason" : NULL, reason));
 }
 

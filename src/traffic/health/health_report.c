@@ -79,12 +79,10 @@ static void write_target(const struct health *health, const struct plan *plan, s
     const struct service_check *check = &health->service->checks[index];
     bool is_slow = health->is_too_slow[index];
     enum probe_cause cause = is_slow ? CAUSE_SLOW : health_get_cause(health, index);
-    char address[IP_TEXT_SIZE];
 
-    ip_format(&check->address, address);
     json_write_object_begin(w);
-    json_write_member(w, "address", address);
-    json_write_member(w, "protocol", check->protocol == IPPROTO_TCP ? "tcp" : "udp");
+    json_write_member(w, "address", IP_TEXT(&check->address));
+    json_write_member(w, "protocol", ip_protocol_name(check->protocol));
     json_write_integer_member(w, "port", check->first);
     json_write_integer_member(w, "last_port", check->last);
     json_write_member(w, "status",

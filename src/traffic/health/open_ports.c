@@ -9,11 +9,6 @@
 
 #define OTHER_PORTS_MAX 8
 
-static const char *protocol_of(const struct service_port *port)
-{
-    return port->protocol == IPPROTO_UDP ? "udp" : "tcp";
-}
-
 static bool is_closed(const struct plan *plan, const struct service_port *port,
                       struct closed_port *ret_port)
 {
@@ -47,7 +42,7 @@ static void report_closed(struct findings *findings, const struct plan *plan, si
 
         if (is_closed(plan, port, &other) && ++n_others <= OTHER_PORTS_MAX) {
             buffer_printf(&cause, "%s %s/%u", n_others == 1 ? ". Other ports without one:" : ",",
-                          protocol_of(port), port->first);
+                          ip_protocol_name(port->protocol), port->first);
         }
     }
     /* The rest isn't counted, because each further closed port would then change the finding. */
@@ -103,13 +98,12 @@ static bool warn_of_primaries(struct findings *findings, const struct plan *plan
     for (size_t i = 0; i < plan->service->n_ports; i++) {
         const struct service_port *port = &plan->service->ports[i];
         const struct target *second = find_second_primary(plan, health, port);
-        char chosen[IP_TEXT_SIZE];
 
         if (second != NULL) {
-            ip_format(&plan_choice(plan, port)->target->address, chosen);
             findings_set(findings, OWNER_OPEN_PORTS, CODE_PORT_HAS_SEVERAL_PRIMARIES,
-                         FIELDS(.protocol = protocol_of(port), .port_number = port->first,
-                                .backend = &second->address, .address = chosen));
+                         FIELDS(.protocol = ip_protocol_name(port->protocol),
+                                .port_number = port->first, .backend = &second->address,
+                                .address = IP_TEXT(&plan_choice(plan, port)->target->address)));
             return true;
         }
     }
@@ -135,16 +129,15 @@ static bool warn_of_hosts(struct findings *findings, const struct plan *plan)
 
         for (const struct service_port *b = a + 1; host != NULL && b < end; b++) {
             const struct ip *other = find_single_host(plan, b);
-            char address[IP_TEXT_SIZE];
             char port[sizeof "tcp/65535"];
 
             if (other != NULL && ip_compare(host, other) != 0 &&
                 single_ports_belong_together(plan->service, a, b)) {
-                ip_format(other, address);
-                snprintf(port, sizeof port, "%s/%u", protocol_of(b), b->first);
+                snprintf(port, sizeof port, "%s/%u", ip_protocol_name(b->protocol), b->first);
                 findings_set(findings, OWNER_OPEN_PORTS, CODE_PORTS_ON_DIFFERENT_HOSTS,
-                             FIELDS(.protocol = protocol_of(a), .port_number = a->first,
-                                    .backend = host, .port = port, .address = address));
+                             FIELDS(.protocol = ip_protocol_name(a->protocol),
+                                    .port_number = a->first, .backend = host, .port = port,
+                                    .address = IP_TEXT(other)));
                 return true;
             }
         }
@@ -193,5 +186,6 @@ void open_ports_check(struct findings *findings, const struct plan *plan,
         return;
     }
     findings_set(findings, OWNER_OPEN_PORTS, CODE_PORT_ON_BACKUPS,
-                 FIELDS(.protocol = protocol_of(on_backups), .port_number = on_backups->first));
+                 FIELDS(.protocol = ip_protocol_name(on_backups->protocol),
+                        .port_number = on_backups->first));
 }

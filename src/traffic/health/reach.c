@@ -182,7 +182,7 @@ static void name_port(const struct port_state *state, char out[NAME_SIZE])
     if (state->port == NULL) {
         snprintf(out, NAME_SIZE, "the forward");
     } else {
-        snprintf(out, NAME_SIZE, "port %s/%u", state->port->protocol == IPPROTO_TCP ? "tcp" : "udp",
+        snprintf(out, NAME_SIZE, "port %s/%u", ip_protocol_name(state->port->protocol),
                  state->port->first);
     }
 }

@@ -1,5 +1,6 @@
 #include "traffic/health/second_try.h"
 
+#include "base/handle.h"
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "traffic/probes/probe_once.h"
@@ -548,17 +549,12 @@ int second_try_open(struct vips *vips, struct second_try **ret_second_try, struc
     return ERROR_NONE;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 void second_try_close(struct second_try *second_try)
 {
     if (second_try != NULL) {
         assert(second_try->asked.n_running + second_try->judged.n_running == 0);
         nfnetlink_close(second_try->socket);
         usage_counts_close(&second_try->tenants);
-        uv_close((uv_handle_t *)&second_try->timer, on_closed);
+        uv_close((uv_handle_t *)&second_try->timer, handle_free_data);
     }
 }

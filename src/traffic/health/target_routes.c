@@ -186,7 +186,7 @@ static uint64_t hash_odd_links(struct target_routes *target_routes, const struct
     for (size_t i = 0; service->is_direct && i < service->n_ports; i++) {
         for (size_t k = 0; k < service->ports[i].n_targets; k++) {
             const struct ip *target = &service->ports[i].targets[k].address;
-            const struct ip_subnet host = {*target, target->family == 4 ? 32 : 128};
+            const struct ip_subnet host = ip_host_subnet(target);
             const struct interface *usual = link_locate(target_routes->link, &host, "");
             uint32_t index = target_routes_find_link(target_routes, target);
 

@@ -90,7 +90,7 @@ static void put_bits(struct packet *packet, size_t offset, uint32_t value, uint3
 static void put_address(struct packet *packet, size_t offset, const struct ip *address)
 {
     if (address->family != 0) {
-        put(packet, offset, address->bytes, address->family == 4 ? 4 : 16);
+        put(packet, offset, address->bytes, ip_size(address));
     }
 }
 
@@ -250,7 +250,7 @@ static bool may_have_client(const struct walk *walk, const struct firewall_test 
 {
     struct ip first = {.family = walk->way->family};
     struct ip last = first;
-    size_t size = first.family == 4 ? 4 : 16;
+    size_t size = ip_size(&first);
 
     if (walk->way->may_be_client == NULL || test->offset != walk->client_at || test->size > size) {
         return true;

@@ -1,6 +1,7 @@
 #include "traffic/host/host_path.h"
 
 #include "base/clock.h"
+#include "base/handle.h"
 #include "base/xalloc.h"
 #include "traffic/core/vips.h"
 #include "traffic/health/impaired_targets.h"
@@ -587,8 +588,8 @@ static void take_reading(void *data, const struct host_reading *reading)
          link = link->next) {
         mark(host_path, queue_object(link, struct host_path_vip, in_all));
     }
-    while ((link = queue_pop(&host_path->waiting)) != NULL) {
-        mark(host_path, queue_object(link, struct host_path_vip, in_waiting));
+    QUEUE_FOR_EACH_POP(struct host_path_vip, entry, &host_path->waiting, in_waiting) {
+        mark(host_path, entry);
     }
 }
 
@@ -623,18 +624,13 @@ int host_path_open(uv_loop_t *loop, const struct vips *vips, struct host_path **
     return ERROR_NONE;
 }
 
-static void on_timer_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 void host_path_close(struct host_path *host_path)
 {
     assert(queue_empty(&host_path->all));
     shared_ports_close(&host_path->ports);
     host_readings_close(host_path->readings);
     route_lookup_close(host_path->route_lookup);
-    uv_close((uv_handle_t *)&host_path->slice_timer, on_timer_closed);
+    uv_close((uv_handle_t *)&host_path->slice_timer, handle_free_data);
 }
 
 static struct host_path_vip *add_vip(struct host_path *host_path, const struct vip *vip)

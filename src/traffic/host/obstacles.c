@@ -4,7 +4,6 @@
 #include <netinet/icmp6.h>
 #include <netinet/in.h>
 #include <stdio.h>
-#include <string.h>
 
 /* Rules that have served clients may drop others on purpose, by a test that can't be evaluated.
  * Such rules are blamed only after this many samples without a served client. */
@@ -37,29 +36,19 @@ static size_t count_port_indexes(const struct service *service)
 bool obstacles_find_port_index(const struct plan *plan, uint8_t protocol, uint16_t port,
                                size_t *ret_port_index)
 {
-    size_t low = 0;
-    size_t high = plan->service->n_ports;
+    const struct service_port *entry = service_find_port(plan->service, protocol, port);
 
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        const struct service_port *entry = &plan->service->ports[middle];
-
-        if (entry->protocol < protocol || (entry->protocol == protocol && entry->last < port)) {
-            low = middle + 1;
-        } else if (entry->protocol > protocol || entry->first > port) {
-            high = middle;
-        } else {
-            *ret_port_index = middle;
-            for (size_t i = 0; i < entry->n_targets; i++) {
-                if (target_is_usable(plan->conditions, &entry->targets[i])) {
-                    return true;
-                }
-            }
-            return false;
+    if (entry == NULL) {
+        *ret_port_index = plan->service->n_ports;
+        return plan->service->has_default;
+    }
+    *ret_port_index = (size_t)(entry - plan->service->ports);
+    for (size_t i = 0; i < entry->n_targets; i++) {
+        if (target_is_usable(plan->conditions, &entry->targets[i])) {
+            return true;
         }
     }
-    *ret_port_index = plan->service->n_ports;
-    return plan->service->has_default;
+    return false;
 }
 
 static struct hop find_front(const struct obstacle_scene *scene)
@@ -196,7 +185,7 @@ static enum finding_code choose_firewall_code(const struct path *path,
 static void name_command(const struct path *path, enum firewall_manager manager, char *out,
                          size_t size)
 {
-    const char *protocol = path->way.protocol == IPPROTO_TCP ? "tcp" : "udp";
+    const char *protocol = ip_protocol_name(path->way.protocol);
 
     out[0] = '\0';
     if (manager == MANAGER_UFW) {

@@ -539,11 +539,6 @@ int loader_change(struct loader *loader, struct load_change *changes, size_t n_c
     return code != ERROR_NONE ? code : finish_direct(loader, changes, n_changes, had_direct, error);
 }
 
-static int compare_addresses(const void *a, const void *b)
-{
-    return ip_compare(a, b);
-}
-
 /* Deletes the kernel's elements of all addresses that aren't in CHANGES. */
 static int delete_strays(struct load *load, const struct load_change *changes, size_t n_changes,
                          struct error *error)
@@ -557,11 +552,11 @@ static int delete_strays(struct load *load, const struct load_change *changes, s
     for (size_t i = 0; i < n_changes; i++) {
         known[i] = changes[i].address;
     }
-    qsort(known, n_changes, sizeof(*known), compare_addresses);
+    qsort(known, n_changes, sizeof(*known), ip_compare_leading);
     for (size_t i = 0; code == ERROR_NONE && i < elements_count(load->found); i++) {
         const struct element *element = elements_at(load->found, i);
 
-        if (bsearch(&element->address, known, n_changes, sizeof(*known), compare_addresses) ==
+        if (bsearch(&element->address, known, n_changes, sizeof(*known), ip_compare_leading) ==
             NULL) {
             elements_add(&load->deleted, element);
         }

@@ -8,7 +8,6 @@
 
 #include <assert.h>
 #include <netinet/in.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -382,27 +381,6 @@ void nat_add_elements(const struct plan *plan, bool is_held, struct elements *ou
     }
 }
 
-const struct service_port *nat_find_port(const struct service *service, const struct flow *flow)
-{
-    size_t low = 0;
-    size_t high = service->n_ports;
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        const struct service_port *port = &service->ports[middle];
-
-        if (port->protocol < flow->protocol ||
-            (port->protocol == flow->protocol && port->last < flow->port)) {
-            low = middle + 1;
-        } else if (port->protocol > flow->protocol || port->first > flow->port) {
-            high = middle;
-        } else {
-            return port;
-        }
-    }
-    return NULL;
-}
-
 bool nat_flow_goes_to(const struct flow *flow, const struct target *target)
 {
     return flow->target_port == (target->port == 0 ? flow->port : target->port) &&
@@ -447,7 +425,7 @@ static bool is_superseded_without_port(const struct plan *plan, const struct flo
 
 bool nat_supersedes_flow(const struct plan *plan, const struct flow *flow)
 {
-    const struct service_port *port = nat_find_port(plan->service, flow);
+    const struct service_port *port = service_find_port(plan->service, flow->protocol, flow->port);
 
     return port != NULL ? is_superseded(plan_choice(plan, port), flow)
                         : is_superseded_without_port(plan, flow);
@@ -516,7 +494,8 @@ static bool has_former_source(const struct plan *plan, const struct flow *flow)
 
 uint32_t nat_find_check(const struct service *service, const struct flow *flow)
 {
-    const struct service_port *port = service->n_checks > 0 ? nat_find_port(service, flow) : NULL;
+    const struct service_port *port =
+        service->n_checks > 0 ? service_find_port(service, flow->protocol, flow->port) : NULL;
 
     for (size_t i = 0; port != NULL && i < port->n_targets; i++) {
         if (nat_flow_goes_to(flow, &port->targets[i])) {
@@ -528,9 +507,10 @@ uint32_t nat_find_check(const struct service *service, const struct flow *flow)
 
 bool nat_diverts_flow(const struct plan *plan, const struct flow *flow)
 {
-    const struct service_port *port = plan != NULL && flow->is_translated && flow->is_opening
-                                          ? nat_find_port(plan->service, flow)
-                                          : NULL;
+    const struct service_port *port =
+        plan != NULL && flow->is_translated && flow->is_opening
+            ? service_find_port(plan->service, flow->protocol, flow->port)
+            : NULL;
 
     if (port != NULL && service_find_source(plan->service, &flow->source) != NULL &&
         has_former_source(plan, flow)) {
@@ -567,7 +547,7 @@ bool nat_keeps_flow(const struct plan *plan, const struct flow *flow, bool *busy
          * alive. */
         return false;
     }
-    port = plan == NULL ? NULL : nat_find_port(plan->service, flow);
+    port = plan == NULL ? NULL : service_find_port(plan->service, flow->protocol, flow->port);
     if (port != NULL) {
         return !is_superseded(plan_choice(plan, port), flow) &&
                port_keeps_flow(plan, port, flow, busy_backends);
@@ -584,7 +564,7 @@ bool nat_drains_flow(const struct service *service, const struct flow *flow)
 {
     const struct service_port *port = service != NULL && flow->is_translated && flow->is_open &&
                                               flow->is_assured && flow->protocol == IPPROTO_TCP
-                                          ? nat_find_port(service, flow)
+                                          ? service_find_port(service, flow->protocol, flow->port)
                                           : NULL;
 
     for (size_t i = 0; port != NULL && i < port->n_targets; i++) {
@@ -663,7 +643,8 @@ bool nat_loses_target(const struct plan *before, const struct plan *after)
          i < before->service->n_ports && before->service->ports[i].protocol == IPPROTO_TCP; i++) {
         const struct service_port old_port = plan_port_in_use(before, &before->service->ports[i]);
         const struct flow first = {.protocol = IPPROTO_TCP, .port = old_port.first};
-        const struct service_port *found = nat_find_port(after->service, &first);
+        const struct service_port *found =
+            service_find_port(after->service, first.protocol, first.port);
         struct service_port new_port;
 
         if (found == NULL || found->last < old_port.last) {

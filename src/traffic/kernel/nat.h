@@ -74,9 +74,6 @@ struct flow {
     bool is_admitted;  /* The client is exempt from traffic.allow (nat_admits_own_clients()). */
 };
 
-/* Returns the port of SERVICE to which the client of FLOW has connected, or NULL. */
-const struct service_port *nat_find_port(const struct service *service, const struct flow *flow);
-
 bool nat_flow_goes_to(const struct flow *flow, const struct target *target);
 
 /* Returns the index of the check of the target that FLOW goes to, or SERVICE_NO_CHECK. */

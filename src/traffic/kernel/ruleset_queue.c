@@ -71,11 +71,7 @@ void ruleset_queue_note_weights(struct ruleset_queue *queue, const struct plan *
 
 void ruleset_queue_commit(struct ruleset_queue *queue)
 {
-    struct queue *link;
-
-    while ((link = queue_pop(&queue->noted)) != NULL) {
-        struct frontend *frontend = queue_object(link, struct frontend, noted_link);
-
+    QUEUE_FOR_EACH_POP(struct frontend, frontend, &queue->noted, noted_link) {
         ruleset_queue_assign(&frontend->committed, frontend->noted);
         frontend->commits_weights =
             frontend->notes_weights &&

@@ -5,7 +5,6 @@
 #include "traffic/balance/connection_events.h"
 #include "traffic/direct/direct.h"
 #include "traffic/flows/reconnects.h"
-#include "traffic/flows/timeouts.h"
 #include "traffic/kernel/nat.h"
 
 void service_elements(const struct plan *plan, bool is_held, struct elements *out)

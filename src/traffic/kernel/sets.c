@@ -68,7 +68,7 @@ static size_t padded(size_t size)
 /* Returns the address of FIELD in ELEMENT, and its size in *RET_SIZE. */
 static void *locate(struct element *element, enum element_field field, size_t *ret_size)
 {
-    *ret_size = element->address.family == 4 ? 4 : 16;
+    *ret_size = ip_size(&element->address);
     switch (field) {
     case FIELD_PROTOCOL:
         *ret_size = sizeof(element->protocol);

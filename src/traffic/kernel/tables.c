@@ -41,24 +41,19 @@ static void define_sizes(struct buffer *values, const char *name, bool is_by_cli
 static void define_prefixes(struct buffer *values, const char *name, int family)
 {
     struct ip mask = {.family = family};
-    char text[IP_TEXT_SIZE];
 
     rule_text_define(values, name, "");
     for (unsigned n_bits = 1; n_bits <= (family == 4 ? 32U : 128U); n_bits++) {
         mask.bytes[(n_bits - 1) / 8] |= (uint8_t)(0x80U >> (n_bits - 1) % 8);
         if (n_bits % NAT_PREFIX_STEP == 0) {
-            ip_format(&mask, text);
-            buffer_printf(values, "%u %s ", n_bits, text);
+            buffer_printf(values, "%u %s ", n_bits, IP_TEXT(&mask));
         }
     }
 }
 
 static void define_constants(struct buffer *values)
 {
-    char source[IP_TEXT_SIZE];
-
-    ip_format(&export_routes_source, source);
-    rule_text_define(values, "export_routes_source", source);
+    rule_text_define(values, "export_routes_source", IP_TEXT(&export_routes_source));
     define_pickers(values, "plain_pickers", 0);
     define_pickers(values, "guarded_pickers", NAT_GUARDED);
     define_pickers(values, "affinity_pickers", NAT_REMEMBERS);

@@ -1,5 +1,7 @@
 #include "traffic/link/frame.h"
 
+#include "traffic/net/ip_packet.h"
+
 #include <assert.h>
 #include <endian.h>
 #include <net/ethernet.h>
@@ -120,17 +122,6 @@ static const struct mac marks[] = {
     [FRAME_PROBE] = {{0x02, 'l', 'b', 's', 't', 3}},
 };
 
-static unsigned get_16(const uint8_t *at)
-{
-    return (unsigned)at[0] << 8 | at[1];
-}
-
-static void put_16(uint8_t *at, size_t value)
-{
-    at[0] = (uint8_t)(value >> 8);
-    at[1] = (uint8_t)value;
-}
-
 static uint64_t get_64(const uint8_t *at)
 {
     uint64_t value;
@@ -182,7 +173,7 @@ static enum frame_kind kind_of_request(const uint8_t *mark)
 static unsigned checksum(size_t sum, const uint8_t *data, size_t size)
 {
     for (size_t at = 0; at < size; at += 2) {
-        sum += get_16(data + at);
+        sum += ip_packet_get_16(data + at);
     }
     while (sum > 0xffff) {
         sum = (sum & 0xffff) + (sum >> 16);
@@ -205,7 +196,7 @@ static bool parse_arp(const uint8_t *data, size_t size, struct frame *frame)
     if (size < AT_ARP_END || memcmp(data + AT_PAYLOAD, arp_header, sizeof arp_header) != 0) {
         return false;
     }
-    operation = get_16(data + AT_ARP_OPERATION);
+    operation = ip_packet_get_16(data + AT_ARP_OPERATION);
     sender = get_ip(data + AT_ARP_SENDER_IP, 4);
     target = get_ip(data + AT_ARP_TARGET_IP, 4);
     memcpy(&frame->sender, data + AT_ARP_SENDER_MAC, MAC_SIZE);
@@ -255,7 +246,7 @@ static bool parse_nd(const uint8_t *data, size_t size, struct frame *frame)
         data[AT_ND_CODE] != 0 || data[AT_IP_SOURCE] == 0xff || data[AT_ND_TARGET] == 0xff) {
         return false;
     }
-    end = AT_ND_TYPE + get_16(data + AT_IP_LENGTH);
+    end = AT_ND_TYPE + ip_packet_get_16(data + AT_IP_LENGTH);
     if (end < AT_ND_OPTIONS || end > size || (end - AT_ND_OPTIONS) % ND_OPTION_UNIT != 0 ||
         nd_checksum(data, end) != 0) {
         return false;
@@ -289,11 +280,10 @@ static bool parse_choice(const uint8_t *data, size_t size, struct frame *frame)
     }
     frame->choice = (struct single_target){
         .target = get_ip(data + AT_CHOICE_TARGET, frame->address.family),
-        .target_port = (uint16_t)get_16(data + AT_CHOICE_TARGET_PORT),
-        .listen_port = (uint16_t)get_16(data + AT_REPORT_PORT),
+        .target_port = (uint16_t)ip_packet_get_16(data + AT_CHOICE_TARGET_PORT),
+        .listen_port = (uint16_t)ip_packet_get_16(data + AT_REPORT_PORT),
         .protocol = data[AT_REPORT_PROTOCOL],
-        .generation =
-            get_16(data + AT_CHOICE_GENERATION) << 16 | get_16(data + AT_CHOICE_GENERATION + 2),
+        .generation = ip_packet_get_32(data + AT_CHOICE_GENERATION),
     };
     return true;
 }
@@ -334,11 +324,11 @@ static bool parse_private(const uint8_t *data, size_t size, struct frame *frame)
     memcpy(&frame->sender, data + AT_PRIVATE_SENDER, MAC_SIZE);
     if ((frame->kind == FRAME_FAILURE_REPORT || frame->kind == FRAME_ROUTER_REPORT) &&
         size >= AT_FAILURE_REPORT_END) {
-        frame->port = (uint16_t)get_16(data + AT_REPORT_PORT);
+        frame->port = (uint16_t)ip_packet_get_16(data + AT_REPORT_PORT);
         frame->protocol = data[AT_REPORT_PROTOCOL];
     }
     if (frame->kind == FRAME_ROUTER_REPORT && size >= AT_ROUTER_REPORT_END) {
-        frame->minutes = (uint16_t)get_16(data + AT_ROUTER_REPORT_MINUTES);
+        frame->minutes = (uint16_t)ip_packet_get_16(data + AT_ROUTER_REPORT_MINUTES);
     }
     return frame->kind != FRAME_SINGLE_TARGET || parse_choice(data, size, frame);
 }
@@ -354,11 +344,11 @@ bool frame_parse(const uint8_t *data, size_t size, struct frame *ret_frame)
     memcpy(&frame.receiver, data + AT_RECEIVER, MAC_SIZE);
     memcpy(&frame.sender, data + AT_SENDER, MAC_SIZE);
     frame.is_unicast = is_station(&frame.receiver);
-    if (get_16(data + AT_TYPE) == ETHERTYPE_ARP) {
+    if (ip_packet_get_16(data + AT_TYPE) == ETHERTYPE_ARP) {
         is_valid = parse_arp(data, size, &frame);
-    } else if (get_16(data + AT_TYPE) == ETHERTYPE_IPV6) {
+    } else if (ip_packet_get_16(data + AT_TYPE) == ETHERTYPE_IPV6) {
         is_valid = parse_nd(data, size, &frame);
-    } else if (get_16(data + AT_TYPE) == FRAME_PRIVATE_TYPE) {
+    } else if (ip_packet_get_16(data + AT_TYPE) == FRAME_PRIVATE_TYPE) {
         is_valid = parse_private(data, size, &frame);
     }
     if (!is_valid || !is_station(&frame.sender) ||
@@ -391,9 +381,9 @@ static size_t write_arp(const struct frame *frame, uint8_t *out)
     bool is_answer = is_claim && frame->is_unicast;
 
     memset(out + AT_RECEIVER, 0xff, MAC_SIZE);
-    put_16(out + AT_TYPE, ETHERTYPE_ARP);
+    ip_packet_put_16(out + AT_TYPE, ETHERTYPE_ARP);
     memcpy(out + AT_PAYLOAD, arp_header, sizeof arp_header);
-    put_16(out + AT_ARP_OPERATION, is_answer ? ARPOP_REPLY : ARPOP_REQUEST);
+    ip_packet_put_16(out + AT_ARP_OPERATION, is_answer ? ARPOP_REPLY : ARPOP_REQUEST);
     memcpy(out + AT_ARP_SENDER_MAC, &frame->sender, MAC_SIZE);
     memcpy(out + AT_ARP_SENDER_IP, is_claim ? frame->address.bytes : frame->asker.bytes, 4);
     memcpy(out + AT_ARP_TARGET_IP, is_answer ? frame->asker.bytes : frame->address.bytes, 4);
@@ -416,14 +406,14 @@ static size_t write_nd_option(uint8_t *out, uint8_t type, const struct mac *valu
 static void finish_icmpv6(uint8_t *out, size_t size, const struct ip *source,
                           const struct ip *destination, uint8_t hop_limit)
 {
-    put_16(out + AT_TYPE, ETHERTYPE_IPV6);
+    ip_packet_put_16(out + AT_TYPE, ETHERTYPE_IPV6);
     out[AT_PAYLOAD] = 6 << 4;
-    put_16(out + AT_IP_LENGTH, size - AT_ND_TYPE);
+    ip_packet_put_16(out + AT_IP_LENGTH, size - AT_ND_TYPE);
     out[AT_IP_PROTOCOL] = IPPROTO_ICMPV6;
     out[AT_IP_HOP_LIMIT] = hop_limit;
     memcpy(out + AT_IP_SOURCE, source->bytes, 16);
     memcpy(out + AT_IP_DESTINATION, destination->bytes, 16);
-    put_16(out + AT_ND_CHECKSUM, nd_checksum(out, size));
+    ip_packet_put_16(out + AT_ND_CHECKSUM, nd_checksum(out, size));
 }
 
 /* A solicitation goes to the solicited-node group even in a unicast frame (RFC 6085). The
@@ -471,28 +461,28 @@ static size_t write_echo(const struct frame *frame, uint8_t *out)
         finish_icmpv6(out, size, &frame->asker, &frame->address, 1);
         return size;
     }
-    put_16(out + at + 2, checksum(0, out + at, ECHO_SIZE));
-    put_16(out + AT_TYPE, ETHERTYPE_IP);
+    ip_packet_put_16(out + at + 2, checksum(0, out + at, ECHO_SIZE));
+    ip_packet_put_16(out + AT_TYPE, ETHERTYPE_IP);
     out[AT_PAYLOAD] = 4 << 4 | (AT_IPV4_END - AT_PAYLOAD) / 4;
-    put_16(out + AT_IPV4_LENGTH, size - AT_PAYLOAD);
-    put_16(out + AT_IPV4_FLAGS, IP_DF);
+    ip_packet_put_16(out + AT_IPV4_LENGTH, size - AT_PAYLOAD);
+    ip_packet_put_16(out + AT_IPV4_FLAGS, IP_DF);
     out[AT_IPV4_TTL] = 1;
     out[AT_IPV4_PROTOCOL] = IPPROTO_ICMP;
     memcpy(out + AT_IPV4_SOURCE, frame->asker.bytes, 4);
     memcpy(out + AT_IPV4_DESTINATION, frame->address.bytes, 4);
-    put_16(out + AT_IPV4_CHECKSUM, checksum(0, out + AT_PAYLOAD, AT_IPV4_END - AT_PAYLOAD));
+    ip_packet_put_16(out + AT_IPV4_CHECKSUM,
+                     checksum(0, out + AT_PAYLOAD, AT_IPV4_END - AT_PAYLOAD));
     return ETH_ZLEN;
 }
 
 static size_t write_choice(const struct single_target *choice, uint8_t *out)
 {
     static_assert(AT_CHOICE_END <= FRAME_SIZE_MAX, "it is the longest frame");
-    put_16(out + AT_REPORT_PORT, choice->listen_port);
+    ip_packet_put_16(out + AT_REPORT_PORT, choice->listen_port);
     out[AT_REPORT_PROTOCOL] = choice->protocol;
-    put_16(out + AT_CHOICE_TARGET_PORT, choice->target_port);
+    ip_packet_put_16(out + AT_CHOICE_TARGET_PORT, choice->target_port);
     memcpy(out + AT_CHOICE_TARGET, choice->target.bytes, 16);
-    put_16(out + AT_CHOICE_GENERATION, choice->generation >> 16);
-    put_16(out + AT_CHOICE_GENERATION + 2, choice->generation);
+    ip_packet_put_32(out + AT_CHOICE_GENERATION, choice->generation);
     return AT_CHOICE_END;
 }
 
@@ -502,7 +492,7 @@ static size_t write_private(const struct frame *frame, uint8_t *out)
 
     assert(frame->kind < sizeof private_kinds && private_kinds[frame->kind] != 0);
     memset(out + AT_RECEIVER, 0xff, MAC_SIZE);
-    put_16(out + AT_TYPE, FRAME_PRIVATE_TYPE);
+    ip_packet_put_16(out + AT_TYPE, FRAME_PRIVATE_TYPE);
     memcpy(out + AT_PAYLOAD, private_header, sizeof private_header);
     out[AT_PRIVATE_KIND] = private_kinds[frame->kind];
     out[AT_PRIVATE_FAMILY] = (uint8_t)frame->address.family;
@@ -524,9 +514,9 @@ static size_t write_private(const struct frame *frame, uint8_t *out)
     if (frame->kind == FRAME_SINGLE_TARGET) {
         return write_choice(&frame->choice, out);
     }
-    put_16(out + AT_REPORT_PORT, frame->port);
+    ip_packet_put_16(out + AT_REPORT_PORT, frame->port);
     out[AT_REPORT_PROTOCOL] = frame->protocol;
-    put_16(out + AT_ROUTER_REPORT_MINUTES, frame->minutes);
+    ip_packet_put_16(out + AT_ROUTER_REPORT_MINUTES, frame->minutes);
     return frame->kind == FRAME_ROUTER_REPORT    ? AT_ROUTER_REPORT_END
            : frame->kind == FRAME_FAILURE_REPORT ? AT_FAILURE_REPORT_END
                                                  : AT_PRIVATE_END;

@@ -582,7 +582,7 @@ static bool is_excused(const struct link *link, const struct ip *address)
 const char *link_find_excused_fault(const struct link *link, const struct ip *address,
                                     const char *parent)
 {
-    const struct ip_subnet host = {*address, address->family == 4 ? 32 : 128};
+    const struct ip_subnet host = ip_host_subnet(address);
     const struct interface *interface =
         is_excused(link, address) ? interfaces_find(link->interfaces, &host, parent) : NULL;
 

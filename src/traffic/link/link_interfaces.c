@@ -10,7 +10,7 @@ const struct interface *link_find_interface(const struct link *link, const struc
 const struct interface *link_find_place(const struct link *link, const struct ip *address,
                                         const char *parent)
 {
-    const struct ip_subnet host = {*address, address->family == 4 ? 32 : 128};
+    const struct ip_subnet host = ip_host_subnet(address);
 
     return link_find_interface(link, &host, parent);
 }

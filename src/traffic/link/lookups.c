@@ -77,18 +77,15 @@ static bool ask(const struct lookup *lookup, const struct outlet *outlet)
 void lookups_turn(struct queue *lookups, const struct outlet *outlet)
 {
     struct queue waiting;
-    struct queue *link;
 
     queue_init(&waiting);
     queue_move(&waiting, lookups);
-    while ((link = queue_pop(&waiting)) != NULL) {
-        struct lookup *lookup = queue_object(link, struct lookup, link);
-
+    QUEUE_FOR_EACH_POP(struct lookup, lookup, &waiting, link) {
         if (lookup->n_turns == N_TURNS || lookup->only_locates || lookup->place.interface == NULL) {
             lookup->done(lookup);
         } else {
             lookup->n_turns += ask(lookup, outlet);
-            queue_push(lookups, link);
+            queue_push(lookups, &lookup->link);
         }
     }
 }

@@ -9,7 +9,7 @@ void place_set_parent(struct place *place, const char *parent)
 
 bool place_locate(struct place *place, const struct interfaces *interfaces)
 {
-    const struct ip_subnet host = {place->address, place->address.family == 4 ? 32 : 128};
+    const struct ip_subnet host = ip_host_subnet(&place->address);
     uint64_t former_epoch = place->epoch;
 
     place->interface = interfaces_find(interfaces, &host, place->parent);

@@ -3,7 +3,6 @@
 #include "rules/traffic/failover.h"
 #include "traffic/link/neighbours.h"
 
-#include <assert.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -128,14 +127,12 @@ bool segments_add_route(struct segments *segments, const struct interface *inter
                         const struct ip_subnet *route, const char *parent)
 {
     struct segment *segment = find_or_add(segments, interface);
-    char subnet[IP_TEXT_SIZE];
     char name[LEASE_LINK_NAME_SIZE];
 
     if (segment == NULL) {
         return false;
     }
-    ip_subnet_format(route, subnet);
-    snprintf(name, sizeof name, "ipv%d %s%s%s", route->address.family, subnet,
+    snprintf(name, sizeof name, "ipv%d %s%s%s", route->address.family, IP_SUBNET_TEXT(route),
              parent[0] == '\0' ? "" : " ", parent);
     if (!segment->has_route || strcmp(name, segment->name) < 0) {
         memcpy(segment->name, name, sizeof name);
@@ -148,11 +145,12 @@ bool segments_add_backends(struct segments *segments, const struct interface *in
                            const struct ip_subnet *subnet)
 {
     struct segment *segment = find_or_add(segments, interface);
-    char text[IP_TEXT_SIZE];
 
     if (segment != NULL) {
-        ip_subnet_format(&(struct ip_subnet){ip_subnet_first(subnet), subnet->prefix}, text);
-        snprintf(segment->back_name, sizeof segment->back_name, "backends %s", text);
+        const struct ip_subnet network = {ip_subnet_first(subnet), subnet->prefix};
+
+        snprintf(segment->back_name, sizeof segment->back_name, "backends %s",
+                 IP_SUBNET_TEXT(&network));
     }
     return segment != NULL;
 }
@@ -634,13 +632,9 @@ static void write_segment(const struct segment *segment, unsigned extra_failover
     json_write_array_end(w);
     json_write_member(w, "neighbours", lease_neighbours_name(segment->neighbours.result));
     if (segment->verdict != SPLIT_NONE && segment->neighbours.n_known > 0) {
-        char hint[IP_TEXT_SIZE];
+        const size_t i = segment->n_turns / HELLO_GAP % segment->neighbours.n_known;
 
-        ip_format(
-            &segment->neighbours.known[segment->n_turns / HELLO_GAP % segment->neighbours.n_known]
-                 .address,
-            hint);
-        json_write_member(w, "hint", hint);
+        json_write_member(w, "hint", IP_TEXT(&segment->neighbours.known[i].address));
     }
     json_write_object_end(w);
 }

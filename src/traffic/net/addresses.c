@@ -10,15 +10,9 @@
 
 #define LIST_ATTEMPTS 5 /* Other programs change addresses, too, which interrupts a dump. */
 
-static size_t size_of(const struct ip *ip)
-{
-    return ip->family == 4 ? 4 : 16;
-}
-
 static bool parse(const struct nlmsghdr *message, struct placed_address *ret_address)
 {
     const struct ifaddrmsg *header = mnl_nlmsg_get_payload(message);
-    const char *end = mnl_nlmsg_get_payload_tail(message);
     bool is_marked = false;
     struct ip ip;
 
@@ -27,18 +21,17 @@ static bool parse(const struct nlmsghdr *message, struct placed_address *ret_add
         return false;
     }
     ip = (struct ip){.family = header->ifa_family == AF_INET ? 4 : 6};
-    for (const struct nlattr *at = mnl_nlmsg_get_payload_offset(message, sizeof *header);
-         mnl_attr_ok(at, (int)(end - (const char *)at)); at = mnl_attr_next(at)) {
+    RTNETLINK_FOR_EACH_ATTRIBUTE(at, message, sizeof *header) {
         size_t size = mnl_attr_get_payload_len(at);
 
-        if (mnl_attr_get_type(at) == IFA_ADDRESS && size == size_of(&ip)) {
+        if (mnl_attr_get_type(at) == IFA_ADDRESS && size == ip_size(&ip)) {
             memcpy(ip.bytes, mnl_attr_get_payload(at), size);
         } else if (mnl_attr_get_type(at) == IFA_RT_PRIORITY && size == sizeof(uint32_t)) {
             is_marked = mnl_attr_get_u32(at) == MARK;
         }
     }
     *ret_address = (struct placed_address){ip, (int)header->ifa_index};
-    return is_marked && header->ifa_prefixlen == 8 * size_of(&ip) &&
+    return is_marked && header->ifa_prefixlen == 8 * ip_size(&ip) &&
            (header->ifa_flags & IFA_F_PERMANENT) == 0;
 }
 
@@ -83,11 +76,11 @@ static void begin_change(union rtnetlink_buffer *buffer, uint16_t type, uint16_t
     struct ifaddrmsg *header = rtnetlink_begin(buffer, type, NLM_F_ACK | flags, sizeof *header);
 
     header->ifa_family = ip->family == 4 ? AF_INET : AF_INET6;
-    header->ifa_prefixlen = (uint8_t)(8 * size_of(ip));
+    header->ifa_prefixlen = (uint8_t)(8 * ip_size(ip));
     header->ifa_index = (uint32_t)address->interface;
     /* Without IFA_ADDRESS, a deletion could hit the same IPv4 address with another prefix. */
-    mnl_attr_put(&buffer->header, IFA_LOCAL, size_of(ip), ip->bytes);
-    mnl_attr_put(&buffer->header, IFA_ADDRESS, size_of(ip), ip->bytes);
+    mnl_attr_put(&buffer->header, IFA_LOCAL, ip_size(ip), ip->bytes);
+    mnl_attr_put(&buffer->header, IFA_ADDRESS, ip_size(ip), ip->bytes);
 }
 
 static int put(const struct placed_address *address, uint16_t flags, unsigned lifetime_s)

@@ -23,10 +23,8 @@ struct bridge {
 
 void export_interface_close(struct export_interface *exports)
 {
-    if (exports->socket != NULL) {
-        mnl_socket_close(exports->socket);
-        exports->socket = NULL;
-    }
+    rtnetlink_close(exports->socket);
+    exports->socket = NULL;
 }
 
 /* Returns the payload of the attribute with TYPE and SIZE between FIRST and END, or NULL. The SIZE
@@ -169,11 +167,6 @@ int export_interface_remove(struct export_interface *exports, struct error *erro
 
 /* -- Addresses ------------------------------------------------------------- */
 
-static size_t size_of(const struct ip *ip)
-{
-    return ip->family == 4 ? 4 : 16;
-}
-
 bool export_interface_has(const struct nlmsghdr *message)
 {
     const uint32_t *metric =
@@ -196,12 +189,12 @@ static int collect(const struct nlmsghdr *message, void *data)
     struct exported_address shown = {
         .subnet = {{.family = header->ifa_family == AF_INET ? 4 : 6}, header->ifa_prefixlen}};
     struct ip *address = &shown.subnet.address;
-    const void *bytes = find(message, sizeof *header, IFA_ADDRESS, size_of(address));
+    const void *bytes = find(message, sizeof *header, IFA_ADDRESS, ip_size(address));
 
     for (enum offer_rank rank = OFFER_STANDBY; rank <= OFFER_PREFERRED; rank++) {
         if (header->ifa_index == listing->exports->indexes[rank] && export_interface_has(message) &&
             bytes != NULL) {
-            memcpy(address->bytes, bytes, size_of(address));
+            memcpy(address->bytes, bytes, ip_size(address));
             shown.rank = rank;
             buffer_append(listing->all, &shown, sizeof shown);
         }
@@ -245,10 +238,10 @@ static void begin_change(const struct export_interface *exports, union rtnetlink
     header->ifa_prefixlen = (uint8_t)shown->subnet.prefix;
     header->ifa_scope = is_ipv4 ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE;
     header->ifa_index = exports->indexes[shown->rank];
-    mnl_attr_put(&buffer->header, IFA_LOCAL, size_of(address),
+    mnl_attr_put(&buffer->header, IFA_LOCAL, ip_size(address),
                  is_ipv4 && shown->subnet.prefix == 32 ? export_routes_source.bytes
                                                        : address->bytes);
-    mnl_attr_put(&buffer->header, IFA_ADDRESS, size_of(address), address->bytes);
+    mnl_attr_put(&buffer->header, IFA_ADDRESS, ip_size(address), address->bytes);
 }
 
 /* An IPv6 address is deprecated, so that it isn't chosen as a source. */

@@ -142,14 +142,12 @@ struct way {
 
 static int read_way(const struct nlmsghdr *message, void *data)
 {
-    const char *end = mnl_nlmsg_get_payload_tail(message);
     const struct rtmsg *route = mnl_nlmsg_get_payload(message);
     struct way *way = data;
     struct ip *source = &way->source;
 
     way->is_local = route->rtm_type == RTN_LOCAL;
-    for (const struct nlattr *at = mnl_nlmsg_get_payload_offset(message, sizeof(struct rtmsg));
-         mnl_attr_ok(at, (int)(end - (const char *)at)); at = mnl_attr_next(at)) {
+    RTNETLINK_FOR_EACH_ATTRIBUTE(at, message, sizeof(struct rtmsg)) {
         if (mnl_attr_get_type(at) == RTA_PREFSRC &&
             mnl_attr_get_payload_len(at) == sizeof source->bytes) {
             source->family = 6;

@@ -191,7 +191,6 @@ int interfaces_check(const struct interfaces *interfaces, const struct ip_subnet
 {
     const struct interface *interface = choose(&interfaces->now, subnet, parent);
     int family = subnet->address.family;
-    char text[IP_TEXT_SIZE];
     const char *fault;
 
     if (strlen(parent) >= INTERFACE_NAME_SIZE) {
@@ -204,9 +203,9 @@ int interfaces_check(const struct interfaces *interfaces, const struct ip_subnet
         return error_set(error, ERROR_NOT_FOUND, REFUSAL_NO_PARENT "%s", parent);
     }
     if (interface == NULL) {
-        ip_subnet_format(subnet, text);
         return error_set(error, ERROR_NOT_FOUND,
-                         REFUSAL_NO_SUBNET "%s: add an address, or set the network's parent", text);
+                         REFUSAL_NO_SUBNET "%s: add an address, or set the network's parent",
+                         IP_SUBNET_TEXT(subnet));
     }
     fault = fault_of(interface, family);
     if (fault == NULL && forwards && interfaces_find_forwarding_fault(interface, family) != NULL) {

@@ -152,7 +152,7 @@ static int add_address(const struct nlmsghdr *message, void *data)
     const struct ifaddrmsg *header = mnl_nlmsg_get_payload(message);
     struct interface *interface = inventory_find(inventory, (int)header->ifa_index);
     struct ip ip = {.family = header->ifa_family == AF_INET ? 4 : 6};
-    size_t size = ip.family == 4 ? 4 : 16;
+    size_t size = ip_size(&ip);
     struct interface_address *address;
 
     if ((header->ifa_family != AF_INET && header->ifa_family != AF_INET6) || interface == NULL ||

@@ -1,5 +1,6 @@
 #include "traffic/net/protected_addresses.h"
 
+#include "base/handle.h"
 #include "base/xalloc.h"
 #include "traffic/net/route_lookup.h"
 
@@ -84,16 +85,11 @@ int protected_addresses_open(uv_loop_t *loop, void (*on_changed)(void *data), vo
     return ERROR_NONE;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 void protected_addresses_close(struct protected_addresses *protected_addresses)
 {
     if (protected_addresses != NULL) {
         route_lookup_close(protected_addresses->route_lookup);
-        uv_close((uv_handle_t *)&protected_addresses->timer, on_closed);
+        uv_close((uv_handle_t *)&protected_addresses->timer, handle_free_data);
     }
 }
 

@@ -63,11 +63,9 @@ int route_lookup_open(struct route_lookup **ret_route_lookup, struct error *erro
 
 void route_lookup_close(struct route_lookup *route_lookup)
 {
-    if (route_lookup != NULL && route_lookup->requests != NULL) {
-        mnl_socket_close(route_lookup->requests);
-    }
-    if (route_lookup != NULL && route_lookup->notifications != NULL) {
-        mnl_socket_close(route_lookup->notifications);
+    if (route_lookup != NULL) {
+        rtnetlink_close(route_lookup->requests);
+        rtnetlink_close(route_lookup->notifications);
     }
     free(route_lookup);
 }
@@ -132,9 +130,7 @@ static bool lacks_ipv4(uint32_t index)
     is_known = socket != NULL &&
                mnl_socket_setsockopt(socket, NETLINK_GET_STRICT_CHK, &on, sizeof(on)) == 0 &&
                rtnetlink_ask(&socket, &buffer, stop_at_address, &has_address) == 0;
-    if (socket != NULL) {
-        mnl_socket_close(socket);
-    }
+    rtnetlink_close(socket);
     return is_known && !has_address;
 }
 
@@ -183,7 +179,6 @@ static struct ip read_address(const struct nlattr *attribute, size_t offset)
 static struct hop read_route(struct route_lookup *route_lookup, const struct nlmsghdr *message)
 {
     const struct rtmsg *route = mnl_nlmsg_get_payload(message);
-    const char *end = mnl_nlmsg_get_payload_tail(message);
     struct ip gateway = {0};
     struct ip source = {0};
     struct hop hop = {0};
@@ -191,9 +186,7 @@ static struct hop read_route(struct route_lookup *route_lookup, const struct nlm
     if (route->rtm_type == RTN_LOCAL) {
         return (struct hop){.kind = HOP_LOCAL};
     }
-    for (const struct nlattr *attribute = mnl_nlmsg_get_payload_offset(message, sizeof(*route));
-         mnl_attr_ok(attribute, (int)(end - (const char *)attribute));
-         attribute = mnl_attr_next(attribute)) {
+    RTNETLINK_FOR_EACH_ATTRIBUTE(attribute, message, sizeof(*route)) {
         if (mnl_attr_get_type(attribute) == RTA_OIF) {
             hop = describe(route_lookup, mnl_attr_get_u32(attribute));
         } else if (mnl_attr_get_type(attribute) == RTA_GATEWAY) {
@@ -329,12 +322,7 @@ static void try_mark(struct answer *answer, uint32_t mark)
 
 static int try_rule(const struct nlmsghdr *message, void *data)
 {
-    const char *end = mnl_nlmsg_get_payload_tail(message);
-
-    for (const struct nlattr *attribute =
-             mnl_nlmsg_get_payload_offset(message, sizeof(struct fib_rule_hdr));
-         mnl_attr_ok(attribute, (int)(end - (const char *)attribute));
-         attribute = mnl_attr_next(attribute)) {
+    RTNETLINK_FOR_EACH_ATTRIBUTE(attribute, message, sizeof(struct fib_rule_hdr)) {
         if (mnl_attr_get_type(attribute) == FRA_FWMARK) {
             try_mark(data, mnl_attr_get_u32(attribute));
         }
@@ -385,7 +373,7 @@ static const struct nlmsghdr *ask_of_neighbour(struct route_lookup *route_lookup
     neighbour->ndm_ifindex = (int)index;
     neighbour->ndm_state = request == NEIGHBOUR_PROBE ? NUD_PROBE : 0;
     neighbour->ndm_flags = request == NEIGHBOUR_USE ? NTF_USE : 0;
-    mnl_attr_put(message, NDA_DST, address->family == 4 ? 4 : 16, address->bytes);
+    mnl_attr_put(message, NDA_DST, ip_size(address), address->bytes);
     if (mnl_socket_sendto(route_lookup->requests, message, message->nlmsg_len) < 0 ||
         mnl_socket_recvfrom(route_lookup->requests, buffer, BUFFER_SIZE) < 0) {
         return NULL;
@@ -395,12 +383,7 @@ static const struct nlmsghdr *ask_of_neighbour(struct route_lookup *route_lookup
 
 static bool read_mac(const struct nlmsghdr *message, uint8_t ret_mac[ETH_ALEN])
 {
-    const char *end = mnl_nlmsg_get_payload_tail(message);
-
-    for (const struct nlattr *attribute =
-             mnl_nlmsg_get_payload_offset(message, sizeof(struct ndmsg));
-         mnl_attr_ok(attribute, (int)(end - (const char *)attribute));
-         attribute = mnl_attr_next(attribute)) {
+    RTNETLINK_FOR_EACH_ATTRIBUTE(attribute, message, sizeof(struct ndmsg)) {
         if (mnl_attr_get_type(attribute) == NDA_LLADDR &&
             mnl_attr_get_payload_len(attribute) == ETH_ALEN) {
             memcpy(ret_mac, mnl_attr_get_payload(attribute), ETH_ALEN);

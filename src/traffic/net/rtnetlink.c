@@ -39,3 +39,10 @@ int rtnetlink_ask(struct mnl_socket **socket, union rtnetlink_buffer *buffer, mn
     }
     return errno_value;
 }
+
+void rtnetlink_close(struct mnl_socket *socket)
+{
+    if (socket != NULL) {
+        mnl_socket_close(socket);
+    }
+}

@@ -24,4 +24,15 @@ void *rtnetlink_begin(union rtnetlink_buffer *buffer, uint16_t type, uint16_t fl
 int rtnetlink_ask(struct mnl_socket **socket, union rtnetlink_buffer *buffer, mnl_cb_t take,
                   void *data);
 
+/* Closes a netlink socket of any family. SOCKET may be NULL. */
+void rtnetlink_close(struct mnl_socket *socket);
+
+/* Runs a block for each attribute of MESSAGE, whose own header has HEADER_SIZE bytes. EACH names a
+ * new pointer. */
+#define RTNETLINK_FOR_EACH_ATTRIBUTE(each, message, header_size)                                   \
+    for (const struct nlattr *each = mnl_nlmsg_get_payload_offset(message, header_size);           \
+         mnl_attr_ok(each,                                                                         \
+                     (int)((char *)mnl_nlmsg_get_payload_tail(message) - (const char *)(each)));   \
+         (each) = mnl_attr_next(each))
+
 #endif

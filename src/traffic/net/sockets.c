@@ -32,7 +32,7 @@ int sockets_find_server(uint8_t protocol, const struct probe_target *target, boo
     };
     /* For UDP, sock_diag expects the local address in the destination fields. */
     memcpy(is_tcp ? request->id.idiag_src : request->id.idiag_dst, target->address.bytes,
-           target->address.family == 4 ? 4 : 16);
+           ip_size(&target->address));
     *(is_tcp ? &request->id.idiag_sport : &request->id.idiag_dport) = htons((uint16_t)target->port);
     if (fd < 0 || send(fd, message, message->nlmsg_len, 0) < 0 ||
         recv(fd, buffer, sizeof buffer, MSG_DONTWAIT) < 0) {

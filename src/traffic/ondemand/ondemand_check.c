@@ -1,6 +1,7 @@
 #include "traffic/ondemand/ondemand_check.h"
 
 #include "base/clock.h"
+#include "base/handle.h"
 #include "traffic/host/host_path.h"
 #include "traffic/ondemand/steps.h"
 #include "traffic/probes/probe_once.h"
@@ -327,11 +328,6 @@ int ondemand_check_start(const struct ondemand_check_options *options,
     return ERROR_NONE;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 void ondemand_check_cancel(struct ondemand_check *ondemand_check)
 {
     for (size_t i = 0; i < ondemand_check->n_attempts; i++) {
@@ -342,5 +338,5 @@ void ondemand_check_cancel(struct ondemand_check *ondemand_check)
     visit_cancel(&ondemand_check->visit);
     link_cancel_lookup(&ondemand_check->lookup);
     ondemand_probes_close(&ondemand_check->probes);
-    uv_close((uv_handle_t *)&ondemand_check->timer, on_closed);
+    uv_close((uv_handle_t *)&ondemand_check->timer, handle_free_data);
 }

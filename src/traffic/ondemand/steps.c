@@ -8,7 +8,6 @@
 #include <netinet/in.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #define OK      "ok"
 #define WARNING "warning"
@@ -76,11 +75,6 @@ static void format_macs(const struct lookup *lookup, char out[MACS_SIZE])
         size += (size_t)snprintf(out + size, MACS_SIZE - size, "%s%s", i == 0 ? "" : ", ",
                                  lookup->macs[i]);
     }
-}
-
-static const char *protocol_name(uint8_t protocol)
-{
-    return protocol == IPPROTO_TCP ? "tcp" : "udp";
 }
 
 /* -- The holder ------------------------------------------------------------ */
@@ -338,7 +332,7 @@ static void write_ports(struct json_writer *w, const struct ondemand_probes *pro
     char subject[SUBJECT_SIZE];
     const struct step step = {w, "port", .subject = subject};
 
-    snprintf(subject, sizeof subject, "%s/%u", protocol_name(port->protocol), port->first);
+    snprintf(subject, sizeof subject, "%s/%u", ip_protocol_name(port->protocol), port->first);
     if (probes->lacks_role) {
         say(&step, FAILED,
             "Repair the offline backends, or else give one the role that the port's check asks for",
@@ -364,7 +358,6 @@ void steps_write_targets(struct json_writer *w, const struct ondemand_probes *pr
     for (size_t i = 0; i < probes->n; i++) {
         const struct ondemand_probe *probe = &probes->all[i];
         char subject[SUBJECT_SIZE];
-        char address[IP_TEXT_SIZE];
         char check[32] = "";
 
         if (probe->keys_port != 0) {
@@ -372,10 +365,9 @@ void steps_write_targets(struct json_writer *w, const struct ondemand_probes *pr
         } else if (probe->is_elsewhere) {
             snprintf(check, sizeof check, ", check");
         }
-        ip_format(&probe->address, address);
         snprintf(subject, sizeof subject, "%s%s%s%s %s/%u%s", probe->name,
                  probe->is_backup ? ", a backup," : "", probe->name[0] != '\0' ? " at " : "",
-                 address, protocol_name(probe->protocol), probe->port, check);
+                 IP_TEXT(&probe->address), ip_protocol_name(probe->protocol), probe->port, check);
         write_target(&(struct step){w, "backend", .subject = subject}, probes, probe);
     }
     if (probes->has_more) {
@@ -483,8 +475,6 @@ static void write_connection(const struct step *step, const struct visited_port 
 /* Writes why this member can't be a client. Returns false if it can. */
 static bool say_obstacle(const struct step *step, const struct visit *visit)
 {
-    char address[IP_TEXT_SIZE];
-
     if (!visit->has_begun || visit->obstacle == TRIAL_NO_LINK) {
         say(step, UNKNOWN, "See `lbctl status`",
             "It can't be a client: it lacks the record or a working link, hasn't heard the holder, "
@@ -494,9 +484,8 @@ static bool say_obstacle(const struct step *step, const struct visit *visit)
     } else if (visit->obstacle == TRIAL_NO_SOURCE) {
         say(step, UNKNOWN, NULL, "It can't be a client: it has no address of that family there");
     } else if (visit->obstacle == TRIAL_DENIED) {
-        ip_format(&visit->source, address);
         say(step, UNKNOWN, NULL, "It can't be a client: " ALLOW_KEY " doesn't have its address %s",
-            address);
+            IP_TEXT(&visit->source));
     }
     return !visit->has_begun || visit->obstacle != TRIAL_POSSIBLE;
 }
@@ -555,11 +544,8 @@ static void write_service(struct json_writer *w, const struct vip *vip,
     const struct step step = {w, "service", .subject = probe == NULL ? NULL : subject};
 
     if (probe != NULL) {
-        char address[IP_TEXT_SIZE];
-
-        ip_format(&probe->address, address);
-        snprintf(subject, sizeof subject, "%s %s/%u", address, protocol_name(probe->protocol),
-                 probe->port);
+        snprintf(subject, sizeof subject, "%s %s/%u", IP_TEXT(&probe->address),
+                 ip_protocol_name(probe->protocol), probe->port);
     }
     if (probe == NULL && service->has_socket) {
         say(&step, OK, NULL, "It listens at the floating address");

@@ -37,13 +37,9 @@ static size_t add_up(const struct counts *counts, size_t i, struct count *ret_su
 
 static void write_row(struct json_writer *w, const struct count *sum)
 {
-    char text[IP_TEXT_SIZE];
-
     json_write_array_begin(w);
-    ip_format(&sum->key.address, text);
-    json_write_string(w, text);
-    ip_format(&sum->key.target, text);
-    json_write_string(w, text);
+    json_write_string(w, IP_TEXT(&sum->key.address));
+    json_write_string(w, IP_TEXT(&sum->key.target));
     json_write_integer(w, (int64_t)sum->n_open);
     json_write_integer(w, (int64_t)sum->n_total);
     json_write_array_end(w);

@@ -32,13 +32,12 @@ static void write_counter(struct buffer *out, const struct catalog *catalog,
         const struct count *count = &counts->all[i];
         const struct catalog_record *record =
             count->key.set == set ? catalog_find(catalog, &count->key.address, NULL) : NULL;
-        char address[IP_TEXT_SIZE];
 
         if (record != NULL) {
-            const struct prometheus_label labels[] = {
-                {"project", record->project}, {"network", record->network}, {"address", address}};
+            const struct prometheus_label labels[] = {{"project", record->project},
+                                                      {"network", record->network},
+                                                      {"address", IP_TEXT(&count->key.address)}};
 
-            ip_format(&count->key.address, address);
             prometheus_sample(out, name, labels, sizeof labels / sizeof labels[0], count->n_total);
         }
     }
@@ -58,15 +57,13 @@ static void write_second_tries(struct buffer *out, const struct vips *vips,
             count->key.set == SET_SECOND_TRIES ? vips_find(vips, &count->key.address) : NULL;
         const struct catalog_record *record =
             vip == NULL ? NULL : catalog_find(&vips->catalog, &vip->address, NULL);
-        char address[IP_TEXT_SIZE];
 
         if (record != NULL) {
             struct prometheus_label labels[] = {{"project", record->project},
                                                 {"network", record->network},
-                                                {"address", address},
+                                                {"address", IP_TEXT(&vip->address)},
                                                 {"cause", "refused"}};
 
-            ip_format(&vip->address, address);
             prometheus_sample(out, name, labels, 4, count->n_total);
             labels[3].value = "unanswered";
             prometheus_sample(out, name, labels, 4, vip->n_diverted);
@@ -83,15 +80,11 @@ static void write_source_ports(struct buffer *out, const struct counts *counts)
         "Source ports, of 64512, that are in use for the busiest port of the target.");
     for (size_t i = 0; i < counts->n_ports; i++) {
         const struct port_use *use = &counts->ports[i];
-        char source[IP_TEXT_SIZE];
-        char target[IP_TEXT_SIZE];
         const struct prometheus_label labels[] = {
-            {"source_address", source},
-            {"target_address", target},
-            {"protocol", use->key.protocol == IPPROTO_TCP ? "tcp" : "udp"}};
+            {"source_address", IP_TEXT(&use->key.source)},
+            {"target_address", IP_TEXT(&use->key.target)},
+            {"protocol", ip_protocol_name(use->key.protocol)}};
 
-        ip_format(&use->key.source, source);
-        ip_format(&use->key.target, target);
         prometheus_sample(out, name, labels, sizeof labels / sizeof labels[0], use->n_used);
     }
 }

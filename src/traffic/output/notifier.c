@@ -106,11 +106,8 @@ static void call(struct notifier *notifier, const char *event, struct buffer *ad
 static void tell_changes(struct notifier *notifier, const char *event, struct queue *changes)
 {
     struct buffer addresses = {0};
-    struct queue *link;
 
-    while ((link = queue_pop(changes)) != NULL) {
-        struct notice *notice = queue_object(link, struct notice, link);
-
+    QUEUE_FOR_EACH_POP(struct notice, notice, changes, link) {
         buffer_append(&addresses, &notice->address, sizeof notice->address);
         notice->is_told = notice->has;
         file(notifier, notice);

@@ -135,7 +135,7 @@ static void write_check(struct json_writer *w, const struct prober *prober,
 
     snprintf(listen_port, sizeof listen_port, "%u", port->first);
     json_write_object_begin(w);
-    json_write_member(w, "protocol", port->protocol == IPPROTO_TCP ? "tcp" : "udp");
+    json_write_member(w, "protocol", ip_protocol_name(port->protocol));
     json_write_member(w, "listen_port", listen_port);
     json_write_member(w, "type", check_type_name(settings.type));
     json_write_integer_member(w, "port", settings.port);

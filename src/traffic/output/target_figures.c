@@ -98,7 +98,7 @@ static void write_port(struct json_writer *w, const struct figures *figures,
         const uint64_t percent = weight == 0 ? 0 : MAX((100 * weight + sum / 2) / MAX(sum, 1), 1);
 
         json_write_object_begin(w);
-        json_write_member(w, "protocol", port->protocol == IPPROTO_TCP ? "tcp" : "udp");
+        json_write_member(w, "protocol", ip_protocol_name(port->protocol));
         json_write_integer_member(w, "listen_port", port->first);
         json_write_member(w, "backend", figures->record->backends[target->backend].name);
         json_write_integer_member(w, "target_port", target->port != 0 ? target->port : port->first);

@@ -1,5 +1,6 @@
 #include "traffic/probes/probe_attempt.h"
 
+#include "base/handle.h"
 #include "traffic/probes/exchange.h"
 #include "traffic/probes/probe_connection.h"
 #include "traffic/probes/probe_hosts.h"
@@ -57,11 +58,6 @@ static void set_timer(struct probe_attempt *attempt, uv_timer_cb callback, uint6
     uv_timer_start(&attempt->timer, callback, delay_ms, 0);
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 void probe_attempt_stop(struct probe_subject *subject)
 {
     struct probe_attempt *attempt = subject->attempt;
@@ -76,7 +72,7 @@ void probe_attempt_stop(struct probe_subject *subject)
         udp_probe_stop(subject->datagrams->probe);
         udp_probe_stop(subject->datagrams->control);
     }
-    uv_close((uv_handle_t *)&attempt->timer, on_closed);
+    uv_close((uv_handle_t *)&attempt->timer, handle_free_data);
     subject->attempt = NULL;
 }
 

@@ -1,6 +1,7 @@
 #include "traffic/probes/probe_connection.h"
 
 #include "base/clock.h"
+#include "base/handle.h"
 #include "traffic/probes/exchange.h"
 
 #include <errno.h>
@@ -435,18 +436,13 @@ uint64_t probe_connection_own_ms(const struct probe_connection *c)
     return c->tls == NULL ? 0 : tls_session_own_ms(c->tls);
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 void probe_connection_close(struct probe_connection *c)
 {
     if (c->stream != NULL) {
         release(c);
         free(c);
     } else {
-        uv_close((uv_handle_t *)&c->poll, on_closed);
+        uv_close((uv_handle_t *)&c->poll, handle_free_data);
         release(c);
     }
 }

@@ -1,5 +1,6 @@
 #include "traffic/probes/probe_hosts.h"
 
+#include "base/handle.h"
 #include "base/hash_table.h"
 #include "base/log.h"
 #include "traffic/net/checksum.h"
@@ -244,11 +245,6 @@ struct probe_hosts *probe_hosts_new(uv_loop_t *loop)
     return hosts;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 void probe_hosts_free(struct probe_hosts *hosts)
 {
     if (hosts == NULL) {
@@ -257,7 +253,7 @@ void probe_hosts_free(struct probe_hosts *hosts)
     assert(hosts->table.n_entries == 0);
     for (size_t i = 0; i < 2; i++) {
         if (hosts->sockets[i] != NULL) {
-            uv_close((uv_handle_t *)&hosts->sockets[i]->poll, on_closed);
+            uv_close((uv_handle_t *)&hosts->sockets[i]->poll, handle_free_data);
             close(hosts->sockets[i]->fd);
         }
     }

@@ -20,8 +20,7 @@ void probe_translator_close(struct probe_translator *translator)
 static void put_address(struct nlmsghdr *request, uint16_t ipv4_type, uint16_t ipv6_type,
                         const struct ip *ip)
 {
-    mnl_attr_put(request, ip->family == 4 ? ipv4_type : ipv6_type, ip->family == 4 ? 4 : 16,
-                 ip->bytes);
+    mnl_attr_put(request, ip->family == 4 ? ipv4_type : ipv6_type, ip_size(ip), ip->bytes);
 }
 
 static void put_tuple(struct nlmsghdr *request, uint16_t type, uint8_t protocol,

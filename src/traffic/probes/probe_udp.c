@@ -1,5 +1,6 @@
 #include "traffic/probes/probe_udp.h"
 
+#include "base/handle.h"
 #include "base/queue.h"
 #include "base/hash_table.h"
 
@@ -60,11 +61,6 @@ struct udp_probe {
 
     uint64_t refuses_until_ms;
 };
-
-static void free_data(uv_handle_t *handle)
-{
-    free(handle->data);
-}
 
 static struct udp_probe *find_probe(const struct udp_prober *prober,
                                     const struct probe_target *target)
@@ -447,10 +443,10 @@ void udp_probe_free(struct udp_probe *probe)
     }
     queue_remove(&probe->siblings);
     queue_remove(&probe->link);
-    uv_close((uv_handle_t *)&probe->timer, free_data);
+    uv_close((uv_handle_t *)&probe->timer, handle_free_data);
     if (--host->n_probes == 0) {
         hash_table_remove(&prober->hosts, &host->entry);
-        uv_close((uv_handle_t *)&host->timer, free_data);
+        uv_close((uv_handle_t *)&host->timer, handle_free_data);
     }
 }
 
@@ -470,7 +466,7 @@ void udp_prober_free(struct udp_prober *prober)
     assert(prober->hosts.n_entries == 0);
     for (size_t i = 0; i < 2; i++) {
         if (prober->sockets[i] != NULL) {
-            uv_close((uv_handle_t *)&prober->sockets[i]->poll, free_data);
+            uv_close((uv_handle_t *)&prober->sockets[i]->poll, handle_free_data);
             close(prober->sockets[i]->fd);
         }
     }

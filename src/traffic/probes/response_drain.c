@@ -1,5 +1,7 @@
 #include "traffic/probes/response_drain.h"
 
+#include "base/handle.h"
+
 #include <stdlib.h>
 
 struct draining_connection {
@@ -9,17 +11,12 @@ struct draining_connection {
     struct probe_connection *connection;
 };
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 static void end(struct draining_connection *draining)
 {
     draining->response_drain->n_connections--;
     queue_remove(&draining->link);
     probe_connection_close(draining->connection);
-    uv_close((uv_handle_t *)&draining->timer, on_closed);
+    uv_close((uv_handle_t *)&draining->timer, handle_free_data);
 }
 
 static void end_oldest(struct response_drain *response_drain)

@@ -1,6 +1,7 @@
 #include "traffic/probes/streams.h"
 
 #include "base/buffer.h"
+#include "base/handle.h"
 #include "base/random.h"
 #include "traffic/probes/wire.h"
 
@@ -365,11 +366,6 @@ int stream_open(struct streams *streams, const struct stream_options *options,
     return 0;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 /* A stream sends its reset also if its SYN seems lost, because the backend may have answered it. */
 void stream_close(struct stream *stream)
 {
@@ -385,7 +381,7 @@ void stream_close(struct stream *stream)
     queue_remove(&stream->in_port);
     buffer_close(&stream->sent);
     buffer_close(&stream->received);
-    uv_close((uv_handle_t *)&stream->timer, on_closed);
+    uv_close((uv_handle_t *)&stream->timer, handle_free_data);
 }
 
 int stream_get_result(const struct stream *stream)

@@ -273,16 +273,13 @@ static void free_session(struct tls_session *session)
 static void on_done(uv_async_t *async)
 {
     struct tls_thread *thread = async->data;
-    struct queue *link;
     struct queue done;
 
     queue_init(&done);
     pthread_mutex_lock(&thread->lock);
     queue_move(&done, &thread->done);
     pthread_mutex_unlock(&thread->lock);
-    while ((link = queue_pop(&done)) != NULL) {
-        struct tls_session *session = queue_object(link, struct tls_session, link);
-
+    QUEUE_FOR_EACH_POP(struct tls_session, session, &done, link) {
         session->own_us += clock_monotonic_us() - session->step_started_us;
         session->is_busy = false;
         if (session->on_step == NULL) {

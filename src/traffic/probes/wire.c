@@ -1,5 +1,7 @@
 #include "traffic/probes/wire.h"
 
+#include "base/handle.h"
+
 #include <linux/filter.h>
 #include <linux/if_ether.h>
 #include <linux/if_packet.h>
@@ -186,15 +188,10 @@ int wire_open(uv_loop_t *loop, int family, wire_receiver *receive, void *data,
     return 0;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 void wire_close(struct wire *wire)
 {
     if (wire != NULL) {
-        uv_close((uv_handle_t *)&wire->poll, on_closed);
+        uv_close((uv_handle_t *)&wire->poll, handle_free_data);
         close_sockets(wire);
     }
 }

@@ -55,12 +55,7 @@ static bool matches(const struct client_evidence_question *question, const char 
 /* Ends all waiting questions after one has failed, since they would probably time out, too. */
 static void give_up(struct client_evidence *client_evidence)
 {
-    struct queue *link;
-
-    while ((link = queue_pop(&client_evidence->waiting)) != NULL) {
-        struct client_evidence_question *question =
-            queue_object(link, struct client_evidence_question, link);
-
+    QUEUE_FOR_EACH_POP(struct client_evidence_question, question, &client_evidence->waiting, link) {
         question->done(question->data, CLIENTS_UNKNOWN);
     }
 }
@@ -68,16 +63,15 @@ static void give_up(struct client_evidence *client_evidence)
 static void send_next(struct client_evidence *client_evidence)
 {
     struct client_evidence_question *question;
-    char address[IP_TEXT_SIZE];
     struct error error;
 
     if (client_evidence->caller.is_busy || queue_empty(&client_evidence->waiting)) {
         return;
     }
     question = queue_object(client_evidence->waiting.next, struct client_evidence_question, link);
-    ip_format(&question->address, address);
     snprintf(client_evidence->path, sizeof client_evidence->path,
-             "/internal/traffic/partners/%" PRIu64 "/served/%s", question->member_id, address);
+             "/internal/traffic/partners/%" PRIu64 "/served/%s", question->member_id,
+             IP_TEXT(&question->address));
     if (caller_send(&client_evidence->caller, &error) != ERROR_NONE) {
         give_up(client_evidence);
         return;
@@ -252,17 +246,14 @@ void client_evidence_write(const struct client_evidence *client_evidence, const 
     const struct served_ports served = read_served(client_evidence, address);
     const struct hop way_out = route_lookup_find_default(
         host_path_get_routes(client_evidence->vips->host_path), address->family);
-    char gateway[IP_TEXT_SIZE];
 
     if (!client_evidence->vips->has_committed) {
         return;
     }
     if (way_out.gateway.family != 0) {
-        ip_format(ip_is_link_local6(&way_out.gateway) && way_out.source.family != 0
-                      ? &way_out.source
-                      : &way_out.gateway,
-                  gateway);
-        json_write_member(w, "gateway", gateway);
+        const bool names_source = ip_is_link_local6(&way_out.gateway) && way_out.source.family != 0;
+
+        json_write_member(w, "gateway", IP_TEXT(names_source ? &way_out.source : &way_out.gateway));
     }
     for (enum clients clients = CLIENTS_SERVED; clients <= CLIENTS_FAILING; clients++) {
         json_write_key(w, keys[clients]);

@@ -1,9 +1,9 @@
 #include "traffic/selftest/self_test.h"
 
 #include "base/clock.h"
+#include "base/handle.h"
 #include "base/log.h"
 #include "base/xalloc.h"
-#include "rules/keys/self_test.h"
 #include "traffic/selftest/failure_reports.h"
 #include "traffic/selftest/failure_level.h"
 #include "traffic/selftest/router_reports.h"
@@ -707,11 +707,6 @@ void self_test_hear(void *data, const struct vip *vip, const struct frame *frame
     }
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 void self_test_close(struct self_test *test)
 {
     if (test == NULL) {
@@ -726,5 +721,5 @@ void self_test_close(struct self_test *test)
         link_cancel_lookup(&test->link.lookup);
     }
     buffer_close(&test->addresses);
-    uv_close((uv_handle_t *)&test->timer, on_closed);
+    uv_close((uv_handle_t *)&test->timer, handle_free_data);
 }

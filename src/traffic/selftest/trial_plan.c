@@ -101,5 +101,5 @@ const struct trial_port *trial_plan_find(const struct trial_plan *plan, uint8_t 
 
 void trial_port_format(uint8_t protocol, uint16_t number, char out[TRIAL_PORT_TEXT_SIZE])
 {
-    snprintf(out, TRIAL_PORT_TEXT_SIZE, "%s/%u", protocol == IPPROTO_TCP ? "tcp" : "udp", number);
+    snprintf(out, TRIAL_PORT_TEXT_SIZE, "%s/%u", ip_protocol_name(protocol), number);
 }

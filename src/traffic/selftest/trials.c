@@ -1,5 +1,6 @@
 #include "traffic/selftest/trials.h"
 
+#include "base/handle.h"
 #include "base/random.h"
 #include "base/xalloc.h"
 #include "traffic/net/trial_mark.h"
@@ -122,7 +123,6 @@ static void on_tick(uv_timer_t *timer)
 {
     struct trials *trials = timer->data;
     struct queue ended;
-    struct queue *link;
 
     queue_init(&ended);
     read_packets(trials);
@@ -135,8 +135,7 @@ static void on_tick(uv_timer_t *timer)
             send_request(trial);
         }
     }
-    while ((link = queue_pop(&ended)) != NULL) {
-        struct trial *trial = queue_object(link, struct trial, link);
+    QUEUE_FOR_EACH_POP(struct trial, trial, &ended, link) {
         const struct trial copy = *trial;
 
         end(trial);
@@ -159,17 +158,12 @@ struct trials *trials_open(uv_loop_t *loop)
     return trials;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 void trials_close(struct trials *trials)
 {
     if (trials != NULL) {
         assert(queue_empty(&trials->open));
         close_socket(&trials->timer);
-        uv_close((uv_handle_t *)&trials->timer, on_closed);
+        uv_close((uv_handle_t *)&trials->timer, handle_free_data);
     }
 }
 

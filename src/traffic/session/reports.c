@@ -2,19 +2,11 @@
 
 #include "traffic/health/health_report.h"
 
-static void write_address(struct json_writer *w, const char *key, const struct vip *vip)
-{
-    char address[IP_TEXT_SIZE];
-
-    ip_format(&vip->address, address);
-    json_write_member(w, key, address);
-}
-
 static void write_refusal(struct json_writer *w, const struct vip *vip, enum refusal_code code,
                           const char *reason)
 {
     json_write_object_begin(w);
-    write_address(w, "address", vip);
+    json_write_member(w, "address", IP_TEXT(&vip->address));
     json_write_member(w, "code", refusal_code_name(code));
     json_write_member(w, "reason", reason);
     if (code == REFUSAL_CHECK) {
@@ -103,7 +95,7 @@ static void write_report(struct json_writer *w, const struct vip *vip,
 {
     json_write_member(w, "project", record->project);
     json_write_member(w, "network", record->network);
-    write_address(w, "name", vip);
+    json_write_member(w, "name", IP_TEXT(&vip->address));
     json_write_key(w, "record");
     health_report_write(vip->health, vip->plan, record, w);
 }

@@ -75,15 +75,10 @@ static void destroy(struct pool_address *source)
     free(source);
 }
 
-static struct ip_subnet host_of(const struct ip *address)
-{
-    return (struct ip_subnet){*address, address->family == 4 ? 32 : 128};
-}
-
 static void offer(const struct pool_address *source, enum offer_rank rank)
 {
     offers_set(source->vip->vips->advertisements.offers,
-               &(struct exported_address){host_of(&source->address), rank});
+               &(struct exported_address){ip_host_subnet(&source->address), rank});
 }
 
 static void release(struct pool_address *source)
@@ -211,7 +206,7 @@ static void update_on_link(struct pool_address *source, const struct route *rout
 static void update_bgp(struct pool_address *source, struct finding_text *finding)
 {
     const struct vip *vip = source->vip;
-    const struct ip_subnet host = host_of(&source->address);
+    const struct ip_subnet host = ip_host_subnet(&source->address);
 
     if (source->state != SOURCE_OFFERED) {
         release(source);
@@ -293,8 +288,7 @@ static void update_probes(struct vip *vip)
 static struct finding_fields name_target(const struct source_judgement *judgement)
 {
     return (struct finding_fields){.backend = &judgement->target->address,
-                                   .protocol =
-                                       judgement->target->protocol == IPPROTO_TCP ? "tcp" : "udp",
+                                   .protocol = ip_protocol_name(judgement->target->protocol),
                                    .port_number = judgement->target->first,
                                    .reason = judgement->gap};
 }

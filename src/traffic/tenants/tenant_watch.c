@@ -33,11 +33,6 @@ struct counted {
 
 static void on_tick(uv_timer_t *timer);
 
-static int compare(const void *a, const void *b)
-{
-    return ip_compare(a, b);
-}
-
 static size_t count_addresses(const struct tenant_watch *watch)
 {
     return watch->addresses.size / sizeof(struct counted);
@@ -54,10 +49,11 @@ static bool is_trimmed(struct tenant_watch *watch, enum trimming trimming, const
 static bool keeps_flow(void *data, const struct flow *flow)
 {
     struct tenant_watch *watch = data;
-    struct counted *counted = flow->is_assured && flow->is_translated
-                                  ? bsearch(&flow->address, watch->addresses.data,
-                                            count_addresses(watch), sizeof *counted, compare)
-                                  : NULL;
+    struct counted *counted =
+        flow->is_assured && flow->is_translated
+            ? bsearch(&flow->address, watch->addresses.data, count_addresses(watch),
+                      sizeof *counted, ip_compare_leading)
+            : NULL;
 
     if (counted != NULL) {
         if (is_trimmed(watch, counted->trimming, flow)) {
@@ -146,7 +142,8 @@ static void count_flows(uv_work_t *work)
     const uint64_t start_us = clock_thread_cpu_us();
     int code;
 
-    qsort(watch->addresses.data, count_addresses(watch), sizeof(struct counted), compare);
+    qsort(watch->addresses.data, count_addresses(watch), sizeof(struct counted),
+          ip_compare_leading);
     code = run_pass(watch);
     if (code == ERROR_NONE && plan_trimming(watch)) {
         code = run_pass(watch);
