@@ -12,10 +12,10 @@
 /* How far a target's share may be off, in percent. A tighter limit would move more clients. */
 #define TOLERANCE 17
 
-/* A share is counted in whole slots. With fewer slots, one step would move too many clients. */
+/* The slots wanted for each target. With fewer, one slot more or less moves too many clients. */
 #define SLOTS_PER_TARGET 32
 
-/* Enough slots that an error of one slot is within the tolerance of the lightest target. */
+/* The slots wanted for the target with the least weight, so that one slot is within TOLERANCE. */
 #define SLOTS_OF_LIGHTEST 8
 
 #define NOBODY UINT32_MAX
@@ -32,7 +32,7 @@ struct table {
     const struct service_port *port;
     uint32_t n_slots;
     uint32_t *owners;
-    struct share shares[SLOTS_MAX]; /* One for each target. */
+    struct share shares[SLOTS_MAX]; /* The count and the limits of each target's slots. */
 };
 
 enum candidates { ALL, NOT_FULL, USABLE };
@@ -83,8 +83,8 @@ size_t affinity_count_slots(const struct service_port *port)
                SLOTS_OF_LIGHTEST * sum_weights(port) / lightest);
 }
 
-/* The target port is left out, so that all ports choose the same host. RANK distinguishes several
- * targets on one host. */
+/* Hashes the address of TARGET, but not its port, so that all listen ports choose the same host.
+ * RANK distinguishes several targets on one host. */
 static uint64_t hash_target(const struct target *target, uint64_t rank)
 {
     uint64_t hash = rank;
@@ -209,8 +209,8 @@ static void top_up(struct table *table, uint32_t target)
     }
 }
 
-/* Reassigns the slots of unusable targets by the hash alone. If shares counted here, a second
- * failure could move the clients that the first failure has moved. */
+/* Reassigns the slots of unusable targets by the hash alone. If the limits on each target's slots
+ * applied here, a second failure could move the clients that the first one has moved. */
 static void replace_unusable(struct table *table)
 {
     uint32_t winner = NOBODY;

@@ -9,7 +9,7 @@
 
 #define INTERVAL_SIZE 256
 
-/* Hashes use only a part of an id's 24 bits. The rest is room for targets whose hashes collide. */
+/* The number of hash values for a target's 24-bit id. The ids above are room for collisions. */
 #define N_HASHES ((1U << AFFINITY_GROUP_SHIFT) - SERVICE_TARGETS_MAX)
 
 uint32_t affinity_translation_size(const struct service_port *port, const struct target *target,
@@ -20,7 +20,7 @@ uint32_t affinity_translation_size(const struct service_port *port, const struct
     return is_interval && target->port == 0 ? INTERVAL_SIZE : 1;
 }
 
-/* Returns how many translations PORT needs. Counting stops soon after AFFINITY_TRANSLATIONS_MAX. */
+/* Returns how many map elements PORT needs. Counting stops soon after AFFINITY_TRANSLATIONS_MAX. */
 static size_t count_translations(const struct service_port *port)
 {
     size_t n = 0;
@@ -41,8 +41,8 @@ static int compare_hashes(const void *left, const void *right)
     return (*a > *b) - (*a < *b);
 }
 
-/* Gives ids to the targets of PORT, the first port of GROUP; after a collision, the next free one.
- * Entries outlast the daemon, so a later release must give the same ids. False: out of memory. */
+/* Gives each target of PORT, the first port of GROUP, an id: its hash, or the next free number.
+ * Entries outlast the daemon, so later releases must give the same ids. False: out of memory. */
 static bool assign_ids(const struct service_port *port, uint32_t group, struct affinity_target *out)
 {
     uint64_t *order = calloc(port->n_targets, sizeof *order); /* Each item is hash << 32 | index. */
@@ -81,7 +81,7 @@ static void mark_active(const struct plan *plan, const struct service_port *port
     }
 }
 
-/* False: out of memory. */
+/* Puts the ports whose targets have the same addresses into one group. False: out of memory. */
 static bool form_groups(struct affinity_groups *groups, const struct plan *plan)
 {
     size_t first_ports[AFFINITY_GROUPS_MAX];
@@ -136,9 +136,9 @@ void affinity_groups_close(struct affinity_groups *groups)
     *groups = (struct affinity_groups){0};
 }
 
-/* True: TARGET has lost its server, so its clients may move. A slow or briefly silent target may
- * only be pausing. A refusal on another port says nothing of a range: FTP sessions outlive their
- * listener. */
+/* True: the server of TARGET is gone, so its remembered clients may move. A slow or briefly silent
+ * target may only be pausing. For a port range, a refused probe of another port doesn't count,
+ * because FTP sessions outlive their listener. */
 static bool has_stopped(const struct plan *plan, const struct service_port *port,
                         const struct target *target)
 {
@@ -166,8 +166,8 @@ bool affinity_groups_keep_clients(const struct affinity_groups *groups, const st
         return false;
     }
     if (target->state == TARGET_DRAIN || has_error) {
-        /* If the target is active in another port of the group, new clients would get entries
-         * there, and the drain would never end. */
+        /* Keep the clients, unless the target is active in another port of the group. New clients
+         * would get entries for it there, and the drain would never end. */
         return !of_port[index].is_active;
     }
     return of_port[index].is_active || !plan->service->closes_offline;

@@ -34,8 +34,8 @@ static void add_slot_table(const struct service *service, uint32_t protocol, uin
                slot_table, out);
 }
 
-/* New clients are placed by their hash, so that another holder finds the same target for most.
- * Adapted weights change too often for that. A SYN that avoids silent targets makes no entry. */
+/* Appends PORT's slot table for new clients. It picks by the client's hash, so another holder
+ * mostly agrees, or at random with adapted weights. A repeated SYN's table gets no slots. */
 static void add_slots(const struct plan *plan, const struct service_port *port,
                       const struct affinity_target *targets, struct elements *out)
 {

@@ -19,7 +19,7 @@
 /* A shorter timeout would leave the sweeps no time to renew the entries of open connections. */
 #define AFFINITY_TIMEOUT_MIN_S 5U
 
-/* The number of a slot table for new clients has the picker (slots.h) in the byte at this shift. */
+/* The bit position of the picker (slots.h) in the number of a slot table for new clients. */
 #define AFFINITY_PICKER_SHIFT 16
 
 /* Appends the affinity elements of PLAN to OUT, unsorted. The caller checks elements_failed(). */

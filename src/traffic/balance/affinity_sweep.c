@@ -11,10 +11,10 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The longest time between two sweeps, which also enforce the quotas. */
+/* The longest time between two sweeps of the affinity table, which also enforce its quotas. */
 #define PERIOD_MAX_MS 10000U
 
-/* An entry is renewed in the second half of its timeout, so two sweeps fall into that half. */
+/* A sweep renews an entry in the second half of its timeout; two sweeps fall into that half. */
 #define SWEEPS_PER_TIMEOUT 4
 
 /* A slice of an array of entries. */
@@ -30,7 +30,7 @@ struct address {
     struct affinity_groups groups;
     bool *busy_backends;
     bool is_skipped;
-    struct entries entries; /* affinity_sweep_decide() sets this slice and the next. */
+    struct entries entries; /* The address' entries and, next, flows; set by the decision. */
     struct entries flows;
 };
 
@@ -117,7 +117,7 @@ static const struct affinity_target *find_target(const struct address *address,
     return NULL;
 }
 
-/* A flow is stored as the entry that it needs. An unassured flow may be forged, and adds none. */
+/* Stores FLOW as the entry that it needs. An unassured flow may be forged, so it adds no entry. */
 void affinity_sweep_add_flow(struct affinity_sweep *sweep, size_t number, const struct flow *flow)
 {
     const struct affinity_target *target =
@@ -223,7 +223,7 @@ static struct entries select_address(struct entries sorted, const struct address
     return (struct entries){high == low ? NULL : sorted.all + low, high - low};
 }
 
-/* Marks the entries that have a flow. Of a client without an entry, one flow keeps AFFINITY_ADD. */
+/* Marks the entries that have an open flow. A client without an entry gets one, from one flow. */
 static void match_flows(const struct address *address)
 {
     const struct entries entries = address->entries;
@@ -306,7 +306,7 @@ static uint64_t get_owner(const struct address *address)
     return address->plan->service->tenant != 0 ? address->plan->service->tenant : address->key;
 }
 
-/* For an owner that has filled the table between sweeps: its newest entries exceed the quota. */
+/* Deletes the newer half of ENTRIES, whose tenant or address filled the table between sweeps. */
 static void delete_newest_half(struct entries entries)
 {
     if (entries.n > 0) {

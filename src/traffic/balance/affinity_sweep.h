@@ -25,7 +25,7 @@ struct affinity_entry {
     int family;
     struct affinity_key key;
     uint32_t target;  /* The target's id (affinity_groups.h). */
-    uint32_t left_ms; /* The time until expiry. AFFINITY_RENEW and AFFINITY_ADD set it. */
+    uint32_t left_ms; /* The time until expiry; with AFFINITY_RENEW or _ADD, the new timeout. */
     enum affinity_action action;
     bool has_flow;
 };

@@ -5,8 +5,8 @@
 /* Each target keeps at least this fraction of its share by weight, so that its recovery shows. */
 #define LEAST_PART 0.02
 
-/* The horizon is the number of new connections in HORIZON_PERIODS, but is kept between these two
- * multiples of the open connections. */
+/* The horizon (least_connections.h) is the number of new connections in HORIZON_PERIODS periods
+ * between readings, but is kept between these two multiples of the open connections. */
 #define HORIZON_PERIODS  1.5
 #define HORIZON_OPEN_MIN 0.1
 #define HORIZON_OPEN_MAX 4.0
@@ -47,7 +47,8 @@ struct turnover {
     double n_opened;
 };
 
-/* Only replaced connections show how fast a target is. While the total grows, base shares stay. */
+/* Moves each target's base share towards its current share. Only connections that replace closed
+ * ones show how fast a target is, so mere growth moves nothing. */
 static void learn_speeds(struct port_shares *state, const struct turnover *seen)
 {
     const double n_replaced = seen->n_opened - fmax(seen->n_open - seen->n_open_before, 0);
@@ -63,7 +64,8 @@ static void learn_speeds(struct port_shares *state, const struct turnover *seen)
     }
 }
 
-/* A burst counts only up to the connections already open, whose imbalance it could magnify. */
+/* Updates the rate of new connections, and the largest burst. A burst counts only up to the
+ * connections already open, whose imbalance it could magnify. */
 static void learn_arrivals(struct port_load *load, const struct turnover *seen, double elapsed_ms)
 {
     const double rate = seen->n_opened / elapsed_ms;
@@ -81,7 +83,7 @@ static void follow_long_lived(struct port_load *load, const struct turnover *see
 
     load->n_missing = fmax(load->n_missing - n_gained, 0);
     load->is_long_lived = seen->n_open >= LONG_LIVED_MIN && seen->n_opened < BURST_ARRIVALS;
-    /* A short connection causes two events: it opens and closes. */
+    /* Twice BURST_ARRIVALS, because a short connection causes two events: it opens and closes. */
     load->n_events_left = fmax(BURST_PART * seen->n_open, 2 * BURST_ARRIVALS);
 }
 
@@ -129,10 +131,10 @@ void least_connections_observe(struct port_shares *state, uint64_t time_ms, uint
     load->period_ms = period_ms;
 }
 
-/* The upper bound exists because connections much shorter than the period don't add up. The lower
- * bound keeps a small imbalance from sending a whole burst to one target. A client's connection
- * pool replaces only the connections that it has lost, so N_MISSING limits the expected
- * arrivals. */
+/* Returns over how many new connections an imbalance is corrected. It is capped, because
+ * connections much shorter than the period don't add up. Its lower bound keeps a small imbalance
+ * from sending a whole burst to one target. A client's connection pool replaces only the
+ * connections that it has lost, so N_MISSING limits the expected arrivals. */
 static double get_horizon(const struct port_load *load, double n_open, double n_targets)
 {
     const double n_by_rate =
@@ -144,8 +146,8 @@ static double get_horizon(const struct port_load *load, double n_open, double n_
                         HORIZON_OPEN_MAX * n_open + HORIZON_MAX_PER_TARGET * n_targets);
 }
 
-/* A server that refuses its clients or closes at once always looks empty. Returns the only such
- * target among three or more, or NULL. With two targets, the other one might be hanging instead. */
+/* Returns the only target of three or more that stays without connections, or NULL. Its server may
+ * refuse clients or close at once. With two targets, the other one might be hanging instead. */
 static struct target_share *find_outlier(const struct port_shares *state)
 {
     struct target_share *outlier = NULL;
@@ -165,7 +167,8 @@ static struct target_share *find_outlier(const struct port_shares *state)
     return n_others >= 2 ? outlier : NULL;
 }
 
-/* An outlier is left out of the comparison, and gets the best other target's share per weight. */
+/* Gives more share to targets with too few connections. find_outlier()'s target isn't compared, and
+ * gets the highest share per weight of the others. */
 static void correct_shares(struct port_shares *state)
 {
     struct target_share *const end = state->targets + state->n_targets;

@@ -5,7 +5,7 @@
 
 #include <assert.h>
 
-/* The backups are in use if the port has some, and no other target is usable. */
+/* Puts the port's backups in use if it has some and no other target is usable; else the others. */
 static void choose_by_backups(const struct service_port *port, const uint8_t *conditions,
                               struct plan_port *planned)
 {

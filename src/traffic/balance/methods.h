@@ -16,9 +16,9 @@ struct method {
      * such records, but direct SQL can store them. */
     const char *(*find_refusal)(const struct service *service);
 
-    /* Both are NULL unless the method adapts the weights to the open connections. OBSERVE takes a
-     * reading at TIME_MS, with the counts already in SHARES. CORRECT then changes the targets'
-     * shares, and returns false if the port has needed no correction yet. */
+    /* Both are NULL unless the method adapts the weights to the open connections. OBSERVE learns
+     * from the connections counted at TIME_MS, which are in SHARES. CORRECT then changes the
+     * targets' shares, and returns false if the port has needed no correction yet. */
     void (*observe)(struct port_shares *shares, uint64_t time_ms, uint64_t period_ms);
     bool (*correct)(struct port_shares *shares);
 

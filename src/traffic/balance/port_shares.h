@@ -19,7 +19,7 @@ struct target_share {
     struct target_count count;    /* The connections at the last reading. */
     struct target_count previous; /* The connections at the reading before the last. */
     double speed;                 /* The base share (least_connections.h), divided by FAIR. */
-    double n_while_empty; /* New connections since the last reading at which it wasn't empty. */
+    double n_while_empty; /* New connections during which the target has had hardly any open. */
 
     /* The results of shares_set_weights(). Each sums to 1 over the port, and is 0 for a target that
      * gets no new clients. */

@@ -14,8 +14,8 @@
 
 #define SHARE_PERIOD_MS 250 /* The shortest time between two rounds, without a burst. */
 
-/* nft and iptables restart a listing after each change of any table. So the changes pause after
- * SHARE_BUSY_MS, or a long listing would never end. */
+/* After SHARE_BUSY_MS of changing weights, the changes pause for SHARE_PAUSE_MS. nft and iptables
+ * restart a listing after each change of any table, so a long listing would never end. */
 #define SHARE_BUSY_MS  30000
 #define SHARE_PAUSE_MS 3000
 
@@ -24,9 +24,9 @@ struct share_schedule {
     uint64_t next_reading_ms; /* Read-only. Before this time, only a burst causes a reading. */
 
     /* Private. */
-    uint64_t load_rest_ms;  /* The rest that makes up for the CPU time of the last load. */
+    uint64_t load_rest_ms;  /* The wait that makes up for the CPU time of the last load. */
     uint64_t busy_since_ms; /* When the first change after a pause was made. */
-    uint64_t idle_from_ms;  /* From this time on, the gap since the last change is a pause. */
+    uint64_t idle_from_ms;  /* SHARE_PAUSE_MS after the last change of weights. */
 };
 
 /* Notes that a reading took COST_MS of CPU time. Returns the expected ms until the next reading. */

@@ -68,7 +68,7 @@ static void end_round(struct share_watch *watch, const struct shares_reading *re
     await_burst(watch, share_schedule_allows_burst(&watch->schedule, loop_ms));
 }
 
-/* The counters log a FAILURE themselves. The corrections then stay until a reading succeeds. */
+/* Ends the round with COUNTS. The counters log a FAILURE; the old corrections then stay. */
 static void on_counts(void *data, const struct counts *counts, const char *failure)
 {
     struct share_watch *watch = data;
@@ -122,7 +122,7 @@ static void open_listener(struct share_watch *watch)
     watch->has_listened = true;
 }
 
-/* A reading may miss concurrent changes. Their events wait in the socket for the next reading. */
+/* Starts counting the connections. Events during the count wait in the socket for the next one. */
 static void begin_reading(struct share_watch *watch)
 {
     if (!watch->has_listened) {
@@ -153,12 +153,12 @@ static void on_events(uv_poll_t *poll, int status, int events)
 
     (void)events;
     watch->has_burst = false;
-    /* The next reading makes up for lost events. */
+    /* Lost events are ignored, because the next count of the connections makes up for them. */
     (void)nflog_receive(watch->listener, take_event, watch);
     if (watch->has_burst && choose_scope(watch)) {
         begin_reading(watch);
     } else if (status < 0) {
-        await_burst(watch, true); /* libuv stops polling after an overflow. */
+        await_burst(watch, true); /* Poll again: libuv stops after the socket's overflow. */
     }
 }
 
@@ -182,7 +182,7 @@ void share_watch_start(struct share_watch *watch, uv_loop_t *loop, struct vips *
     counters_init(&watch->counters, loop);
     watch->counters.scope = &watch->scope;
     watch->counters.skips_half_closed =
-        true; /* A connection pool may notice a server's close only at the next use. */
+        true; /* A client may close its half only when it next uses the connection. */
     uv_timer_init(loop, &watch->timer);
     watch->timer.data = watch;
 }

@@ -16,7 +16,7 @@ struct share_watch {
     struct flows_scope scope;
     struct counters counters;
     struct counters_request request;
-    bool has_listened;           /* Opening LISTENER has been attempted. */
+    bool has_listened;           /* The watch has tried to open LISTENER. */
     struct mnl_socket *listener; /* For connection_events.h. NULL: POLL is unused, too. */
     uv_poll_t poll;              /* Active only while a burst may begin a round. */
     bool has_burst;
@@ -24,7 +24,7 @@ struct share_watch {
 
 void share_watch_start(struct share_watch *watch, uv_loop_t *loop, struct vips *vips);
 
-/* Starts the rounds if a VIP has adapted weights. Call it after vips_settle(). */
+/* Starts to update the weights regularly if a VIP has adapted ones. Call it after vips_settle(). */
 void share_watch_advance(struct share_watch *watch);
 
 /* The loop must run between share_watch_stop() and share_watch_free(). */

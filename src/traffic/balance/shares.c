@@ -57,7 +57,7 @@ static struct shares *new_shares(const struct service *service, bool is_held)
     return shares;
 }
 
-/* Must match the order of the targets in struct service_port. */
+/* Orders targets as struct service_port does: backups last, and then by address and port. */
 static int compare_targets(const struct target_share *a, const struct target_share *b)
 {
     int order = a->is_backup - b->is_backup;
@@ -100,7 +100,7 @@ static void inherit(struct shares *shares, const struct shares *before)
     }
 }
 
-/* True: TARGET needs a slow start when it returns. A refusal counts, because a server may restart
+/* True: TARGET needs a slow start when it returns. A refused probe counts: a server may restart
  * between two checks. An unknown status doesn't: a move or a restart of lbtrafficd can cause it. */
 static bool is_down(const struct plan *plan, const bool *is_too_slow, const struct target *target)
 {

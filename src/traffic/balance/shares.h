@@ -21,9 +21,10 @@ struct shares_reading {
                                  const struct service_port *port, const struct target *target);
 };
 
-/* Call it for each new PLAN, and after each change of IS_HELD or IS_TOO_SLOW (struct health). Frees
- * BEFORE, and returns the new state, or NULL if the service needs none. If BEFORE is NULL, no slow
- * start begins. The result borrows the plan's service until the next call.
+/* Returns the state of the slow starts and corrections for PLAN, or NULL if it needs none. Frees
+ * the old state BEFORE; without one, no slow start begins. Call it for each new PLAN, and after
+ * each change of IS_HELD or IS_TOO_SLOW (struct health). The result borrows the plan's service
+ * until the next call.
  *
  * Nodes that don't hold the address follow the slow starts, too, so that these survive a move. */
 struct shares *shares_follow(struct shares *before, const struct plan *plan,

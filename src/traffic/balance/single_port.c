@@ -47,7 +47,7 @@ static int compare_targets(const struct single_target *a, const struct single_ta
     return order != 0 ? order : a->target_port - b->target_port;
 }
 
-/* Both sides of a split link may use the same generation, so the lower target breaks a tie. */
+/* True: the choice A replaces B. A split link can give equal generations; the lower target wins. */
 static bool is_newer(const struct single_target *a, const struct single_target *b)
 {
     if (a->generation == 0 || b->generation == 0) {
@@ -57,7 +57,7 @@ static bool is_newer(const struct single_target *a, const struct single_target *
                                           : a->generation - b->generation <= INT32_MAX;
 }
 
-/* Several backends may have the same target. An active one is preferred, and then a drained one. */
+/* If several backends have the chosen target, an active one is preferred, then a drained one. */
 const struct target *single_port_find_target(const struct single_port *single,
                                              const struct service *service,
                                              const struct service_port *port)
@@ -76,7 +76,8 @@ const struct target *single_port_find_target(const struct single_port *single,
     return found;
 }
 
-/* The lowest rank wins: first the PREFERRED host, then non-backups, then the record's order. */
+/* Ranks a successor, lowest first: the PREFERRED host, then non-backups, then the record's
+ * order. */
 static uint64_t rank_of(const struct target *target, const struct ip *preferred)
 {
     const bool is_other = preferred == NULL || ip_compare(&target->address, preferred) != 0;
@@ -84,8 +85,8 @@ static uint64_t rank_of(const struct target *target, const struct ip *preferred)
     return (uint64_t)is_other << 33 | (uint64_t)target->is_backup << 32 | target->backend;
 }
 
-/* Returns the best target that hasn't failed. NULL: there is none, or its probe is pending. Without
- * that wait, the fastest answer would decide instead of the rank. */
+/* Returns the best-ranked target that hasn't failed. NULL: there is none, or its probe is pending;
+ * the caller waits for that probe, or the fastest answer would decide instead of the rank. */
 static const struct target *find_successor(const struct single_facts *facts,
                                            const struct ip *preferred)
 {

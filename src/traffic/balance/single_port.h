@@ -16,8 +16,8 @@
 enum single_state {
     SINGLE_FOLLOWING, /* Another node chooses. */
     SINGLE_SERVING,   /* The chosen target is usable. */
-    /* The chosen target is unusable, but only by the stored health, by earlier probes, or by probes
-     * from a time when no target answered. A new probe decides. */
+    /* The chosen target seems unusable, but only by the stored health, by old probes, or by probes
+     * from a time when no target answered. A new probe decides whether the target is replaced. */
     SINGLE_VERIFYING,
     SINGLE_SEARCHING, /* No target is chosen, or the chosen one has failed or is drained. */
     SINGLE_WAITING,   /* No target answers. The network may be at fault, so all may return. */
@@ -26,7 +26,7 @@ enum single_state {
 
 /* The state of one single port. Zeroed at first, except for the protocol and the listen port. */
 struct single_port {
-    struct single_target choice; /* With the generation 0, the target is only a preference. */
+    struct single_target choice; /* The chosen target. Generation 0: it is only preferred. */
     enum single_state state;
 };
 
@@ -37,7 +37,7 @@ struct single_facts {
     const uint8_t *conditions;       /* An enum target_condition for each check. */
     const struct service_port *port; /* The port has a health check, or no targets. */
     bool may_choose;                 /* This node has the address, and is probing. */
-    const struct ip *preferred;      /* The host that a search tries first, or NULL. */
+    const struct ip *preferred; /* The target address to try first for a new choice, or NULL. */
 
     /* Returns the result of this node's last probe of TARGET. */
     enum single_probe (*get_probe)(const void *data, const struct target *target);
@@ -65,7 +65,7 @@ static inline bool single_port_has_choice(const struct service_port *port)
     return port->balance == BALANCE_SINGLE && !port->continues;
 }
 
-/* Advances the state machine. Call it after each change of FACTS or of SINGLE from outside. */
+/* Advances SINGLE's state. Call it after a change of FACTS, and after the functions below. */
 enum single_action single_port_advance(struct single_port *single,
                                        const struct single_facts *facts);
 

@@ -10,7 +10,7 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 
-/* Within this time, a new holder has heard any choice that it has missed. */
+/* After this time, a new holder has heard the other nodes' choices, and its own choice prevails. */
 #define ESTABLISHED_US UINT64_C(3000000)
 
 #define BURST_FRAMES 128
@@ -26,10 +26,10 @@ struct vip_single_ports {
     struct vip *vip;
     struct queue in_all;
     struct queue in_news;
-    int64_t version;         /* The version of the record. */
-    int interface;           /* The index of the interface for the frames. 0: none. */
-    uint32_t switch_number;  /* The change of target that waits for the kernel, or 0. */
-    uint64_t established_us; /* When this holder's choices prevail. CLOCK_NEVER_US: no holder. */
+    int64_t version;             /* The version of the record. */
+    int interface;               /* The index of the interface for the frames. 0: none. */
+    uint32_t switch_number;      /* Numbers the change of target that awaits the kernel, or 0. */
+    uint64_t established_us;     /* ESTABLISHED_US after the takeover, or CLOCK_NEVER_US. */
     struct port_choice *choices; /* One for each port of the service; stored behind PORTS. */
     size_t n_ports;
     struct chosen_port ports[];
@@ -220,7 +220,7 @@ static void act(struct vip_single_ports *own, const struct chosen_port *port,
     }
 }
 
-/* Merges the choice OTHER, and acts if the action is LEAST or higher. True: the choice changed. */
+/* Merges OTHER, a choice from elsewhere; skips actions below LEAST. True: the choice changed. */
 static bool learn(struct vip_single_ports *own, const struct single_target *other,
                   enum single_action least)
 {
@@ -263,7 +263,7 @@ void single_target_sync_note_switched(struct vip *vip, uint32_t number)
     }
 }
 
-/* A target that has missed the default timeout, or can't be probed, never counts as pending. */
+/* Returns TARGET's last probe result. It isn't pending if the target is slow or can't be probed. */
 static enum single_probe get_probe(const void *data, const struct target *target)
 {
     const struct health *health = data;
@@ -281,7 +281,8 @@ static enum single_probe get_probe(const void *data, const struct target *target
                                                                               : SINGLE_PROBE_FAILED;
 }
 
-/* A search doesn't probe offline targets anew: those must pass further probes in any case. */
+/* Probes the chosen target again while it is being verified, and otherwise its possible successors.
+ * Offline targets are left out, because they must pass several probes in any case. */
 static void probe_anew(const struct single_port *single, const struct single_facts *facts)
 {
     const struct target *chosen = single_port_find_target(single, facts->service, facts->port);
@@ -413,7 +414,8 @@ static void note_choices(struct vip_single_ports *own, const struct chosen_port 
     } while (++port < service->ports + service->n_ports && port->continues);
 }
 
-/* A node that joins the link sends its choices, so that the other nodes correct outdated ones. */
+/* Follows the VIP's interface and state. A new interface or holder sends its choices, so that the
+ * other nodes correct outdated ones. */
 static void follow_address(struct vip_single_ports *own, const char *parent)
 {
     const struct vip *vip = own->vip;
@@ -451,7 +453,7 @@ void single_target_sync_update(struct vip *vip, const struct catalog_record *rec
         learn(own, &record->health->choices[i], SINGLE_SAVE);
     }
     if (is_new && !vip->vips->has_committed) {
-        end_switch(own); /* A restart of the daemon must not refuse clients. */
+        end_switch(own); /* A daemon's restart is no change of target, so refuse no clients. */
     }
     for (size_t i = 0; i < own->n_ports; i++) {
         advance(own, &own->ports[i]);

@@ -55,7 +55,7 @@ void single_target_sync_forget(struct vip *vip);
 /* Handles another node's FRAME_SINGLE_TARGET about VIP. */
 void single_target_sync_hear(struct vip *vip, const struct frame *frame);
 
-/* Ends the switch with NUMBER. Call it from on_switched() of forwarding.h. */
+/* Lets the ports accept clients after the change of target with NUMBER. For on_switched(). */
 void single_target_sync_note_switched(struct vip *vip, uint32_t number);
 
 /* Sends the frames that are due. Call it after the updates of the VIPs, and ten times a second. */

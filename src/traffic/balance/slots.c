@@ -9,11 +9,11 @@
  * two from 8. */
 enum { EXACT_MAX = 32, FIRST_BY_CLIENT = 42 };
 
-/* A weight that doesn't fit exactly is off by less than one slot. With this many slots for a target
- * of average weight, the error is about 3%. */
+/* The slots wanted per target if the weights don't fit exactly. Rounding is off by less than one
+ * slot, which is 1/32 or about 3% for a target of average weight. */
 #define SLOTS_PER_TARGET 32
 
-/* Adapted weights need fewer slots: the controller corrects the rounding, and slots cost time. */
+/* The same with adapted weights. Least connections corrects the rounding, and slots cost time. */
 #define SLOTS_PER_ADAPTED_TARGET 16
 
 /* The most slots of one service, without those for repeated SYNs. Weights get coarser to fit. */

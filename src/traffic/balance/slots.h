@@ -38,7 +38,7 @@ struct spread {
     size_t max_slots;  /* The limit for the table; at least four slots for each target. */
 };
 
-/* Returns the spread for the usual slot table of PORT. The result borrows PLAN. */
+/* Returns the inputs for the main slot table of PORT. The result borrows PLAN. */
 struct spread slots_spread(const struct plan *plan, const struct service_port *port);
 
 /* True: the target with INDEX in the port of SPREAD gets slots. */

@@ -33,7 +33,7 @@ struct network {
     bool is_whole;
     bool withdraws;
     bool has_bounded_targets;
-    uint64_t tenant; /* The network's number as a tenant (usage_counts.h); 0: it is no tenant. */
+    uint64_t tenant; /* The network's id for quotas (usage_counts.h); 0: it is no tenant. */
     bool lacks_self_test;
     bool has_gateway_failover;
     struct buffer uplink; /* The KEY of the uplink of a served OVN network; otherwise empty. */
@@ -42,7 +42,7 @@ struct network {
     char key[]; /* The project and the network's name, each with a NUL. */
 };
 
-/* All entries that have the same listen address. There is rarely more than one. */
+/* All records (entries) that have the same listen address. There is rarely more than one. */
 struct listing {
     struct hash_entry in_catalog;
     struct ip address;
@@ -53,7 +53,7 @@ struct listing {
 struct entry {
     struct catalog_record record;
     enum lbstate_kind kind;
-    bool inherits_withdrawal; /* A load balancer without traffic.withdraw: the network decides. */
+    bool inherits_withdrawal; /* A load balancer without traffic.withdraw uses its network's. */
     bool inherits_self_test;  /* The record lacks traffic.self_test: the network decides. */
     struct network *network;
     struct queue in_network;
@@ -96,7 +96,8 @@ static const struct route *routes_of(const struct network *network, size_t *ret_
     return (const void *)network->routes.data;
 }
 
-/* Orders the entries of one address. A lan network wins, so an import can't take its address. */
+/* True: A is served in place of B, which has the same address. A lan network wins, so that
+ * importing a network of another type can't take the address away. */
 static bool precedes(const struct entry *a, const struct entry *b)
 {
     int order = strcmp(a->record.project, b->record.project);
@@ -150,7 +151,7 @@ const struct catalog_record *catalog_find(const struct catalog *catalog, const s
     return &best->record;
 }
 
-/* Returns the host route of an ADDRESS outside the routes of its network, or NULL. */
+/* Returns a /32 or /128 route for an ADDRESS outside the routes of its network, or NULL. */
 static const struct route *find_stray_route(const struct catalog *catalog, const struct ip *address)
 {
     const struct route *route;
@@ -267,7 +268,7 @@ static void add_routes(struct network *network, const char *list, struct route *
         xalloc_die();
     }
     while ((element = text_list_next(&elements)) != NULL) {
-        /* Skip what is no subnet: a bridge may have ipv4.address=none. */
+        /* Skip values that aren't subnets, such as a bridge's ipv4.address=none. */
         if (ip_subnet_parse(element, &route->subnet)) {
             route->subnet.address = ip_subnet_first(&route->subnet);
             buffer_append(&network->routes, route, sizeof *route);
@@ -282,7 +283,7 @@ static const char *get(const struct lbstate_network *record, const char *key)
     return service_config_get(record->config, record->n_config, key);
 }
 
-/* Only SQL can store an invalid value. Such a value counts as unset. */
+/* Parses traffic.failover_ms. An invalid value, as from direct SQL, counts as unset. */
 static uint16_t read_failover_ms(const char *text)
 {
     int64_t ms;
@@ -294,7 +295,7 @@ static uint16_t read_failover_ms(const char *text)
 
 static void read_network(struct network *network, const struct lbstate_network *record)
 {
-    /* A listen address may be in the subnet of an uplink, too. */
+    /* The gateway and address keys count, too: a listen address may be in an uplink's subnet. */
     static const char *const keys[] = {"ipv4.routes",  "ipv6.routes",  "ipv4.gateway",
                                        "ipv6.gateway", "ipv4.address", "ipv6.address"};
     const char *parent = get(record, "parent");
@@ -366,7 +367,7 @@ static void follow_network(struct catalog *catalog, struct entry *entry)
         return;
     }
     source = source_resolve(service->source_keys, entry->network->source);
-    /* Behind BGP, the router may send answers for the listen address to another node. */
+    /* Behind BGP, use the node's source: answers to the listen address may reach another node. */
     source = source == SOURCE_LISTEN && entry->network->is_bgp ? SOURCE_NODE : source;
     lends_address =
         entry->network->is_whole || (entry->network->is_bgp && service->address.family == 6);
@@ -414,7 +415,7 @@ static void update_entries(struct catalog *catalog, struct network *network)
     note_entries(catalog, network);
 }
 
-/* RECORD is NULL if the project was deleted. */
+/* Notes whether the project NAME is restricted. RECORD is NULL if the project was deleted. */
 static void change_project(struct catalog *catalog, const char *name,
                            const struct lbstate_project *record)
 {

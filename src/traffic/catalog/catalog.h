@@ -9,8 +9,7 @@
 #include "traffic/catalog/catalog_record.h"
 #include "traffic/tenants/usage_counts.h"
 
-/* Fits an interface name with its VLAN suffix. A truncated name is too long to match an
- * interface. */
+/* Room for an interface name and its VLAN suffix. A truncated name matches no interface. */
 #define ROUTE_PARENT_SIZE 24
 
 /* A subnet of listen addresses on one link. As a hash key, it has no padding and zeroed gaps. */
@@ -37,22 +36,22 @@ struct catalog {
     void (*on_changed)(void *data, const struct ip *address);
 
     bool is_loaded;         /* The watch has delivered all records at least once. */
-    bool routes_changed;    /* The routes need a new check. The owner clears the flag. */
+    bool routes_changed;    /* routes_check() must run again. vips.c clears the flag. */
     int64_t revision;       /* The revision of the last event. */
-    int64_t whole_revision; /* The newest revision of a bgp-routes record since the last load. */
+    int64_t whole_revision; /* The newest revision of a record with bgp-routes since the load. */
     uint64_t history;       /* A hash of the database's epoch. 0: the catalog isn't loaded. */
 
     size_t n_tenants; /* The number of networks that are tenants (tenants/usage_counts.h). */
 
-    bool has_had_network; /* The current epoch has had a network. */
+    bool has_had_network; /* The database has had a network in its current epoch. */
     bool is_emptied; /* The current epoch has had no network, but the previous epoch had one. */
 
-    /* The owner sets this flag at the start, and catalog_set_level() clears it. Meanwhile events
-     * are dropped if the release has switches (switches.h), because their values are unknown. */
+    /* True: the cluster's protocol level is unknown. Set at the start; catalog_set_level() clears
+     * it. Meanwhile events are dropped if the release has keys that depend on it (switches.h). */
     bool awaits_level;
     bool lacks_additions; /* The cluster can't store the keys of rules/keys/additions.h yet. */
-    /* Events were dropped, or the switches have changed, so the catalog needs LBSTATE_WATCH_ALL
-     * again. The owner clears the flag. */
+    /* Events were dropped, or the values of switches.h have changed, so the catalog needs all
+     * records again (LBSTATE_WATCH_ALL). The caller that reloads clears the flag. */
     bool must_reload;
 
     /* Private. */
@@ -60,7 +59,7 @@ struct catalog {
     struct hash_table listings;
     struct usage_counts restricted; /* The projects with restricted=true, by name hash. */
     int64_t last_version;
-    struct catalog_member members[CATALOG_MEMBERS_MAX]; /* A ring: the oldest is replaced. */
+    struct catalog_member members[CATALOG_MEMBERS_MAX]; /* A ring of known holders. */
     size_t n_named;
 };
 

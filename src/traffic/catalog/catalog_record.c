@@ -86,7 +86,7 @@ int catalog_record_read_own_check(struct catalog_record *record,
     return ERROR_NONE;
 }
 
-/* Only direct SQL can store an invalid list. The list routes no packet, so an error is ignored. */
+/* An invalid list, which only direct SQL can store, is ignored: no packet's route depends on it. */
 void catalog_record_read_client_ports(struct catalog_record *record,
                                       const struct lbstate_address *address)
 {

@@ -14,12 +14,12 @@ struct catalog_backend {
 };
 
 struct stored_target {
-    struct service_check check; /* An invalid address has the family 0. */
+    struct service_check check; /* The target. An invalid address has the family 0. */
     uint8_t status;             /* An enum check_status. */
     bool has_other_role;
     bool is_too_slow;     /* The target is diverted as slow. STATUS is then CHECK_ONLINE. */
     uint8_t cause;        /* An enum probe_cause. */
-    uint8_t first_choice; /* The target's part of CHOICES in struct stored_health. */
+    uint8_t first_choice; /* The index of the target's first element in stored_health.choices. */
     uint8_t n_choices;
     bool is_late;
     int64_t since;
@@ -47,7 +47,7 @@ struct catalog_record {
     const struct service *service; /* NULL: the address is floating, or FAULT is set. */
     char *fault;                   /* Why the record can't be served, or NULL. */
     bool is_floating;
-    bool needs_ports; /* A record without ports gets a warning: a load balancer of a lan network. */
+    bool needs_ports; /* Warn if the record has no ports: it is a lan network's load balancer. */
     bool has_bounded_targets; /* The record's network has traffic.targets. */
     bool has_self_test;       /* traffic.self_test is on. A self-test also needs a health check. */
     struct check_settings *own_check;  /* The health check of a floating address, or NULL. */
@@ -61,7 +61,7 @@ struct catalog_record {
     bool is_whole;                /* The network has traffic.announce=bgp-routes. */
     bool is_bgp;                  /* The network has traffic.announce=bgp-routes or bgp. */
     bool withdraws;               /* A load balancer or its network has traffic.withdraw=true. */
-    bool has_gateway_failover;    /* A lost gateway may move the address; a network's key. */
+    bool has_gateway_failover;    /* The network lets a lost gateway move the address. */
     uint16_t failover_ms;         /* The network's traffic.failover_ms. */
     struct stored_health *health; /* NULL: the store has no health for the record. */
     uint64_t n_reports;           /* Counts the changes of HEALTH. */

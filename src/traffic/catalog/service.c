@@ -149,7 +149,7 @@ const struct service *service_new(const struct service *draft)
     *block = (struct block){1, *draft};
     service = &block->service;
     service->n_references = &block->n_references;
-    /* The arrays are sorted by falling alignment, so they need no padding. */
+    /* The arrays are laid out from the largest alignment down, so they need no padding. */
     next = (char *)(block + 1);
     service->settings = settings = append(&next, draft->settings, settings_size);
     service->ports = ports = append(&next, draft->ports, ports_size);

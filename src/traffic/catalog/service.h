@@ -15,7 +15,7 @@
 #include "rules/keys/source_pool.h"
 #include "rules/traffic/target_eligibility.h"
 
-/* The most ports plus targets in a service. If a range leads to other ports, each port counts. */
+/* The most ports plus targets in a service. A range mapped to other ports counts port by port. */
 #define SERVICE_TARGETS_MAX 65536
 
 #define SERVICE_NO_CHECK UINT32_MAX
@@ -42,8 +42,8 @@ struct service_port {
     uint8_t protocol; /* IPPROTO_TCP or IPPROTO_UDP. */
     uint16_t first;
     uint16_t last;
-    bool continues;  /* The record has this port in one range with the previous service_port. */
-    bool is_first;   /* FIRST is the first port of its port specification. */
+    bool continues;  /* In the record, this range and the previous service_port are one range. */
+    bool is_first;   /* FIRST is the first listen port of an entry in the record's ports. */
     uint8_t balance; /* An enum balance. */
     uint32_t index;  /* The position in the service's ports. */
     /* Backups come last. Both groups are sorted by address and port, so the record's order of
@@ -76,13 +76,13 @@ struct service_source_pool {
 struct service {
     unsigned *n_references;
     struct ip address;
-    enum service_source source;     /* The source in effect, with the network's default. */
-    struct source_keys source_keys; /* The source that the record itself asks for. */
+    enum service_source source;     /* The kind of source address, with the network's default. */
+    struct source_keys source_keys; /* The kind that the record itself asks for. */
     bool is_floating;               /* The service comes from service_from_floating(). */
     bool is_guessed;                /* The port of a floating address is guessed from its check. */
     bool is_direct; /* Direct return: all ports are TCP and untranslated; SOURCE is the client. */
     bool is_bgp;    /* The network announces the address by BGP. The catalog sets the flag. */
-    /* Clients on the node itself count as coming from the listen address, although that isn't local
+    /* Clients on this node get the listen address as their source, although it isn't local
      * (export_routes.h). The catalog sets the flag behind BGP, for IPv6 and for bgp-routes. */
     bool lends_address;
     bool has_affinity;   /* A client's address alone chooses the target. */
@@ -92,7 +92,7 @@ struct service {
     uint32_t slow_start_s;       /* 0: there is no slow start. */
     uint32_t affinity_timeout_s; /* 0: there is none. A timeout implies HAS_AFFINITY. */
     uint32_t idle_timeout_s;     /* 0: the record sets no idle timeout. */
-    uint64_t tenant;             /* 0: no tenant (usage_counts.h). The catalog sets it. */
+    uint64_t tenant;             /* The network's id for quotas, from the catalog, or 0. */
     struct allow_list allowed;
     struct service_source_pool source_pool;
     const struct service_port *ports; /* Sorted by protocol and port, without overlaps. */
@@ -133,7 +133,7 @@ int service_compare_checks(const void *left, const void *right);
 const struct service_check *service_find_check(const struct service *service,
                                                const struct service_check *key);
 
-/* An unknown state from a newer lbstated counts as drain, which opens and ends no connection. */
+/* Returns the state of BACKEND. An unknown one counts as drain: it opens and ends no connection. */
 enum target_state service_backend_state(const struct lbstate_backend *backend);
 uint16_t service_backend_weight(const struct lbstate_backend *backend);
 
@@ -143,7 +143,7 @@ const char *service_state_name(enum target_state state);
 /* Returns the value of KEY in a record's config, or "" if the key is unset. */
 const char *service_config_get(const struct lbstate_pair *config, size_t n_config, const char *key);
 
-/* NULL: TARGET has no health check. Either all targets of a port have a check, or none has. */
+/* Returns the health check of TARGET, or NULL. All targets of a port have a check, or none has. */
 static inline const struct service_check *service_check_of(const struct service *service,
                                                            const struct target *target)
 {
@@ -156,8 +156,8 @@ static inline bool service_port_is_checked(const struct service *service,
     return port->n_targets > 0 && service_check_of(service, port->targets) != NULL;
 }
 
-/* True: each target that fails its clients is probed at once, and fails its probes, too. That needs
- * checks of the clients' own ports, the second try, and a source address that probes can use. */
+/* True: the probes notice at once each target that fails its clients. That needs checks on the
+ * clients' own ports, the second try, and a source address that probes can use. */
 static inline bool service_trusts_checks(const struct service *service)
 {
     return service->n_checks > 0 && !service->has_blind_port &&

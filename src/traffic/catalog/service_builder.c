@@ -20,7 +20,7 @@ struct port_list {
     size_t n_ports;
 };
 
-/* A backend of one port specification. */
+/* A backend of one entry in the record's ports, with a cursor in its target ports. */
 struct destination {
     struct target target; /* add_target() fills in the port and the check. */
     struct port_list ports;
@@ -254,8 +254,8 @@ static void index_checks(struct builder *b, struct target *targets)
     }
 }
 
-/* The connections of two backends with the same address and port can't be told apart. So the
- * connections are ended only if both backends are off. */
+/* Sorts TARGETS, backups last. If two backends share an address and a port, and only one is off,
+ * that one is drained instead, because their connections can't be told apart. */
 static void order_targets(struct target *targets, size_t n_targets)
 {
     bool has_backup = false;
@@ -273,7 +273,7 @@ static void order_targets(struct target *targets, size_t n_targets)
     }
 }
 
-/* The API refuses what direct return can't serve, but direct SQL can store such a record. */
+/* Refuses a PORT that direct return can't serve. The API does, too, but direct SQL bypasses it. */
 static int check_direct(const struct service_port *port, struct error *error)
 {
     if (port->protocol != IPPROTO_TCP) {
@@ -330,7 +330,7 @@ static int finish(struct builder *b, const struct service **ret_service, struct 
     return ERROR_NONE;
 }
 
-/* Only SQL can store an invalid value. Such a value counts as unset. */
+/* Parses 1 to MAX_S seconds. Returns 0, as for an unset key, if TEXT is invalid. */
 static uint32_t read_seconds(const char *text, uint32_t max_s)
 {
     int64_t time_s;
@@ -516,7 +516,8 @@ static int add_load_balancer(struct builder *b, const struct lbstate_load_balanc
     return rv;
 }
 
-/* A port's "snat" is ignored: the listen address is already the default source. */
+/* Adds a forward's default target and ports. Incus's "snat" of a port is ignored: it asks for the
+ * listen address as the source, which is lbstate's default anyway. */
 static int add_forward(struct builder *b, const struct lbstate_forward *record, struct error *error)
 {
     const char *target = service_config_get(record->config, record->n_config, "target_address");

@@ -4,8 +4,8 @@
 
 #include "traffic/catalog/service.h"
 
-/* The result has one reference, for service_unref(). ERROR_INVALID: the record can't be served.
- * ERROR_TOO_LARGE: the record exceeds a limit, such as SERVICE_TARGETS_MAX. */
+/* Each function makes the service of RECORD, with one reference. ERROR_INVALID: RECORD can't be
+ * served. ERROR_TOO_LARGE: RECORD exceeds a limit, such as SERVICE_TARGETS_MAX. */
 MUST_CHECK int service_from_load_balancer(const struct lbstate_load_balancer *record,
                                           const struct service **ret_service, struct error *error);
 MUST_CHECK int service_from_forward(const struct lbstate_forward *record,

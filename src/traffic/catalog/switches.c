@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-/* Replaces *CONFIG by a copy with all switches appended as "off". COPY owns the new array. */
+/* Replaces *CONFIG by a copy in which each key of additions.h is "off". COPY owns the new array. */
 static void extend(struct switched_change *copy, struct lbstate_pair **config, size_t *n_config)
 {
     copy->config = xcalloc(*n_config + additions_count_switches(), sizeof *copy->config);

@@ -13,8 +13,8 @@
 #define LOGGED_MAX    20
 #define LOG_PERIOD_US UINT64_C(10000000)
 
-#define WITHOUT_GATEWAY    FINDING_SEVERITIES /* The queue of unfit `router` findings. */
-#define OMITTED_ROUTES_MAX 1024               /* The limit in struct lease_body. */
+#define WITHOUT_GATEWAY    FINDING_SEVERITIES /* The extra queue for lost gateways. */
+#define OMITTED_ROUTES_MAX 1024 /* The most omitted_gateway_routes in a lease (lease_body). */
 
 /* finding_owners.h explains these two enums. */
 enum scope { ONE_ADDRESS, ALL_ADDRESSES, HOST_ONLY };
@@ -45,7 +45,7 @@ struct node {
     void (*on_unfit)(void *data, const struct ip *address);
     void *data;
     bool has_news;
-    /* The shown findings, indexed by is_assigned, and then by severity or WITHOUT_GATEWAY. */
+    /* The shown findings, by their address' is_assigned, then by severity or WITHOUT_GATEWAY. */
     struct queue queues[2][FINDING_SEVERITIES + 1];
     uint64_t n_leases;
     uint64_t log_period_us;
@@ -436,7 +436,7 @@ static void select_queue(struct selection *selection, const struct node *node, b
     for (; link != queue && selection->n_sent < FINDINGS_SENT_MAX; link = link->next) {
         const struct finding *finding = queue_object(link, struct finding, link);
 
-        /* A yielded address sends only its self-test finding, which is about the stand-in. */
+        /* If another machine serves the address, send only the finding of the self-test on it. */
         if (owners[finding->owner].scope != ALL_ADDRESSES &&
             (!finding->of->role.is_yielded || topic_of(finding) == FINDING_SELF_TEST)) {
             select_finding(selection, finding);

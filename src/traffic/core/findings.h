@@ -58,7 +58,8 @@ void findings_free(struct findings *of);
 
 void findings_set_role(struct findings *of, struct findings_role role);
 
-/* Call this before OF gets a finding of the topic `router`. A full lease names only the ROUTE. */
+/* Sets the ROUTE of the address OF. Call it before OF gets a finding of the topic `router`: a lease
+ * without room for such findings lists their routes instead. */
 void findings_set_route(struct findings *of, const struct ip_subnet *route);
 
 /* Replaces the finding of OWNER. CODE must have the owner's topic; CODE_NONE clears the finding.
@@ -75,15 +76,15 @@ void findings_clear(struct findings *of, enum finding_owner owner);
  * counts. The result is valid until a finding of OF changes. */
 const struct finding *findings_get(const struct findings *of, enum finding_topic topic);
 
-/* True: OF has an unfit finding of any topic but IGNORED. */
+/* True: OF has a finding of the severity "unfit", in any topic but IGNORED. */
 bool findings_are_unfit(const struct findings *of, enum finding_topic ignored);
 
-/* True: a finding above a warning, of the address OF or of the host, explains the failures that
- * OWNER would see. OWNER must then drop its evidence, or it would report them after the repair. */
+/* True: the address OF or the host has a finding above a warning that explains the failures which
+ * OWNER counts. OWNER must then forget those failures, or it would report them after the repair. */
 bool findings_explain(const struct findings *of, enum finding_owner owner);
 
-/* True: an assigned address or the HOST has a finding above a warning. Findings of the self-test
- * don't count, because they come from the testing member, not from the holder. */
+/* True: the HOST, or an address that this node has, has a finding above a warning. Findings of the
+ * self-test don't count, because they come from the testing member, not from the holder. */
 bool findings_fail_clients(const struct findings *host);
 
 /* True: some address has a finding of TOPIC with the severity "unserved". The time is linear in the
@@ -93,7 +94,7 @@ bool findings_leave_unserved(const struct findings *host, enum finding_topic top
 /* True: a shown finding has changed since findings_write(). */
 bool findings_have_news(const struct findings *host);
 
-/* Writes "findings", "omits_unfit", "omitted_gateway_routes" and "more_failing" of a lease. */
+/* Writes a lease's members "findings", "omits_unfit", "omitted_gateway_routes", "more_failing". */
 void findings_write(struct findings *host, struct json_writer *w);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include <netinet/in.h>
 
-/* Returns what is odd about TARGET, such as "is a broadcast address", or NULL. AT indexes WAYS. */
+/* Returns TARGET's oddity, such as "is a broadcast address", or NULL. WAYS[AT] is its route. */
 static const char *target_fault(const struct ip *target, const uint8_t *ways, size_t at)
 {
     const char *fault = ip_host_fault(target);

@@ -12,7 +12,7 @@ struct record_facts {
         *service; /* NULL unless this node holds the address and has rules for it. */
     const struct service_check *own_check; /* The check of a floating address, or NULL. */
     bool is_stray;                         /* The address is outside its network's routes. */
-    const uint8_t *ways;                   /* An enum way for each target, or NULL. */
+    const uint8_t *ways;                   /* Each target's kind of route (enum way), or NULL. */
     const struct protected_addresses *members;
 };
 

@@ -12,7 +12,7 @@ struct checked_route {
     struct route route;
     struct route resolved;
     bool lacks_network;
-    char fault[]; /* "": the route works. */
+    char fault[]; /* Why the route doesn't work, or "". */
 };
 
 struct check {
@@ -71,9 +71,9 @@ static const char *get_uplink(const struct uplinks *uplinks, const struct route 
     return name == NULL || name[0] == '\0' ? NULL : name;
 }
 
-/* A BGP route works while any uplink exists, but each uplink that gets clients must forward them.
- * RESOLVED gets the parent that the diagnosis judges: the first uplink that fails its check, or
- * else the route's parent or the default route's interface, or else the first uplink. */
+/* Checks a BGP ROUTE. It needs one uplink, and each uplink that gets clients must forward them.
+ * RESOLVED gets the interface that findings will be about: the first uplink that fails its check,
+ * or else the route's parent or the default route's interface, or else the first uplink. */
 static int check_bgp_route(const struct check *check, const struct route *route,
                            struct route *resolved, struct error *error)
 {
@@ -96,7 +96,7 @@ static int check_bgp_route(const struct check *check, const struct route *route,
         if (interface == NULL) {
             continue;
         }
-        /* With bgp-routes, hellos tell a node without the store that newer records exist. */
+        /* Send hello frames here. They tell a node without the store that newer records exist. */
         if (route->is_whole || check->after.needs_hellos) {
             segments_add_address(link_get_segments(check->link), interface);
         }
@@ -111,8 +111,8 @@ static int check_bgp_route(const struct check *check, const struct route *route,
     return link_check_interface(check->link, &route->subnet, parent, error);
 }
 
-/* With bgp-routes, the node and the router send all packets for ROUTE to the export interface. So
- * ROUTE must contain no address that the node needs to reach. */
+/* Checks that ROUTE contains no address that the node needs to reach. With bgp-routes, the node and
+ * the router send all packets for ROUTE to the export interface. */
 static int check_whole_route(const struct check *check, const struct ip_subnet *route,
                              struct error *error)
 {

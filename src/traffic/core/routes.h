@@ -15,7 +15,7 @@
 
 /* A zeroed struct has no routes. */
 struct routes {
-    bool needs_hellos;   /* The next check starts hellos on the uplinks of all BGP routes. */
+    bool needs_hellos;   /* Send hello frames on all BGP uplinks, from the next check on. */
     bool hellos_changed; /* Set with each change of NEEDS_HELLOS; routes_check() clears it. */
 
     /* Private. */
@@ -36,8 +36,8 @@ const char *routes_fault(const struct routes *routes, const struct route *route)
 /* True: ROUTE doesn't work because the node has no interface on the route's network. */
 bool routes_lack_network(const struct routes *routes, const struct route *route);
 
-/* Returns a checked BGP route with the chosen interface as its parent, and any other ROUTE as it
- * is. The result is valid until the next check. Don't pass it to the other functions. */
+/* For a checked BGP ROUTE, returns a copy whose parent is the chosen uplink; otherwise ROUTE. The
+ * result is valid until the next check. Don't pass it to the other functions. */
 const struct route *routes_resolve(const struct routes *routes, const struct route *route);
 
 /* Calls VISIT for each route behind BGP, with the result of routes_fault() as FAULT. */

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define LOGGED_MAX    200 /* Warnings in LOG_PERIOD_US; further lines get the level debug. */
+#define LOGGED_MAX    200 /* The most warnings in a period; further ones get the level debug. */
 #define LOG_PERIOD_US UINT64_C(10000000)
 
 #define TO(STATE) (1U << VIP_##STATE)

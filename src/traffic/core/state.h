@@ -18,10 +18,10 @@ enum vip_state {
 
     /* From here on, the node should have the address, as its holder or as a stand-in. */
     VIP_FAULT,   /* The node is the holder, and can't serve the address. */
-    VIP_PROBING, /* The node waits for conflict detection, the kernel, or a first check. */
+    VIP_PROBING, /* The node waits for conflict detection, its rules, or a first health check. */
 
     /* From here on, the node answers pings for the address. */
-    VIP_UNVERIFIED, /* The node challenges other holders, and doesn't answer ARP or NDP yet. */
+    VIP_UNVERIFIED, /* The node checks for another holder, and doesn't answer ARP or NDP yet. */
     VIP_HOLDER,
     VIP_STAND_IN,
 };

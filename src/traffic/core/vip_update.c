@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Longer than the next holder needs to load its rules and to announce the address. */
+/* How long a former holder goes on balancing; the next one loads and announces in less time. */
 #define BALANCE_AFTER_MOVE_US UINT64_C(3000000)
 
 /* What one run of vip_update() knows about an address. */
@@ -167,7 +167,7 @@ static bool is_direct(const struct catalog_record *record)
     return record != NULL && record->service != NULL && record->service->is_direct;
 }
 
-/* Updates the counter *N. The first and the last record of a kind change what routes need. */
+/* Counts a VIP in *N if COUNTS; *IS_COUNTED is its flag. A change to or from 0 rechecks routes. */
 static void count(struct vips *vips, size_t *n, bool *is_counted, bool counts)
 {
     bool had_none = *n == 0;
@@ -210,7 +210,7 @@ static const char *find_owner(const struct vips *vips, const struct ip *address,
     if (protected_addresses_find_member(vips->protected_addresses, &host) != NULL) {
         return "It is the address of a member";
     }
-    /* A floating address may be a gateway or a route reflector, also for the other nodes. */
+    /* A floating address is exempt from the rest: it may be the nodes' gateway or BGP peer. */
     if (record->is_floating) {
         return NULL;
     }
@@ -222,8 +222,8 @@ static const char *find_owner(const struct vips *vips, const struct ip *address,
                : NULL;
 }
 
-/* Returns why a tenant's record is refused although traffic.targets allows its targets, or NULL. A
- * target may be a broadcast or anycast address, which only a node of that subnet can tell. */
+/* Returns why a record under traffic.targets is refused, or NULL: a target is a broadcast or
+ * anycast address. The API can't check that, because only a node on that subnet can tell. */
 static const char *find_trespass(const struct vips *vips, const struct catalog_record *record)
 {
     const struct interfaces *interfaces = link_get_interfaces(vips->link);
@@ -289,7 +289,7 @@ static struct facts gather(const struct vips *vips, const struct vip *vip)
     return facts;
 }
 
-/* Renews the health of VIP for a new version of RECORD. Starts or stops the probes by IS_PROBED. */
+/* Makes VIP's struct health for a new version of RECORD. Runs the probes only if IS_PROBED. */
 static void update_health(struct vip *vip, const struct catalog_record *record, bool is_probed)
 {
     struct health *before = vip->health;
@@ -321,7 +321,7 @@ static void update_health(struct vip *vip, const struct catalog_record *record, 
     }
 }
 
-/* Takes over the caller's reference to PLAN, which may be NULL. */
+/* Makes PLAN, which may be NULL, the plan of VIP, and takes over the caller's reference. */
 static void replace_plan(struct vip *vip, const struct plan *plan)
 {
     plan_unref(vip->plan);
@@ -349,8 +349,8 @@ static void remove_rules(struct vip *vip)
     forwarding_remove(vip->vips->forwarding, &vip->address);
 }
 
-/* Behind BGP, each node checks for conflicts if the address is in one of its subnets. The check and
- * its result survive a lost carrier. With bgp-routes, the addresses are taken without a check. */
+/* Runs conflict detection for a BGP address in one of this node's subnets. The detection and its
+ * result survive a lost carrier. With bgp-routes, addresses are taken without it. */
 static void update_bgp_conflict_check(struct vip *vip, const struct facts *facts)
 {
     static const struct route by_subnet;
@@ -391,8 +391,8 @@ static bool may_be_neighbour(const struct vip *vip)
            link_find_place(vip->vips->link, &vip->address, "") != NULL;
 }
 
-/* True: traffic.allow overlaps an IPv4 ROUTE with bgp-routes. Such an entry means the nodes' own
- * clients, which had a source address from the route in release 0.3.0. */
+/* True: traffic.allow overlaps the IPv4 ROUTE, which has bgp-routes. That admits the clients on the
+ * nodes themselves, because in release 0.3.0 they had a source address from the route. */
 static bool allows_route(const struct service *service, const struct route *route)
 {
     bool is_allowed = false;
@@ -404,9 +404,9 @@ static bool allows_route(const struct service *service, const struct route *rout
     return is_allowed;
 }
 
-/* After a move, clients come here until the next holder announces the address. A node that is also
- * a backend of direct return would reset the other backends' connections meanwhile. So such a node
- * goes on balancing for a moment. True: the node is doing so now. */
+/* True: this node has just given VIP up, but still balances it. Clients come here until the next
+ * holder announces the address, and a node that is also a backend of direct return would reset the
+ * other backends' connections meanwhile. So only such a node goes on. */
 static bool update_after_move(struct vip *vip, const struct facts *facts,
                               const struct node_facts *node, bool is_held)
 {
@@ -452,7 +452,7 @@ static struct plan *make_plan(struct vip *vip, const struct facts *facts, bool i
     return plan;
 }
 
-/* Gives the kernel a new plan if more than the weights differ; vip_adapt_weights() does those. */
+/* Makes a new plan for the kernel. A change of the weights alone is left to vip_adapt_weights(). */
 static void update_plan(struct vip *vip, const struct facts *facts, bool is_held)
 {
     struct vips *vips = vip->vips;
@@ -493,9 +493,9 @@ bool vip_adapt_weights(struct vip *vip, uint64_t now_ms)
     return true;
 }
 
-/* While the interface is down, the translation goes on, so that flows survive its restart. But the
- * probes stop, because they would blame the targets. Probes also wait until the node answers
- * ARP. */
+/* Updates the rules and the probes of VIP. While its interface is down, the rules stay, so that
+ * flows survive. The probes stop then, or they would blame the targets. They also wait until the
+ * node answers ARP. */
 static void update_rules(struct vip *vip, const struct facts *facts)
 {
     struct vips *vips = vip->vips;
@@ -508,8 +508,8 @@ static void update_rules(struct vip *vip, const struct facts *facts)
     update_health(vip, facts->record, is_probed);
     update_plan(vip, facts, is_held);
     if (is_held != vip->is_held) {
-        /* Clients must wait for the rules. A VIP that attracts clients already was adopted, so the
-         * kernel still has the previous daemon's rules. */
+        /* Attract clients only once the rules are loaded. A VIP that attracts clients already was
+         * adopted, so the kernel still has the previous daemon's rules. */
         bool must_wait = is_held && !vip_attracts(vip);
 
         vip->is_held = is_held;
@@ -601,8 +601,8 @@ static void update_refusal(struct vip *vip, const struct facts *facts)
     vip->refusal_code = facts->refusal_code;
     if (set_text(&vip->refusal, facts->refusal)) {
         vips->has_news = true;
-        /* Two refusals are logged elsewhere: a route's fault once for all its addresses, and a
-         * failed check of a floating address as a finding. */
+        /* Log the refusal, except for two that are logged elsewhere: a route's fault (once for all
+         * its addresses), and a floating address' failed check (as a finding). */
         if (facts->refusal != NULL && (!facts->is_floating || vip->floating->is_refused) &&
             (facts->has_interface || !facts->is_valid || facts->route == NULL)) {
             log_vip(LOG_LEVEL_WARNING, "Can't serve an address", vip, facts->refusal);
@@ -675,7 +675,7 @@ static void update_floating(struct vip *vip, struct facts *facts)
     }
 }
 
-/* The gateway is checked first, because a lost gateway is a reason for a hand-over. */
+/* Asks for a hand-over of VIP if it needs one. A lost gateway is one reason, so it comes first. */
 static void update_handover(struct vip *vip, const struct facts *facts)
 {
     const struct interface *interface =
@@ -760,7 +760,7 @@ void vip_update(struct vip *vip)
     } else {
         host_path_forget(vip);
     }
-    /* VIP may be in a batch of reports that predates this update, so it is queued anew. */
+    /* Queue VIP anew for a health report: a batch being sent may have its outdated health. */
     queue_remove(&vip->in_reports);
     enqueue(&vips->reports, &vip->in_reports,
             vips->member_id != 0 && facts.is_assigned && vip->health != NULL &&

@@ -11,7 +11,7 @@ struct vip *vip_add(struct vips *vips, const struct ip *address);
 /* Frees VIP, and leaves its rules in the kernel. */
 void vip_remove(struct vip *vip);
 
-/* Answers for an address that the previous lbtrafficd held, before the record is known. */
+/* Answers ARP or NDP for an address that the previous lbtrafficd held, until its record comes. */
 void vip_resume(struct vip *vip);
 
 /* Brings VIP up to date, and may mark it for another update. Frees VIP if it has no record. */

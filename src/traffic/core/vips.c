@@ -13,7 +13,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* Longer than the timeouts in doc/how-to/recipes.md, so that a hung former primary has failed. */
+/* How long the first commit waits for first probes (vips_recheck_health()). The probes in
+ * doc/how-to/recipes.md time out sooner, so a hung former primary has failed by then. */
 #define HESITATION_US UINT64_C(3500000)
 
 static void mark_all(struct vips *vips)
@@ -85,8 +86,8 @@ static void adopt_rank(struct vip *vip, enum offer_rank rank)
     vip->advertisement.rank = rank;
 }
 
-/* The adopted BGP offer of a whole route covers all VIPs in the route. ANCHOR, the VIP that carries
- * the offer, is moved to the front of the updates, so that it keeps the offer. */
+/* Adopts the previous daemon's BGP offer SHOWN of a whole route, for all VIPs in the route. ANCHOR
+ * is the VIP that carries the offer; it is updated first, so that it keeps the offer. */
 static void adopt_route(struct vips *vips, struct vip *anchor, const struct exported_address *shown)
 {
     HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
@@ -99,7 +100,7 @@ static void adopt_route(struct vips *vips, struct vip *anchor, const struct expo
     queue_push(vips->marked.next, &anchor->in_marked);
 }
 
-/* True: an offer of the previous daemon is kept. Its VIP is missing if the rules were flushed. */
+/* True: the previous daemon's BGP offer SHOWN is kept. After a flush of the rules it has no VIP. */
 static bool adopts_offer(void *data, const struct exported_address *shown)
 {
     struct vips *vips = data;
@@ -344,7 +345,7 @@ static int follow_uplinks(struct vips *vips, struct error *error)
                                        : ERROR_NONE;
 }
 
-/* Takes time linear in the number of VIPs. */
+/* Tells forwarding.h which bridges and interfaces need hooks. Visits every VIP. */
 static void find_bridges(struct vips *vips)
 {
     struct entrances entrances = {0};
@@ -380,7 +381,7 @@ static int check_routes(struct vips *vips, struct error *error)
     routes_find_parents(&vips->routes, vips->link, vips->advertisements.uplinks, &parents);
     bonds_check(vips->findings, vips->link, &parents);
     advertisement_check_uplinks(vips);
-    /* Skip the costly search if only the hellos have changed, as after a backend's flap. */
+    /* find_bridges() is slow, so skip it if only needs_hellos has changed. */
     if (vips->catalog.routes_changed || has_changed) {
         find_bridges(vips);
         forwarding_follow_interfaces(vips->forwarding, link_get_interfaces(vips->link),
@@ -405,7 +406,7 @@ static void update_speaker(const struct vips *vips)
 {
     const size_t *counts = vips->states.counts;
     const struct speaker speaker = {
-        /* A store that has never had a network names no epoch. Other daemons would take it for a
+        /* Send no epoch for a store that has never had a network. Other daemons would take it for a
          * recovered store that has deleted their addresses. */
         .history = vips->catalog.has_had_network ? vips->catalog.history : 0,
         .member_id = vips->member_id,
@@ -434,7 +435,8 @@ static bool hesitates(struct vips *vips)
     return false;
 }
 
-/* A stop ends the balancing after moves at once: the next daemon would adopt those addresses. */
+/* Stops balancing the addresses that this node has given up, once their time is over. A stopping
+ * daemon does so at once, because the next daemon would adopt those addresses. */
 static void end_after_move(struct vips *vips)
 {
     while (!queue_empty(&vips->after_move)) {
@@ -477,7 +479,7 @@ int vips_settle(struct vips *vips, struct error *error)
     floats_settle(vips);
     update_marked(vips);
     handovers_settle(vips);
-    /* The updates may change what the routes need. Even the first commit must have all hooks. */
+    /* Check the routes again: the updates may need further hooks, even for the first commit. */
     if ((vips->catalog.routes_changed || vips->routes.hellos_changed) &&
         check_routes(vips, error) != ERROR_NONE) {
         return (int)error->code;

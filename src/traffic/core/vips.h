@@ -34,7 +34,7 @@
 #include "traffic/failover/vip_failover.h"
 #include "traffic/kernel/forwarding.h"
 
-/* A report that the router delivers a port to the holder (selftest/router_reports.h). */
+/* The nodes' evidence that the router delivers a port to the holder (selftest/router_reports.h). */
 struct router_report {
     uint32_t until_s; /* When the report expires, on the monotonic clock. 0: there is no report. */
     uint16_t port;
@@ -58,10 +58,10 @@ struct vip {
     enum vip_state state; /* Only vip_enter() changes the state. */
 
     /* What the node knows about the address, besides the catalog's record. */
-    bool is_adopted;       /* The previous daemon held the address; used while member_id is 0. */
-    bool is_assigned;      /* The store names this node as the holder. */
-    bool was_cut_off;      /* The VIP has direct return, and had no interface at the last update. */
-    bool awaits_flows;     /* The VIP waits for other nodes' flows; see vips_resync_flows(). */
+    bool is_adopted;   /* The previous daemon held the address. Counts until member_id is known. */
+    bool is_assigned;  /* The store names this node as the holder. */
+    bool was_cut_off;  /* The VIP has direct return, and had no interface at the last update. */
+    bool awaits_flows; /* Direct return waits for other nodes' flows (vips_resync_flows()). */
     bool had_source_pool;  /* Some version of the record has had a source pool. */
     struct health *health; /* NULL: the kernel has no balancing rules for the address. */
     struct shares *shares; /* NULL: the service has no adapted weights. */
@@ -75,7 +75,7 @@ struct vip {
     /* What the node has done for the address. */
     /* The last plan given to the kernel. NULL: the address has no rules and isn't floating. */
     const struct plan *plan;
-    /* The number of the commit that takes IS_HELD to the kernel. 0: done. UINT64_MAX: the next. */
+    /* The commit that takes IS_HELD to the kernel. 0: it is loaded. UINT64_MAX: the next one. */
     uint64_t commit;
     bool is_held;     /* This node should translate the packets for the address. */
     bool is_balanced; /* The kernel was told to balance: while IS_HELD, or just after a move. */
@@ -92,8 +92,8 @@ struct vip {
     struct liveness_address monitored;
     struct reach reach;
     struct gateway *gateway;    /* The gateway of the VIP's link. NULL: no link works. */
-    bool was_wanted_with_route; /* vip_is_wanted() at the last time with a default route. */
-    int64_t probed_version;     /* The record's version at the last search for ARP backends. */
+    bool was_wanted_with_route; /* vip_is_wanted() when the node last had a default route. */
+    int64_t probed_version; /* The record's version when backends were last probed by ARP or ND. */
     struct suspected_target *suspected_targets; /* Owned by second_try.c. */
     struct vip_source_pool *source_pool;        /* Owned by source_pools.c. */
     struct vip_single_ports *single_ports;      /* Owned by single_target_sync.c, or NULL. */
@@ -114,7 +114,7 @@ struct vip {
 };
 
 struct vips {
-    struct catalog catalog; /* The owner applies the watch's events to the catalog. */
+    struct catalog catalog; /* The caller of vips_open() applies the watch's events to it. */
 
     /* Read-only. */
     struct forwarding *forwarding;
@@ -148,10 +148,10 @@ struct vips {
     size_t n_bgp_nat;  /* VIPs whose records have NAT behind BGP. */
     size_t n_tied;     /* VIPs whose records have traffic.with. */
 
-    /* Set by the owner. */
+    /* Set by the caller of vips_open(). */
     bool is_stopping;        /* The daemon is stopping, and expects to be back soon. */
     bool has_notify;         /* A --notify program may change the host when an address moves. */
-    bool has_own_forwarding; /* The option of the same name; see host/own_forwarding.h. */
+    bool has_own_forwarding; /* --forwarding=own; see host/own_forwarding.h. */
 
     /* Read-only. */
     bool is_evacuated;
@@ -162,7 +162,7 @@ struct vips {
     bool lacks_flows;
     unsigned n_flow_resyncs;
 
-    /* Set by the owner, or NULL. Called for another node's FRAME_FAILURE_REPORT or
+    /* Optional, set by the caller of vips_open(). Called for another node's FRAME_FAILURE_REPORT or
      * FRAME_ROUTER_REPORT. */
     void (*on_report)(void *data, const struct vip *vip, const struct frame *frame);
     void *report_data;
@@ -186,9 +186,9 @@ struct vips {
     struct queue uncommitted; /* Held VIPs whose rules wait for the next commit. */
     struct queue committed;  /* Held VIPs whose commit the kernel hasn't confirmed; oldest first. */
     struct queue waiting;    /* VIPs that wait for a deadline. Each vips_confirm() marks them. */
-    struct queue after_move; /* VIPs that still balance after a move, by BALANCES_UNTIL_US. */
-    /* The number of the commit that ends the last balancing after a move. 0: the kernel has that
-     * commit. UINT64_MAX: the next commit. */
+    struct queue after_move; /* Given-up VIPs that are still balanced, earliest end first. */
+    /* The number of the commit that stops balancing the last VIP of AFTER_MOVE. 0: the kernel has
+     * that commit. UINT64_MAX: the next commit. */
     uint64_t after_move_commit;
     bool needs_commit;
     bool rechecks_health;  /* First probes override stored health: vips_recheck_health(). */
@@ -218,8 +218,8 @@ static inline bool vips_balance_after_move(const struct vips *vips)
     return !queue_empty(&vips->after_move) || vips->after_move_commit != 0;
 }
 
-/* NULL: this node knows no record with ADDRESS. Until vips_settle() has run, the result may lag
- * behind the catalog. */
+/* Returns the VIP of ADDRESS, or NULL if it has no record. Until vips_settle() has run, the result
+ * may lag behind the catalog. */
 static inline struct vip *vips_find(const struct vips *vips, const struct ip *address)
 {
     return hash_table_object(hash_table_find(&vips->table, address, sizeof *address), struct vip,
@@ -295,14 +295,14 @@ static inline bool vips_can_stand_in(const struct vips *vips)
            !vips->is_stopping && !vips->is_leaving;
 }
 
-/* True: this node takes part in the regular order of stand-ins. */
+/* True: this node can stand in for a silent holder, and isn't evacuated. */
 static inline bool vips_is_willing(const struct vips *vips)
 {
     return vips_can_stand_in(vips) && !vips->is_evacuated;
 }
 
 /* Notes that this node may lack direct-return flows that other nodes have. The node would reset
- * those connections, so it attracts no further direct-return address until vips_note_flows(). */
+ * those connections, so it announces no further such address until vips_note_flows(). */
 static inline void vips_resync_flows(struct vips *vips)
 {
     vips->lacks_flows = vips->syncs_flows;
@@ -311,9 +311,9 @@ static inline void vips_resync_flows(struct vips *vips)
 
 void vips_note_flows(struct vips *vips);
 
-/* Call it before loading records whose health may be outdated, because there was no leader. Until
- * the first vips_confirm(), the first probe of each target overrides the stored health. The
- * previous daemon's rules stay until those probes have results, but for at most 3.5 s. */
+/* Makes probes override the stored health, which may be outdated after a time without a leader.
+ * Call it before loading the records; it holds for each target's first probe until vips_confirm().
+ * The previous daemon's rules stay until those probes have results, but for at most 3.5 s. */
 void vips_recheck_health(struct vips *vips);
 
 void vips_set_member(struct vips *vips, uint64_t member_id);

@@ -27,6 +27,7 @@ struct load_change {
 /* Call it while few descriptors are open (ruleset_open()). The errors are forwarding_open()'s. */
 MUST_CHECK int loader_open(struct loader **ret_loader, struct error *error);
 
+/* LOADER may be NULL. */
 void loader_close(struct loader *loader);
 
 /* Appends the kernel's elements of SET_HELD, SET_PARENTS and SET_SOURCE_SLOTS to OUT. */

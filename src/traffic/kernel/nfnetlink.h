@@ -15,6 +15,7 @@
 
 MUST_CHECK int nfnetlink_open(struct mnl_socket **ret_socket, struct error *error);
 
+/* SOCKET may be NULL. */
 void nfnetlink_close(struct mnl_socket *socket);
 
 /* Writes the headers of a request to OUT. FAMILY is an NFPROTO_ constant. */

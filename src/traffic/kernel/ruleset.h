@@ -54,6 +54,7 @@ struct ruleset;
  * libnftables is too old. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int ruleset_open(struct ruleset **ret_ruleset, struct error *error);
 
+/* RULESET may be NULL. */
 void ruleset_close(struct ruleset *ruleset);
 
 /* Creates the inet table, or replaces its rules in one transaction. Sets and chains that the new

@@ -12,6 +12,7 @@ struct transactions;
 /* ERROR_FORBIDDEN: the process lacks CAP_NET_ADMIN. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int transactions_open(struct transactions **ret_transactions, struct error *error);
 
+/* TRANSACTIONS may be NULL. */
 void transactions_close(struct transactions *transactions);
 
 /* Waits until no other thread is in a transaction. After a success the caller commits at most one

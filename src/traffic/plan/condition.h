@@ -14,12 +14,12 @@ enum target_condition {
     /* The target fails its quick probes (health/second_try.h), but isn't offline yet. */
     CONDITION_SILENT,         /* The probes get no answer. */
     CONDITION_STILL_SILENT,   /* The silence has lasted longer than a server's pause would. */
-    CONDITION_IGNORES_LISTEN, /* Only probes with the listen address get no answer. */
+    CONDITION_IGNORES_LISTEN, /* Only probes from the listen address get no answer. */
     CONDITION_REFUSING,       /* The probes get a reset or an ICMP error. */
-    CONDITION_REFUSES_LISTEN, /* Only probes with the listen address are refused. */
+    CONDITION_REFUSES_LISTEN, /* Only probes from the listen address are refused. */
 
     /* In the remaining conditions, the target isn't usable. */
-    CONDITION_AWAITED, /* healthcheck.initial demands a first passed probe, which is outstanding. */
+    CONDITION_AWAITED,    /* With healthcheck.initial: the target hasn't passed its first probe. */
     CONDITION_OTHER_ROLE, /* Offline: the server answers, but in another role, such as replica. */
     /* Offline: the server answers with an error, but may still serve its open connections. */
     CONDITION_ERROR,
@@ -53,7 +53,7 @@ static inline bool condition_is_offline(enum target_condition condition)
     return condition > CONDITION_AWAITED;
 }
 
-/* CONDITIONS holds one enum target_condition for each check of the target's service. */
+/* Returns the condition of TARGET. CONDITIONS has one for each check of the target's service. */
 static inline enum target_condition target_condition(const uint8_t *conditions,
                                                      const struct target *target)
 {

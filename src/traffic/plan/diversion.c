@@ -3,7 +3,7 @@
 #include <netinet/in.h>
 #include <sys/param.h>
 
-/* The number and the best condition of a port's targets that are in use and usable. */
+/* How many targets of a port are in use and usable, and the best condition among them. */
 struct census {
     size_t n_usable;
     enum target_condition best;
@@ -89,7 +89,7 @@ bool diversion_grows(const struct plan *before, const struct plan *after)
     return false;
 }
 
-/* Diverted targets are counted, too, because their resets may still be on the way. */
+/* Diverted targets count towards the two needed, because their resets may still be on the way. */
 bool diversion_helps(const struct plan *plan, const struct service_port *port)
 {
     struct census census;

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The head of a plan's one allocation. The arrays follow, sorted by falling alignment. */
+/* The head of a plan's one allocation. The arrays follow, from the largest alignment down. */
 struct block {
     unsigned n_references;
     struct plan plan;

@@ -12,7 +12,7 @@
 
 #define PLAN_PARENT_SIZE 16 /* The size of an interface's name, with the NUL. */
 
-/* The parent interface that the kernel has for an address behind BGP. No real parent matches. */
+/* Stands for the interface in SET_PARENTS if the address is behind BGP. No interface matches it. */
 #define PLAN_PARENT_BGP "(bgp)"
 
 /* How this node reaches a target of direct return. */
@@ -21,7 +21,7 @@ struct target_place {
     bool is_own;        /* The target is this node. */
 };
 
-/* The one target that gets all clients of a port with an exclusive method (balance/methods.h). */
+/* The one target that gets all clients of a port with traffic.balance=single. */
 struct port_choice {
     const struct target *target; /* One of the port's targets. NULL: none is chosen. */
     uint32_t generation;         /* Grows with each new choice (struct single_target). */
@@ -42,12 +42,12 @@ struct source_pool_use {
 #pragma GCC diagnostic error "-Wpadded"
 struct node_facts {
     struct ip lent_source;  /* The IPv6 source for unnumbered links (struct service_routes). */
-    uint32_t switch_number; /* Identifies the running switch to another chosen target; 0: none. */
+    uint32_t switch_number; /* Numbers a single port's ongoing change of target; 0: none. */
     struct source_pool_use source_pool;
     bool has_own_target; /* One of the targets is this node. */
     bool is_local;       /* With direct return: this node has the listen address as a backend. */
-    bool allows_route;   /* traffic.allow overlaps the address' IPv4 route with bgp-routes. */
-    bool closes_missed;  /* Offline targets' flows are ended: advertisement_closes_missed(). */
+    bool allows_route;   /* traffic.allow overlaps the address' subnet (IPv4, bgp-routes). */
+    bool closes_missed;  /* End offline targets' flows (advertisement_closes_missed()). */
     bool balances_after_move; /* The node has just given the address up, and still balances. */
     bool is_over_flow_limit;  /* The tenant has exceeded its quota of flows (tenants/tenants.h). */
 };
@@ -78,7 +78,7 @@ struct plan_target {
 
 /* A summary of the targets that share one health check. */
 struct plan_check {
-    bool is_chosen;   /* One of these targets is the choice of a port that begins its range. */
+    bool is_chosen;   /* One of these targets is the chosen target of a single port. */
     bool is_diverted; /* One of these targets is diverted. */
 };
 
@@ -99,7 +99,7 @@ struct plan {
     /* plan_make() zeroes the next two arrays, and shares_set_weights() may fill them. An adapted
      * weight (1 to 1000) replaces the record's. All targets of a port have one, or none has. */
     uint16_t *adapted_weights;
-    bool *is_long_lived; /* For each port: it is a long-lived port (balance/shares.h). */
+    bool *is_long_lived; /* For each port: many open connections, few new ones (shares.h). */
 };
 
 enum plan_difference { PLAN_SAME, PLAN_OTHER_WEIGHTS, PLAN_OTHER };
@@ -108,11 +108,12 @@ enum plan_difference { PLAN_SAME, PLAN_OTHER_WEIGHTS, PLAN_OTHER };
 struct plan *plan_make(const struct plan_inputs *inputs);
 struct plan *plan_copy(const struct plan *plan);
 
-/* Both functions accept NULL. plan_ref() returns PLAN. */
+/* Take and release a reference. Both accept NULL. plan_ref() returns PLAN. */
 const struct plan *plan_ref(const struct plan *plan);
 void plan_unref(const struct plan *plan);
 
-/* BEFORE may be NULL. PLAN_OTHER_WEIGHTS: only the results of shares_set_weights() differ. */
+/* Tells how AFTER differs from BEFORE, which may be NULL. PLAN_OTHER_WEIGHTS: only the results of
+ * shares_set_weights() differ. */
 enum plan_difference plan_compare(const struct plan *before, const struct plan *after);
 
 /* Returns how many targets of PORT are in use and usable. */
