@@ -34,7 +34,7 @@ static void read_file(const struct answered_file *file)
     json_decref(root);
 }
 
-/* Replaces the file in FOLDER atomically. Returns 0 or an errno. */
+/* Atomically replaces the saved file in FOLDER with TEXT. Returns 0 or an errno. */
 static int replace(const char *folder, const struct buffer *text)
 {
     char path[PATH_MAX];

@@ -1,6 +1,6 @@
-/* answered_file.h - saves answered_ports.h over a restart, for a node that has no other node to
- * ask. The file is in $RUNTIME_DIRECTORY, which systemd sets and each boot empties. Without that
- * variable nothing is saved. Errors are logged. All functions run on the loop. */
+/* answered_file.h - keeps the ports of answered_ports.h in a file over a restart, for a node that
+ * has no other node to ask. The file is in $RUNTIME_DIRECTORY, which systemd sets and each boot
+ * empties. Without that variable nothing is saved. Errors are logged. Runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_ANSWERED_FILE_H
 #define LBSTATE_TRAFFIC_ANSWERED_FILE_H
 

@@ -75,7 +75,7 @@ static uint32_t get_id(const struct target *target, uint16_t listen_port)
     return MAX(id, FLOATING_TARGET + 1);
 }
 
-/* Finds the TCP port NUMBER. The result may point to DEFAULT_TARGET, which this function sets. */
+/* Returns SERVICE's TCP port NUMBER, or else a port with the default target, in *DEFAULT_TARGET. */
 static struct service_port find_port(const struct service *service, uint16_t number,
                                      struct target *default_target)
 {
@@ -206,7 +206,7 @@ void answered_ports_write(struct answered_ports *ports, size_t n_max, uint64_t n
     json_write_array_end(w);
 }
 
-/* Returns 0 for anything but a number from 0 to MAX. */
+/* Returns the integer in VALUE, or 0 if VALUE is no integer from 0 to MAX. */
 static uint32_t read_number(const json_t *value, uint32_t max)
 {
     const json_int_t number = json_integer_value(value);

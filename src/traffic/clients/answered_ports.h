@@ -19,7 +19,7 @@
 
 #define ANSWERED_PORTS_MAX 2048
 
-/* A node with this many ports accepts no more from other nodes, to leave room for its own. */
+/* A node that stores this many ports takes no more from other nodes, to leave room for its own. */
 #define ANSWERED_PORTS_HEARD_MAX 1024
 
 /* The most ports in one message to another node. */
@@ -32,8 +32,8 @@ struct answered_port {
         struct ip address;
         uint32_t number;
     } key;
-    int64_t version;  /* The record's version. An edit may repair the fault. */
-    bool has_finding; /* The address's transfer finding is about this port. */
+    int64_t version;  /* The record's version. A change resets the port's failures. */
+    bool has_finding; /* The finding of transfer_check.h for the address names this port. */
     struct transfer_history history;
 
     /* Private. */
@@ -49,14 +49,14 @@ struct answered_ports {
     /* Private. */
     const struct catalog *catalog;
     struct hash_table table;
-    struct queue turns; /* All ports, the least recently sent first. */
+    struct queue turns; /* All ports, in the order of their next sending to another node. */
 };
 
 /* CATALOG is borrowed. */
 void answered_ports_init(struct answered_ports *ports, const struct catalog *catalog);
 void answered_ports_close(struct answered_ports *ports);
 
-/* These two return NULL if the port is missing, or the table is full. */
+/* The first returns NULL if the port is missing, and the second if the table is full. */
 struct answered_port *answered_ports_find(const struct answered_ports *ports,
                                           const struct ip *address, uint16_t number);
 struct answered_port *answered_ports_add(struct answered_ports *ports, const struct ip *address,
@@ -70,17 +70,17 @@ bool answered_ports_are_full(const struct answered_ports *ports);
 uint32_t answered_target_find(const struct catalog_record *record, uint16_t number,
                               const struct ip *backend);
 
-/* True if RECORD lists the id TARGET as active for the port NUMBER. Health is ignored. */
+/* True if RECORD's port NUMBER has an active target with the id TARGET. Health is ignored. */
 bool answered_target_is_active(const struct catalog_record *record, uint16_t number,
                                uint32_t target);
 
 /* Notes that the target with the id TARGET has answered a client of PORT. 0 is ignored. */
 void answered_port_note_target(struct answered_port *port, uint32_t target);
 
-/* True if RECORD still has an active target that has answered. New targets may never answer. */
+/* True if a target that has answered at PORT is still active in RECORD, so answers are expected. */
 bool answered_port_fits(const struct answered_port *port, const struct catalog_record *record);
 
-/* Writes an array of up to N_MAX ports. The next call continues with the other ports. */
+/* Writes up to N_MAX ports as a JSON array. The next call continues with the other ports. */
 void answered_ports_write(struct answered_ports *ports, size_t n_max, uint64_t now_us,
                           struct json_writer *w);
 

@@ -63,7 +63,7 @@ void backend_loss_advance(struct backend_loss *loss, struct usual_failures *usua
         usual->n = MIN(usual->n + (loss->is_certain ? 0 : loss->n_own), USUAL_MAX);
         *loss = (struct backend_loss){0};
     } else if (!sample->is_port_served) {
-        /* After an outage of the whole port, the backend that recovers last must not be blamed. */
+        /* No backend serves. Forget the failures, or the last backend to recover gets the blame. */
         *loss = (struct backend_loss){0};
     } else if (sample->served_us != 0 && has_lasted(loss) &&
                loss->n_attempts >= BACKEND_LOSS_ATTEMPTS + 2 * usual->n) {

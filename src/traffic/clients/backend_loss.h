@@ -8,17 +8,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A loss is certain after this many failed attempts in a row, over at least this time. A backend's
- * restart is shorter. So is SERVED_MEMORY_MS: if the port still counts as served after this time,
- * another backend works. */
+/* A loss is certain after this many failed attempts in a row, over at least this time. The time
+ * exceeds a backend's restart. It also exceeds SERVED_MEMORY_MS, so a port that still counts as
+ * served after this time has another backend that works. */
 #define BACKEND_LOSS_ATTEMPTS 6U
 #define BACKEND_LOSS_SPAN_US  UINT64_C(10000000)
 
-/* This many clients must fail, as a backend may ban some. Two suffice if the port has no more. */
+/* A loss needs this many failing clients, as a backend may ban some; two if only two exist. */
 #define BACKEND_LOSS_CLIENTS 3U
 
-/* Counts a port's recent failures that ended without a certain loss, as when a server ignores some
- * requests. Each raises the attempts that a loss needs by two. Starts zeroed. */
+/* Counts a port's recent failures that never became a certain loss, as when a server ignores some
+ * requests. For each of them, a loss at that port needs two more failed attempts. Starts zeroed. */
 struct usual_failures {
     unsigned n;
     uint64_t halved_us;
@@ -32,9 +32,9 @@ struct backend_loss {
     bool is_certain;
     uint64_t first_us; /* When the first failed attempt began, or 0 without one. */
     uint64_t last_us;
-    unsigned n_own; /* The number of failures with IS_OWN. */
+    unsigned n_own; /* The number of failures with IS_OWN; see struct backend_failure. */
 
-    /* The rest counts only clients that the backend has served before. */
+    /* The members below cover only the failures of clients that the backend has served before. */
     unsigned n_attempts;
     uint64_t first_known_us;
     uint64_t last_known_us;
@@ -45,13 +45,13 @@ struct backend_loss {
 struct backend_failure {
     struct ip client;
     bool is_known; /* The backend has served this client before. */
-    bool is_own;   /* A failure may be added to two losses. Only one may count it as usual. */
+    bool is_own;   /* It may count in usual_failures. Set in only one of a failure's two losses. */
     uint64_t begun_us;
 };
 
 void backend_loss_add(struct backend_loss *loss, const struct backend_failure *failure);
 
-/* The present state of the clients that a loss covers: all clients, or only the routed ones. */
+/* What the kernel says now of the clients that a loss covers: all clients, or the routed ones. */
 struct backend_sample {
     uint64_t now_us;
     uint64_t served_us;  /* When the backend last served such a client, or 0 if unknown. */
@@ -59,7 +59,8 @@ struct backend_sample {
     unsigned n_served;   /* The port has served at least this many clients within an hour. */
 };
 
-/* Ends LOSS, makes it certain, or leaves it unchanged. USUAL belongs to the backend's port. */
+/* Resets LOSS if the backend serves again, its failures are old, or the whole port fails. Makes
+ * LOSS certain once enough clients have failed for long enough. USUAL belongs to the port. */
 void backend_loss_advance(struct backend_loss *loss, struct usual_failures *usual,
                           const struct backend_sample *sample);
 

@@ -14,13 +14,13 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* These limit the requests to the kernel in a large outage. */
+/* Limits on what the check tracks. They bound the requests to the kernel in a large outage. */
 #define PORTS_MAX         64
 #define LOSSES_PER_PORT   8
-#define ATTEMPTS_PER_PORT 8  /* Per reading of the kernel's sets. */
+#define ATTEMPTS_PER_PORT 8  /* The failed attempts taken from one reading of the kernel's sets. */
 #define REFUSERS_MAX      16 /* The most targets searched for the one that refused an attempt. */
 
-/* A backend has one entry for all clients and one for routed clients, who count in both. */
+/* The failed attempts at a backend: of all clients, or with IS_ROUTED of routed clients only. */
 struct failing_backend {
     struct ip backend;
     bool is_routed;
@@ -28,8 +28,8 @@ struct failing_backend {
 };
 
 struct port {
-    struct port_backend key; /* Its backend is unset. */
-    int64_t version;         /* The record's version. An edit may repair the fault. */
+    struct port_backend key; /* Names the port. KEY.backend is unused. */
+    int64_t version;         /* The record's version. A change resets the port's failures. */
     struct open_attempt attempts[ATTEMPTS_PER_PORT];
     unsigned n_attempts;
     struct usual_failures usual;
@@ -131,8 +131,8 @@ static bool has_loss(const struct port *port)
     return false;
 }
 
-/* Frees the port with the fewest usual failures among those that don't fail now, so that a failing
- * port can be tracked. Returns false if all ports fail now. */
+/* Frees one slot of CHECK->ports: that of the port with the fewest usual failures among the ports
+ * that don't fail now. Returns false if all ports fail now. */
 static bool make_room(struct backend_reply_check *check)
 {
     struct port **least = NULL;
@@ -150,7 +150,6 @@ static bool make_room(struct backend_reply_check *check)
     return least != NULL;
 }
 
-/* Finds or adds the port of KEY. Returns NULL if there is no room. */
 static struct port *get_port(struct backend_reply_check *check, const struct port_backend *key,
                              const struct judged_port *judged)
 {
@@ -289,7 +288,7 @@ static int assign_attempt(struct mnl_socket *socket, const struct judged_port *j
     return ERROR_NONE;
 }
 
-/* Counts the port's served clients exactly. served_count_groups() misses some if hashes collide. */
+/* Counts the clients that any node has served at a TCP port. Unlike hash groups, none collide. */
 static unsigned count_answered(const struct backend_reply_check *check, const struct port *port,
                                bool only_routed, uint64_t now_us)
 {
@@ -358,7 +357,7 @@ static int advance(const struct backend_reply_check *check, struct mnl_socket *s
     return rv;
 }
 
-/* Returns a certain loss, or NULL. Prefers a loss of all clients to one of routed clients. */
+/* Returns a backend of PORT with a certain loss, or NULL. A loss of all clients comes first. */
 static const struct failing_backend *find_lost(const struct port *port)
 {
     const struct failing_backend *found = NULL;
@@ -385,7 +384,7 @@ static void report(const struct vip *vip, const struct port *port,
                         .details = way->is_routed ? ". That concerns routed clients" : ""));
 }
 
-/* An address has one finding, which names its first port with a loss. */
+/* Sets ADDRESS's one finding for its first port with a certain loss, or clears the finding. */
 static void publish(const struct backend_reply_check *check, const struct ip *address)
 {
     const struct vip *vip = vips_find(check->vips, address);

@@ -14,7 +14,7 @@ struct backend_reply_check *backend_reply_check_new(const struct vips *vips,
                                                     const struct answered_ports *answered_ports);
 void backend_reply_check_free(struct backend_reply_check *check);
 
-/* Notes an open ATTEMPT that was read at NOW_US. Safe during a netlink dump: sends no request. */
+/* Keeps ATTEMPT, read at NOW_US, if it has just failed. Sends nothing, so it's safe in a dump. */
 void backend_reply_check_take(struct backend_reply_check *check, const struct open_attempt *attempt,
                               uint64_t now_us);
 

@@ -5,7 +5,8 @@
 
 #define NEAR_PERCENT 95
 
-/* One sample isn't proof: its answer may be for a client that arrived in the previous sample. */
+/* This many samples must show served clients that have no route, to prove that they are reached.
+ * One isn't proof: its answer may be for a client that arrived in the previous sample. */
 #define UNROUTED_REFUTATIONS 2
 
 #define BACKOFF_US        UINT64_C(600000000)
@@ -39,19 +40,19 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
         *loss = (struct loss){.has_served = true};
         return true;
     }
-    /* Arrivals are traced before the allowed subnets are checked, so all may have been denied. */
+    /* It's no failure if the allowed subnets denied all clients. They still show as arrived. */
     if (has(stages, TRACE_DENIED) && !has(stages, TRACE_ADMITTED) && !has(stages, TRACE_PASSED)) {
         return false;
     }
     if (!has(stages, TRACE_ARRIVED)) {
-        /* UDP may need no return route. Forged sources must not replace a loss of real clients. */
+        /* Skip clients without a route if they may be one-way UDP, or forged and hiding a loss. */
         if (!has(stages, TRACE_UNROUTED) || kind == LOSS_NONE ||
             (loss->kind > LOSS_UNROUTED && now_us - loss->last_us <= LOSS_MEMORY_US)) {
             return false;
         }
         kind = LOSS_UNROUTED;
     }
-    /* Hosts rate-limit ICMP errors, so one UDP sample without an error proves little. */
+    /* Silent UDP counts as working, except soon after a failure: ICMP errors are rate-limited. */
     if (kind == LOSS_NONE) {
         if (loss->kind > LOSS_REQUESTS && ++loss->n_quiet < LOSS_SAMPLES) {
             return false;
@@ -59,7 +60,7 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
         *loss = (struct loss){.has_served = true};
         return true;
     }
-    /* An unreachable target causes an error only every few seconds, and is silent in between. */
+    /* Silence and refusal are one loss: an unreachable target causes only occasional errors. */
     if (kind >= LOSS_SILENCE && loss->kind >= LOSS_SILENCE) {
         kind = kind > loss->kind ? kind : loss->kind;
     } else if (kind != loss->kind) {
@@ -88,7 +89,7 @@ void unrouted_clients_add_sample(struct unrouted_clients *unrouted, unsigned sta
         now_us == unrouted->last_us) {
         return;
     }
-    /* If only unrouted clients came and were served, policy routing reaches them. */
+    /* Only clients without a route came, and they were served. So policy routing reaches them. */
     if (has(stages, TRACE_DELIVERED) && !has(stages, TRACE_ARRIVED)) {
         *unrouted =
             (struct unrouted_clients){.n_served = unrouted->n_served + 1, .last_us = now_us};
@@ -110,7 +111,6 @@ static bool is_same_port(const struct known_port *a, const struct known_port *b)
     return a->protocol == b->protocol && a->number == b->number;
 }
 
-/* Returns the entry of PORT, or else a free entry, or else the oldest entry. */
 static struct known_port *find_entry(struct known_ports *known, const struct known_port *port)
 {
     struct known_port *oldest = known->ports;

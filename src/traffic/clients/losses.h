@@ -1,5 +1,5 @@
-/* losses.h - decides from samples of trace.h whether a port loses its clients, and from samples of
- * conntrack's counters whether its table is full. Pure functions. */
+/* losses.h - decides for host/host_path.h where in this host a port's connections stop (trace.h),
+ * which ports are open, and whether conntrack is full. A *sample* is one reading. Pure. */
 #ifndef LBSTATE_TRAFFIC_LOSSES_H
 #define LBSTATE_TRAFFIC_LOSSES_H
 
@@ -27,29 +27,29 @@ struct loss {
     unsigned n_quiet;   /* UDP samples with neither answer nor error since the last failure. */
     uint64_t last_us;
     bool is_astray;  /* Clients have arrived on another interface than their route takes. */
-    bool has_served; /* A client was served. The caller clears this when the host changes. */
+    bool has_served; /* A client was served. The caller resets it after a change of the host. */
 };
 
-/* STAGES has a bit for each enum trace_stage that was reached since the last sample. Returns true
- * if the sample shows that the port works. */
+/* Adds one sample to LOSS. STAGES has a bit for each enum trace_stage that was reached since the
+ * last sample. Returns true if the sample shows that the port works. */
 bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint64_t now_us);
 
 /* True if LOSS has lasted for LOSS_SAMPLES samples, and its last sample is recent. */
 bool loss_is_certain(const struct loss *loss, uint64_t now_us);
 
-/* A client repeats its SYN within this time. */
+/* Failures of clients without a route are one series if this close: a client's SYNs are closer. */
 #define UNROUTED_MEMORY_US UINT64_C(10000000)
 
 /* Tracks an address's TCP clients to which the node has no route. Unlike in struct loss, their
  * failures count even while other clients are served. Starts zeroed. */
 struct unrouted_clients {
     unsigned n_samples;
-    /* Samples in a row that served such clients. Two end the tracking for good. */
+    /* Samples in a row in which such clients were served. After two, no failure counts any more. */
     unsigned n_served;
     uint64_t last_us;
 };
 
-/* STAGES has a bit for each enum trace_stage that one TCP port has reached. */
+/* Adds a sample of one TCP port. STAGES has a bit for each enum trace_stage that was reached. */
 void unrouted_clients_add_sample(struct unrouted_clients *unrouted, unsigned stages,
                                  uint64_t now_us);
 
@@ -65,8 +65,8 @@ struct suspect {
     struct loss loss;
 };
 
-/* Adds a sample of the stages from TRACE_PASSED on, for KEY's port and target. Ignores a new target
- * while SUSPECTS is full. Returns true if the loss was certain before or is certain now. */
+/* Adds a sample to the loss of KEY's port and target. STAGES has only stages from TRACE_PASSED on.
+ * Ignores a new target while SUSPECTS is full. Returns true if that loss was or is now certain. */
 bool suspects_add_sample(struct suspect suspects[SUSPECTS_MAX], const struct trace *key,
                          unsigned stages, uint64_t now_us);
 
@@ -75,8 +75,8 @@ bool suspects_add_sample(struct suspect suspects[SUSPECTS_MAX], const struct tra
 /* A port counts as closed once the target has served only other ports for this long. */
 #define KNOWN_PORT_MEMORY_S (24 * 3600)
 
-/* Another node's time for a port replaces this node's only if it is this much later. That exceeds
- * any delay between nodes, so a time that is echoed back never renews itself. */
+/* Another node's SERVED_S for a port replaces this node's only if it is this much later. That
+ * exceeds any delay between nodes, so a time that another node sends back never counts as newer. */
 #define KNOWN_PORT_NEWS_S 60
 
 struct known_port {
@@ -85,8 +85,8 @@ struct known_port {
     int32_t served_s; /* When the port last served a client, by this node's monotonic clock. */
 };
 
-/* The ports at which a port range or a default target last served clients, through any node. Any
- * other port may be closed on purpose. Starts zeroed. */
+/* The ports known to be open: those at which a port range or a default target last served clients,
+ * through any node. Any other port may be closed on purpose. Starts zeroed. */
 struct known_ports {
     struct known_port ports[KNOWN_PORTS_MAX]; /* Free entries come last. */
     bool was_edited;
@@ -98,8 +98,8 @@ static inline bool known_ports_are_empty(const struct known_ports *known)
     return known->ports[0].protocol == 0;
 }
 
-/* Adds KEY's port if STAGES shows a served client. Returns true if failures of that port count: the
- * port is known to be open, or no port is, so that nothing shows that the target works. */
+/* Adds KEY's port to KNOWN if STAGES shows a served client. Returns true if failures at that port
+ * count: it is known to be open, or KNOWN is empty, so that the target may not work at all. */
 bool known_ports_update(struct known_ports *known, const struct trace *key, unsigned stages,
                         int32_t now_s);
 
@@ -130,7 +130,7 @@ struct conntrack_pressure {
     unsigned n_samples;
 };
 
-/* True if the table is nearly full. Only then are the counters of SAMPLE used. */
+/* True if the conntrack table is nearly full. Only then are N_DROPPED and N_EVICTED used. */
 bool conntrack_pressure_is_near(const struct tracking_sample *sample);
 
 /* Sets IS_FULL when more flows are dropped than evicted; a SYN flood only evicts. Clears IS_FULL
@@ -138,7 +138,8 @@ bool conntrack_pressure_is_near(const struct tracking_sample *sample);
 void conntrack_pressure_add_sample(struct conntrack_pressure *conntrack_pressure,
                                    const struct tracking_sample *sample);
 
-/* Keeps an address from moving back and forth between nodes that see a fault only as holders. */
+/* Delays a node's next turn as holder of an address, after a fault that shows only while it holds
+ * the address. Otherwise the address would move back and forth between such nodes. */
 struct backoff {
     unsigned n_faults;
     uint64_t last_us;

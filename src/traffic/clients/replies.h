@@ -2,13 +2,12 @@
  *
  * A TCP client is *known* at a port for an hour after it has finished a handshake there. Each
  * further attempt renews that hour. UDP needs no answer, so a UDP client is known only after four
- * answered flows in a row, and for five minutes after the last one. The rules follow about one
- * connection a second of each known client, so reading is cheap while all is well. Scans and forged
+ * answered flows in a row, and for five minutes after the last one. The rules record about one
+ * attempt a second of each known client, so reading is cheap while all is well. Scans and forged
  * sources finish nothing, and never become known.
  *
- * An unknown TCP client is followed once it repeats its SYN, if the port serves nobody, or if the
- * client is routed and the port serves no routed client. With NAT, a SYN-ACK must have left,
- * too. */
+ * The attempt of an unknown TCP client is recorded once it repeats its SYN, if the port serves no
+ * client, or no routed one and this client is routed. With NAT, a SYN-ACK must have left, too. */
 #ifndef LBSTATE_TRAFFIC_REPLIES_H
 #define LBSTATE_TRAFFIC_REPLIES_H
 

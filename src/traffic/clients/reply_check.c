@@ -20,11 +20,11 @@
 /* How often the known UDP clients are read. Other nodes ask for them about as often. */
 #define SAMPLE_PAUSE_US UINT64_C(4000000)
 
-/* These limit the requests to the kernel in a large outage. */
+/* Limits on what the check tracks. They bound the requests to the kernel in a large outage. */
 #define PORTS_MAX        FINDINGS_SENT_MAX
-#define CLIENTS_PER_PORT 4 /* Per reading of the kernel's sets. */
+#define CLIENTS_PER_PORT 4 /* The failing clients taken from one reading of the kernel's sets. */
 
-/* A port counts as public once it has served this many hash groups of clients (served.h). */
+/* A port counts as open to any client once it has served this many hash groups (served.h). */
 #define PUBLIC_GROUPS 6
 
 _Static_assert(REPLY_LOSS_CLIENTS >= SERVED_GROUPS, "As many clients can fail as were served");
@@ -43,8 +43,8 @@ struct port_key {
 struct failing_way {
     struct reply_loss loss;
     uint64_t failed_us; /* When the newest failed attempt began, or 0 without one. */
-    /* The attempt that the finding names. To keep the text stable during a loss, the example
-     * changes only from an unknown client to a known one. */
+    /* The failed attempt whose client the finding names. During a certain loss only a known client
+     * replaces an unknown one, so that the finding's text is stable. */
     struct open_attempt example;
     bool is_example_known;
     struct failing_clients clients;
@@ -54,14 +54,14 @@ struct failing_port {
     struct hash_entry entry;
     struct queue link;
     struct port_key key;
-    int64_t version; /* The record's version. An edit may repair the fault. */
+    int64_t version; /* The record's version. A change resets the port's failures. */
     struct open_attempt attempts[CLIENTS_PER_PORT]; /* The failed attempts of this reading. */
     unsigned n_attempts;
     struct failing_way ways[N_WAYS_BACK];
-    /* The firewall may ban single clients; checked at each unanswered attempt. */
+    /* This node's firewall treats some of the port's clients differently, so it may ban them. */
     bool node_may_ban;
     bool has_groups;
-    struct served_groups groups; /* Read once, when first needed. */
+    struct served_groups groups; /* The port's served clients. Read when first needed. */
 };
 
 static struct failing_port *next_port(const struct reply_check *check,
@@ -79,7 +79,7 @@ static void end_port(struct reply_check *check, struct failing_port *port)
     free(port);
 }
 
-/* Returns NULL if this node gets no clients of ADDRESS, or traffic.self_test is false. */
+/* Finds ADDRESS's VIP and record. NULL if this node gets no clients there, or self_test is off. */
 static const struct vip *find_vip(const struct reply_check *check, const struct ip *address,
                                   const struct catalog_record **ret_record)
 {
@@ -91,8 +91,8 @@ static const struct vip *find_vip(const struct reply_check *check, const struct 
                : NULL;
 }
 
-/* A port of a range may be closed on purpose, and the clients of a tenant over its limit are
- * refused on purpose. */
+/* True if the service should answer ATTEMPT. It needn't if the client isn't allowed, if the tenant
+ * is over its limit of flows, or at a port of a range, which may be closed on purpose. */
 static bool should_be_answered(const struct plan *plan, const struct open_attempt *attempt)
 {
     size_t index;
@@ -119,7 +119,7 @@ static struct hop find_route(const struct vip *vip, const struct ip *client)
     return route_lookup_find(host_path_get_routes(vip->vips->host_path), client);
 }
 
-/* Checks the neighbour table, too: a wrong route or netmask may put a routed client on the link. */
+/* True if CLIENT is a neighbour on VIP's link. The route alone may mislead, by a wrong netmask. */
 static bool is_on_link(const struct vip *vip, const struct ip *client)
 {
     const struct interface *front = host_path_get_front(vip);
@@ -130,7 +130,6 @@ static bool is_on_link(const struct vip *vip, const struct ip *client)
            !route_lookup_lacks_neighbour(host_path_get_routes(vip->vips->host_path), client);
 }
 
-/* Finds or adds the port of ATTEMPT. Returns NULL if there is no room. */
 static struct failing_port *get_port(struct reply_check *check, const struct open_attempt *attempt,
                                      int64_t version)
 {
@@ -148,7 +147,7 @@ static struct failing_port *get_port(struct reply_check *check, const struct ope
     return port;
 }
 
-/* Keeps only the newest attempt of each client, so that a busy client can't crowd out others. */
+/* Adds ATTEMPT to PORT. Keeps only each client's newest, so that a busy one crowds out no other. */
 static void add_attempt(struct failing_port *port, const struct open_attempt *attempt)
 {
     for (struct open_attempt *i = port->attempts; i < port->attempts + port->n_attempts; i++) {
@@ -169,7 +168,7 @@ static void take_attempt(void *data, const struct open_attempt *attempt)
     const struct vip *vip = find_vip(check, &attempt->address, &record);
     struct failing_port *port;
 
-    /* A backend whose SYN-ACK has left this node isn't to blame. */
+    /* Look for a failing backend, unless the backend's SYN-ACK has left this node. */
     if (attempt->protocol == IPPROTO_TCP && attempt->stage != ATTEMPT_REPLIED) {
         backend_reply_check_take(check->backends, attempt, check->now_us);
     }
@@ -182,7 +181,7 @@ static void take_attempt(void *data, const struct open_attempt *attempt)
     }
 }
 
-/* Notes an unanswered UDP flow of any client, since a failing backend makes its clients unknown. */
+/* Gives any unanswered UDP flow to the check of backends, even if its client is no longer known. */
 static void take_question(void *data, const struct open_attempt *attempt)
 {
     struct reply_check *check = data;
@@ -190,7 +189,7 @@ static void take_question(void *data, const struct open_attempt *attempt)
     backend_reply_check_take(check->backends, attempt, check->now_us);
 }
 
-/* Counts ATTEMPT if another node, which passed on the earlier answers, knows the client. */
+/* Counts a flow to a silent UDP port as an attempt, if another node knows the flow's client. */
 static void take_attempt_at_silent_port(void *data, const struct open_attempt *attempt)
 {
     const struct reply_check *check = data;
@@ -310,11 +309,12 @@ static int assign_attempt(struct reply_check *check, const struct vip *vip,
         history != NULL && transfer_history_knows_client(history, &attempt->client, check->now_us);
     back = client.is_routed && !is_on_link(vip, &attempt->client) ? BACK_ROUTED : BACK_ANY;
     if (is_unanswered_syn(vip, attempt) && !port->node_may_ban) {
-        /* host_path.h diagnoses this better, unless a served client or a ban list misleads it. */
+        /* Count an unanswered SYN only if the port serves others. Else host_path.h reports it. */
         rv = served_find_way_back(check->socket, false, &attempt->address, attempt->protocol,
                                   attempt->port, false, &is_counted, error);
     } else if (attempt->stage == ATTEMPT_PASSED_ON && !client.is_known) {
-        /* No SYN-ACK shows that the backends admit this client, so the port must be public. */
+        /* With direct return, the backends may ban this unknown client. Count it only if the port
+         * has served so many clients that it is open to all. */
         rv = read_groups(check, vip, port, error);
         is_counted =
             (back == BACK_ROUTED ? port->groups.n_routed : port->groups.n_all) >= PUBLIC_GROUPS;
@@ -328,7 +328,7 @@ static int assign_attempt(struct reply_check *check, const struct vip *vip,
     return rv;
 }
 
-/* Evaluating the firewall is costly, so this does it at most once per port and reading. */
+/* Updates PORT->node_may_ban, once per reading at most, as evaluating the firewall is costly. */
 static void note_bans(const struct vip *vip, struct failing_port *port)
 {
     for (const struct open_attempt *i = port->attempts; i < port->attempts + port->n_attempts;
@@ -423,7 +423,7 @@ static void report(const struct vip *vip, const struct open_attempt *attempt,
                .interface = hop.kind == HOP_INTERFACE ? hop.interface.name : "no interface"));
 }
 
-/* An address has one finding, which names the first port with the worst verdict. */
+/* Sets or clears the one finding of FIRST's address. It names the first of its worst ports. */
 static void publish(struct reply_check *check, const struct failing_port *first)
 {
     const struct vip *vip = vips_find(check->vips, &first->key.address);

@@ -2,7 +2,7 @@
 
 #include <sys/param.h>
 
-/* Attempts closer than this count as one, since each reading gives a slightly different time. */
+/* Attempts that began closer than this are the same: two readings give slightly different times. */
 #define SAME_ATTEMPT_US UINT64_C(500000)
 
 /* This many banned clients, or scanners, may come at once to a healthy port with few clients. */
@@ -39,7 +39,6 @@ static bool is_current(const struct failing_client *client, uint64_t now_us)
     return client->n_ports > 0 && now_us <= client->last.begun_us + REPLY_LOSS_MEMORY_US;
 }
 
-/* Returns the entry of ADDRESS, or else the oldest entry. */
 static struct failing_client *find_entry(struct failing_clients *clients, const struct ip *address)
 {
     struct failing_client *oldest = clients->all;
@@ -102,7 +101,7 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     unsigned n_known = failing->n_known + failing->n_ignored - n_banned;
     unsigned n_all = n_known + n_banned + failing->n_persistent + failing->n_strangers;
 
-    /* A tool like fail2ban bans some clients, but hardly as many as the port has served. */
+    /* Too many fail for a ban: a tool like fail2ban hardly bans as many as the port serves. */
     if (n_all >= REPLY_LOSS_CLIENTS ||
         n_known + n_banned >= MAX(extent->n_served, USUAL_BANNED_MAX + 1)) {
         return REPLY_CLIENTS_FAIL;
@@ -118,7 +117,7 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     if (n_known > 1 && (n_known >= extent->n_served || !extent->is_direct)) {
         return REPLY_CLIENTS_FAIL;
     }
-    /* If a port has never worked, all of its clients are unknown. */
+    /* Unknown clients count if many keep trying: a port that has never worked has no known ones. */
     return n_known + failing->n_persistent > MAX(extent->n_served, USUAL_SCANNERS_MAX)
                ? REPLY_CLIENTS_FAIL
                : REPLY_FEW_CLIENTS_FAIL;

@@ -22,7 +22,7 @@
 /* The most failing clients that are tracked for one port. */
 #define REPLY_LOSS_CLIENTS 8
 
-/* A client with this many connections to one port is taken for no scanner. */
+/* An unknown client with this many failed connections to one port doesn't count as a scanner. */
 #define REPLY_LOSS_CONNECTIONS 4
 
 enum reply_state {
@@ -31,7 +31,7 @@ enum reply_state {
     REPLIES_LOST,    /* The failures have lasted long enough to be certain. */
 };
 
-/* Starts zeroed. */
+/* The failed attempts at a port since it last served a client. Starts zeroed. */
 struct reply_loss {
     enum reply_state state;
     unsigned n_attempts;
@@ -86,11 +86,11 @@ struct failing_counts failing_clients_count(const struct failing_clients *client
 /* The clients that a loss affects. A loss covers all clients of a port, or its routed ones. */
 struct reply_extent {
     struct failing_counts failing;
-    unsigned n_served;     /* A lower bound of the covered clients served within an hour. */
+    unsigned n_served;     /* At least this many clients of that kind were served in an hour. */
     unsigned n_served_any; /* As N_SERVED, but of all clients, routed or not. */
     unsigned n_known_any;  /* The known clients, routed or not, that fail while none is served. */
     bool node_may_ban;     /* The node's firewall treats some of the port's clients differently. */
-    bool is_direct;        /* Direct return, where a ban on the backends looks like a lost reply. */
+    bool is_direct;        /* Direct return: a backend's ban of a client looks like a lost reply. */
 };
 
 enum reply_verdict {

@@ -5,7 +5,7 @@
 #include <netinet/in.h>
 #include <string.h>
 
-/* Looks up a key in SET. The key ends with up to 16 bytes of REST, or with the port if NULL. */
+/* Looks up ADDRESS . PROTOCOL . PORT . REST in SET. REST has up to 16 bytes, and may be NULL. */
 static int find_in(struct mnl_socket *socket, bool is_direct, const char *set,
                    const struct ip *address, uint8_t protocol, uint16_t port, const void *rest,
                    size_t rest_size, struct error *error)
@@ -56,7 +56,6 @@ int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,
     return rv;
 }
 
-/* Turns RV, a result of find_in(), into a flag, so that a missing element is no error. */
 static int take_presence(int rv, bool *ret_is_present, struct error *error)
 {
     *ret_is_present = rv == ERROR_NONE;

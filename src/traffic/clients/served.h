@@ -20,21 +20,21 @@ enum clients {
     CLIENTS_FAILING, /* Only with direct return: a target has left clients waiting. */
 };
 
-/* Looks up one port, in the table for direct return if IS_DIRECT. Waits for no nftables
- * transaction, so it may run on the loop. Returns errors of nfnetlink.h, except ERROR_NOT_FOUND. */
+/* Tells how one port's clients fare. IS_DIRECT chooses the table for direct return. Waits for no
+ * nftables transaction, so it may run on the loop. Returns errors of nfnetlink.h but NOT_FOUND. */
 MUST_CHECK int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *address,
                            uint8_t protocol, uint16_t port, enum clients *ret_clients,
                            struct error *error);
 
-/* As served_find(), but with IS_ROUTED only TCP clients behind a router count (replies.nft). For
- * UDP any answer that leaves counts, even while the port answers trials. */
+/* Tells if the port has just served a client; with IS_ROUTED, a TCP client behind a router. For UDP
+ * any answer counts, even while the port answers trials. Otherwise as served_find(). */
 MUST_CHECK int served_find_way_back(struct mnl_socket *socket, bool is_direct,
                                     const struct ip *address, uint8_t protocol, uint16_t port,
                                     bool is_routed, bool *ret_is_served, struct error *error);
 
 struct served_client {
     bool is_known;  /* The port has served the client within an hour (replies.h). */
-    bool is_routed; /* Judged by the TTL of its last handshake, or of a SYN just repeated. */
+    bool is_routed; /* The TTL of its last handshake or repeated SYN shows a router on the way. */
 };
 
 /* Looks up CLIENT at a TCP port. Thread and errors are as for served_find(). */
@@ -52,7 +52,7 @@ struct served_groups {
     unsigned n_routed;
 };
 
-/* Sends two requests for each group. Thread and errors are as for served_find(). */
+/* Counts a port's groups, with two requests for each. Thread and errors as for served_find(). */
 MUST_CHECK int served_count_groups(struct mnl_socket *socket, bool is_direct,
                                    const struct ip *address, uint8_t protocol, uint16_t port,
                                    struct served_groups *ret_groups, struct error *error);

@@ -8,7 +8,7 @@
 
 #define KEY_SIZE_MAX (16 + 8 + 16 + 16)
 
-/* Returns the key's size. KEY must be zeroed, for the fields' padding. CLIENT may be NULL. */
+/* Writes the set key for OF and CLIENT (or NULL) into the zeroed KEY. Returns the key's size. */
 static size_t write_key(const struct port_backend *of, const struct ip *client,
                         uint8_t key[KEY_SIZE_MAX])
 {

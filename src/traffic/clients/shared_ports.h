@@ -25,7 +25,7 @@ struct address_ports {
 struct shared_ports {
     void (*on_first)(struct address_ports *ports);
     struct hash_table table;
-    struct queue turns; /* The shared addresses, the least recently sent first. */
+    struct queue turns; /* The shared addresses, in the order of their next sending. */
 };
 
 /* ON_FIRST is called when an address gets its first open port, from a client or another node. */
@@ -34,8 +34,8 @@ void shared_ports_init(struct shared_ports *shared, void (*on_first)(struct addr
 /* The caller must first call shared_ports_forget() for each address. */
 void shared_ports_close(struct shared_ports *shared);
 
-/* True if SERVICE needs its open ports shared: its target may have closed some ports on purpose, or
- * its clients' port is only a guess. */
+/* True if the nodes must exchange SERVICE's open ports: a range or a default target may have closed
+ * ports on purpose, or the port of a floating address is only guessed from its health check. */
 bool shared_ports_concern(const struct service *service);
 
 /* Starts or stops sharing PORTS, as SERVICE needs. The caller owns PORTS, and must call
@@ -44,7 +44,7 @@ void shared_ports_follow(struct shared_ports *shared, struct address_ports *port
                          const struct service *service);
 void shared_ports_forget(struct shared_ports *shared, struct address_ports *ports);
 
-/* Adds a client's trace. Returns true if failures of KEY's port count (known_ports_update()). */
+/* Adds a sample of KEY's port to PORTS. Returns true if failures there count; see losses.h. */
 bool shared_ports_add_sample(const struct shared_ports *shared, struct address_ports *ports,
                              const struct trace *key, unsigned stages, uint64_t now_us);
 
@@ -66,7 +66,7 @@ void shared_ports_note_edit(struct address_ports *ports);
 /* True if this node has a record whose ports are shared. */
 bool shared_ports_are_needed(const struct shared_ports *shared);
 
-/* Writes an object with the open ports of some addresses. The next call continues with others. */
+/* Writes the open ports of some addresses as a JSON object. The next call continues with others. */
 void shared_ports_write(struct shared_ports *shared, struct json_writer *w);
 
 /* Merges TOLD, from another node's shared_ports_write(), or NULL. Skips malformed entries. */

@@ -53,9 +53,9 @@ static int read_set(struct mnl_socket *socket, struct reader *reader, int family
                         reader, error);
 }
 
-/* Reads the stages in the order in which a packet passes them, so that no packet seems to stop
- * halfway. A set counts as full at half its size, because expired elements take room for a
- * while. */
+/* Appends one family's traces, or none if a set is half full: expired elements take room, too.
+ * Reads the stages in the order in which a packet passes them, so that none seems to stop
+ * halfway. */
 static int read_family(struct mnl_socket *socket, struct reader *reader, int family,
                        struct error *error)
 {

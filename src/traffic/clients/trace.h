@@ -31,7 +31,8 @@ enum trace_stage {
 
 struct trace {
     struct ip address;
-    /* Zero before TRACE_PASSED, for a floating address, and for TCP if service_trusts_checks(). */
+    /* The target's address. It is zero before TRACE_PASSED, for a floating address, and for TCP if
+     * service_trusts_checks(), where the probes find a failing target. */
     struct ip target;
     uint16_t port;
     uint8_t protocol;

@@ -17,10 +17,10 @@
 
 #define CONNECTIONS_MAX (TRANSFERS_RATE * TRANSFERS_FOLLOW_MS / 1000)
 
-/* While the table is full, a port is forgotten after this long without a served connection. */
+/* While answered_ports.h is full, it forgets a port that has served no connection for this long. */
 #define SHORT_HISTORY_US UINT64_C(300000000)
 
-/* No connection is followed for this long after an overflow: the queued segments have gaps. */
+/* No new connection is followed for this long after the NFLOG socket overflows, as it has gaps. */
 #define LOSS_PAUSE_US UINT64_C(1000000)
 
 struct connection {
@@ -77,7 +77,7 @@ static struct ip find_direct_target(const struct plan *plan, uint16_t port, uint
     return (struct ip){0};
 }
 
-/* Returns a zeroed address if the backend is unknown. The connection still counts for its port. */
+/* Returns the backend of the connection that FIRST opens, or a zeroed address if it is unknown. */
 static struct ip find_backend(struct transfer_check *check, const struct followed_segment *first)
 {
     const struct vip *vip = vips_find(check->vips, &first->key.address);
@@ -182,9 +182,9 @@ static void add_result(struct transfer_check *check, const struct connection *co
     }
 }
 
-/* Keeps a waiting connection, because its end shows whether the wait was a fault. Discards a
- * connection that the rules no longer log, which would look like a loss, and one to a former
- * target, which says nothing about the present targets. */
+/* Adds CONNECTION's outcome to its port, and frees it. A waiting connection stays, as its end shows
+ * whether the wait was a fault. No outcome is added if the rules no longer log the connection,
+ * which would look like a loss, or if its target is no longer in the record. */
 static void judge_connection(struct transfer_check *check, struct connection *connection)
 {
     const struct catalog_record *record =
@@ -246,7 +246,6 @@ static void report(const struct vip *vip, const struct answered_port *port,
                         .details = fault->is_routed ? ". That concerns routed clients" : ""));
 }
 
-/* True if PORT should be forgotten. RECORD is NULL if it has been deleted. */
 static bool is_obsolete(const struct transfer_check *check, const struct answered_port *port,
                         const struct catalog_record *record)
 {
@@ -292,7 +291,7 @@ static void take_finding(struct transfer_check *check, struct answered_port *por
     port->has_finding = true;
 }
 
-/* An address has one finding, about the port that failed first. But an error replaces a warning. */
+/* Reports PORT's fault, unless its address has a finding already. An error replaces a warning. */
 static void publish(struct transfer_check *check, struct answered_port *port)
 {
     struct transfer_fault fault;
@@ -334,7 +333,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 
     (void)events;
     receive(check);
-    if (status < 0) { /* libuv stops polling at an overflow, which receive() has handled. */
+    if (status < 0) { /* libuv stops polling when the socket overflows. Start it again. */
         uv_poll_start(poll, UV_READABLE, on_readable);
     }
 }

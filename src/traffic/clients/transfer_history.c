@@ -7,27 +7,28 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The weights of a fault's clients must add up to this: one may be rejected on purpose. */
+/* A fault needs failing clients whose weights add up to WEIGHT_NEEDED, as a service may reject one
+ * client on purpose. A client that the port has served weighs more than an unknown one. */
 #define WEIGHT_NEEDED   4
 #define WEIGHT_SERVED   2
 #define WEIGHT_STRANGER 1
 
-/* A port is public while it has served TRANSFER_CLIENTS_MAX new clients within this time. */
+/* A port that has served TRANSFER_CLIENTS_MAX new clients in this time should serve any client. */
 #define PUBLIC_US UINT64_C(60000000)
 
 /* A group's N_SERVED and N_FAILED are halved when their sum reaches this. */
 #define COUNTS_MAX 128
 
-/* A short outage adds at most this many to N_FAILED, so that it doesn't hide the next outage. */
+/* A short outage adds at most this to a group's N_FAILED, or the next outage would seem normal. */
 #define USUAL_IN_A_ROW_MAX 3
 
-/* Silent connections need a longer series, because an idle connection pool looks the same. */
+/* A fault needs this many silent connections in a row: an idle connection pool looks the same. */
 #define SILENT_FAILURES_MIN 12
 
-/* A summary seems newer by its transmission delay. This margin keeps an echo from counting. */
+/* Another node's summary must be this much newer to count, as the time in transit adds to it. */
 #define TRANSIT_US UINT64_C(1000000)
 
-/* Behind BGP several nodes serve a port. Each keeps its own clients, unless idle for this long. */
+/* A node that has served the port within this time adopts no summary: with BGP, several serve. */
 #define IDLE_US UINT64_C(60000000)
 
 static_assert(TRANSFER_MANY_CLIENTS * WEIGHT_STRANGER >= WEIGHT_NEEDED, "Strangers can be enough");
@@ -37,7 +38,6 @@ static bool is_wait(enum transfer_outcome outcome)
     return outcome == TRANSFER_WAITING || outcome == TRANSFER_SILENT;
 }
 
-/* Returns the index of CLIENT, or N_CLIENTS if it is missing. */
 static unsigned find_client(const struct transfer_history *history, const struct ip *client)
 {
     unsigned i = 0;
@@ -64,7 +64,8 @@ static void add_client(struct transfer_history *history, const struct transfer_r
     history->clients[place].recent_until_us = result->begun_us + TRANSFER_HISTORY_US;
 }
 
-/* Ignores on-link clients if a routed client loses large replies, which is never on purpose. */
+/* True if the port has served only one client. If a routed client loses large replies, which is
+ * never on purpose, only routed clients count. Always false for a silent connection. */
 static bool is_only_client(const struct transfer_history *history,
                            const struct transfer_result *result)
 {
@@ -176,7 +177,7 @@ static unsigned count_needed(const struct transfer_group *group)
            (group->n_failed == 0 ? 0 : 64 * group->n_failed / (group->n_served + group->n_failed));
 }
 
-/* True if GROUP is expected to work. A new backend is, if other backends serve while it fails. */
+/* True if GROUP has served enough, keeps losing large replies, or is a backend whose port works. */
 static bool should_serve(const struct transfer_history *history, const struct transfer_group *group,
                          uint64_t now_us)
 {
@@ -221,7 +222,7 @@ static void note_failure(struct transfer_failures *failures, const struct transf
     failures->state = TRANSFERS_FAILING;
 }
 
-/* Silent connections never make a fault certain: an idle connection pool has any number of them. */
+/* True if FAILURES are certainly a fault. Silent connections don't count: they may just be idle. */
 static bool are_certain(const struct transfer_failures *failures, uint64_t now_us)
 {
     unsigned n_waiting = failures->counts[TRANSFER_WAITING];
@@ -252,7 +253,7 @@ static void judge_failures(const struct transfer_history *history, struct transf
     }
 }
 
-/* Notes the end of a connection that was already counted as waiting, unless waits were normal. */
+/* Notes that the client of a connection has given up, if FAILURES counts that one as waiting. */
 static void add_end_of_wait(const struct transfer_history *history, struct transfer_group *group,
                             const struct transfer_result *result, uint64_t now_us)
 {
@@ -301,7 +302,6 @@ static uint64_t get_last_use_us(const struct transfer_group *group)
                                                        : group->failures.noted_us;
 }
 
-/* Finds or adds BACKEND's group. Without room, it replaces the least recently used backend. */
 static struct transfer_group *get_backend(struct transfer_history *history,
                                           const struct ip *backend)
 {
@@ -332,7 +332,7 @@ static void forgive_backends(struct transfer_history *history, uint64_t now_us)
     }
 }
 
-/* When a port recovers, ends its backends' failures too: some just haven't had a client yet. */
+/* Ends the backends' failures when their port recovers: some just haven't had a client since. */
 static void end_failures_of_backends(struct transfer_history *history,
                                      enum transfer_state port_state, uint64_t now_us)
 {
@@ -346,7 +346,8 @@ static void end_failures_of_backends(struct transfer_history *history,
     }
 }
 
-/* If the server speaks first, a silent client waits. Otherwise one that leaves is a monitor. */
+/* Reinterprets a connection without data. If the port's server speaks first, the client waits for
+ * it. Otherwise a client that leaves is taken for a monitor, which only tests the handshake. */
 static enum transfer_outcome interpret(const struct transfer_history *history,
                                        enum transfer_outcome outcome)
 {

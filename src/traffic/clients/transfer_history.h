@@ -22,7 +22,7 @@
 #define TRANSFER_FAILURES_MIN 5
 #define TRANSFER_SPAN_US      UINT64_C(4000000)
 
-/* Requests may be slow. If no client gives up, waiting connections are a fault only with this many
+/* If no client gives up, unanswered requests may just be slow. They are a fault only with this many
  * clients or connections, and once the first has waited longer than a usual long poll. */
 #define TRANSFER_MANY_CLIENTS  4
 #define TRANSFER_MANY_FAILURES 20
@@ -88,8 +88,8 @@ struct transfer_group {
     unsigned n_failed;
     uint64_t served_us;         /* When the newest served connection began. */
     uint64_t expected_until_us; /* An hour after the newest served connection on any node. */
-    uint64_t repaired_us;       /* Connections that began earlier are ignored. */
-    uint64_t waits_until_us;    /* Until this time, waiting or silent connections are normal. */
+    uint64_t repaired_us;    /* When the failures were last reset. Older connections are ignored. */
+    uint64_t waits_until_us; /* Until this time, waiting or silent connections are normal. */
     struct transfer_failures failures;
 };
 
@@ -102,7 +102,7 @@ struct served_address {
 
 /* The history of one port. Starts zeroed. All members are private. */
 struct transfer_history {
-    struct served_address clients[TRANSFER_CLIENTS_MAX]; /* The newest comes first. */
+    struct served_address clients[TRANSFER_CLIENTS_MAX]; /* The served clients, the newest first. */
     unsigned n_clients;
     bool is_server_first;
     struct transfer_group groups[TRANSFER_GROUPS];
@@ -118,7 +118,7 @@ struct transfer_fault {
     bool is_certain;   /* If false, the fault is only suspected. */
 };
 
-/* The part of a history that another node needs to judge the port if all connections fail there. */
+/* The part of a port's history that nodes exchange, so that a new holder knows what is normal. */
 struct transfer_summary {
     uint64_t expected_until_us; /* The first four members are those of GROUP_ALL. */
     uint64_t waits_until_us;
@@ -131,21 +131,21 @@ struct transfer_summary {
 
 void transfer_history_close(struct transfer_history *history);
 
-/* Results needn't be added in the order in which their connections began. */
+/* Adds one connection's RESULT. Results needn't come in the order in which connections began. */
 void transfer_history_add(struct transfer_history *history, const struct transfer_result *result,
                           uint64_t now_us);
 
 /* Ends all faults, and disregards the connections that have begun so far. */
 void transfer_history_forgive(struct transfer_history *history, uint64_t now_us);
 
-/* Returns false if there is no fault. Prefers a certain fault to a suspected one. */
+/* Finds the port's fault, a certain one before a suspected one. Returns false if there is none. */
 bool transfer_history_find_fault(const struct transfer_history *history, uint64_t now_us,
                                  struct transfer_fault *ret_fault);
 
 /* Returns the time since the newest served connection began, or else since the last failure. */
 uint64_t transfer_history_get_age_us(const struct transfer_history *history, uint64_t now_us);
 
-/* These two cover only the last TRANSFER_CLIENTS_MAX clients served within an hour. */
+/* These find and count served clients: only the last TRANSFER_CLIENTS_MAX, within an hour. */
 bool transfer_history_knows_client(const struct transfer_history *history, const struct ip *client,
                                    uint64_t now_us);
 unsigned transfer_history_count_clients(const struct transfer_history *history, bool only_routed,
@@ -153,8 +153,8 @@ unsigned transfer_history_count_clients(const struct transfer_history *history, 
 
 struct transfer_summary transfer_history_summarize(const struct transfer_history *history);
 
-/* Merges the SUMMARY of another node or process, without ending any failure. Returns false if
- * HISTORY keeps its own counts and clients, because they are better. */
+/* Merges the SUMMARY of another node, or from before a restart, without ending any failure. Returns
+ * false if HISTORY keeps its own counts and clients, because SUMMARY has nothing newer. */
 bool transfer_history_adopt(struct transfer_history *history,
                             const struct transfer_summary *summary);
 

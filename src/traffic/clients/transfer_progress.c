@@ -5,7 +5,7 @@
 /* A side that ends the connection within this time hasn't waited for the other side. */
 #define PAUSE_US UINT64_C(500000)
 
-/* By this time after the handshake, a large reply has usually followed any small greeting. */
+/* A connection counts as served only at this age, as a large reply may follow a small greeting. */
 #define SETTLED_US UINT64_C(2000000)
 
 /* Any IPv6 path, and any usual IPv4 path, carries this many bytes in one packet. */
@@ -13,7 +13,7 @@
 
 #define USUAL_MTU 1500
 
-/* Returns 0 for a sequence NUMBER before the start, as in a keepalive or a repeated SYN-ACK. */
+/* Returns the offset of a sequence NUMBER in STREAM; 0 if before its start, as in a keepalive. */
 static uint32_t get_offset(const struct transfer_stream *stream, uint32_t number)
 {
     return number - stream->start < UINT32_C(1) << 30 ? number - stream->start : 0;
@@ -29,7 +29,7 @@ static bool has_stalled(const struct transfer_stream *stream, uint64_t for_us, u
     return is_pending(stream) && now_us - stream->progress_us >= for_us;
 }
 
-/* Returns true if the stream has grown. Ignores segments after a FIN, which counts as a byte. */
+/* Notes data up to the sequence number END, unless a FIN came before. True if the data is new. */
 static bool note_sent(struct transfer_stream *stream, uint32_t end, uint64_t now_us)
 {
     if (stream->has_ended || get_offset(stream, end) <= stream->n_sent) {
@@ -56,14 +56,14 @@ static void note_acknowledged(struct transfer_stream *stream,
     }
 }
 
-/* If the server's segments aren't seen, a single acknowledged byte may only be the server's FIN. */
+/* True if the client has acknowledged data. With direct return, one byte may be an unseen FIN. */
 static bool is_answered(const struct transfer_progress *transfer)
 {
     return transfer->sees_server ? transfer->reply.n_sent > 0 && transfer->reply.n_acknowledged > 0
                                  : transfer->reply.n_acknowledged > 1;
 }
 
-/* Returns TRANSFER_OPEN unless data has been unacknowledged for FOR_US. */
+/* Returns which side's data has been unacknowledged for FOR_US, or TRANSFER_OPEN if neither's. */
 static enum transfer_outcome find_loss(const struct transfer_progress *transfer, uint64_t for_us,
                                        uint64_t now_us)
 {
@@ -78,8 +78,8 @@ static enum transfer_outcome find_loss(const struct transfer_progress *transfer,
                : TRANSFER_OPEN;
 }
 
-/* Judges the client's FIN or RST. HAS_GAP: the client has sent data that this node hasn't seen. A
- * FIN right after the request may only be a half-close. */
+/* Returns the outcome after the client's FIN or RST. A FIN right after the request may only be a
+ * half-close, and decides nothing. HAS_GAP says that this node has missed data of the client. */
 static enum transfer_outcome judge_client_end(const struct transfer_progress *transfer,
                                               bool is_reset, bool has_gap, uint64_t now_us)
 {
@@ -103,8 +103,8 @@ static enum transfer_outcome judge_client_end(const struct transfer_progress *tr
     return !has_asked ? TRANSFER_UNCLEAR : is_reset ? TRANSFER_RESET : TRANSFER_OPEN;
 }
 
-/* Judges the server's FIN or RST. A reset right after the data leaves the client no time for an
- * ACK. A server may rightly end a connection that is idle, or that the client has ended. */
+/* Returns the outcome after the server's FIN or RST. Data just before a reset counts as served, as
+ * no ACK can follow. A server may rightly end an idle connection, or one that the client ended. */
 static enum transfer_outcome judge_server_end(const struct transfer_progress *transfer,
                                               bool is_reset, uint64_t now_us)
 {
@@ -119,7 +119,7 @@ static enum transfer_outcome judge_server_end(const struct transfer_progress *tr
                : TRANSFER_CLOSED;
 }
 
-/* True if data has bypassed the rules, as in a flowtable, which shows only handshake and end. */
+/* True if SEGMENT acknowledges data that the rules haven't logged, as when a flowtable offloads. */
 static bool acknowledges_unseen_data(const struct transfer_progress *transfer,
                                      const struct transfer_segment *segment)
 {
@@ -138,7 +138,7 @@ static enum transfer_outcome add_from_client(struct transfer_progress *transfer,
     bool has_gap = get_offset(request, segment->sequence) > request->n_sent;
     enum transfer_outcome outcome;
 
-    if ((segment->flags & TH_SYN) != 0) { /* The client reuses its port. */
+    if ((segment->flags & TH_SYN) != 0) { /* A new connection from the same port ends this one. */
         return is_answered(transfer) ? TRANSFER_SERVED : TRANSFER_UNCLEAR;
     }
     if ((segment->flags & TH_ACK) != 0) {

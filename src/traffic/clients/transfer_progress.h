@@ -14,7 +14,7 @@
 
 enum transfer_outcome {
     TRANSFER_OPEN,    /* It is too early to tell the outcome. */
-    TRANSFER_UNCLEAR, /* The connection says nothing about the server, as with a monitor. */
+    TRANSFER_UNCLEAR, /* It says nothing about the server, as when a monitor only connects. */
     TRANSFER_SERVED,  /* The client has acknowledged data of the server. */
 
     TRANSFER_REPLY_LOST,       /* The server's data stays unacknowledged. */
@@ -58,8 +58,8 @@ struct transfer_progress {
     struct transfer_stream reply;
 };
 
-/* FIRST is the segment that ended the handshake. SEES_SERVER is false if only the client's segments
- * pass this node, as with direct return. */
+/* Starts TRANSFER with FIRST, the segment that ended the handshake. SEES_SERVER is false if only
+ * the client's segments pass this node, as with direct return. */
 void transfer_progress_begin(struct transfer_progress *transfer,
                              const struct transfer_segment *first, bool sees_server,
                              uint64_t now_us);

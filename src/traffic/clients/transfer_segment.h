@@ -19,7 +19,7 @@ struct transfer_segment {
     uint32_t sack_end; /* The end of the first SACK block, or ACKNOWLEDGEMENT without one. */
 };
 
-/* HEADER has the first SIZE bytes of a TCP segment of WHOLE_SIZE bytes. Sets all members but
+/* Parses HEADER, the first SIZE bytes of a TCP segment of WHOLE_SIZE bytes. Sets all members but
  * IS_FROM_CLIENT. Returns false if the header is incomplete. */
 bool transfer_segment_parse(const uint8_t *header, size_t size, size_t whole_size,
                             struct transfer_segment *ret_segment);

@@ -39,8 +39,7 @@ struct followed_segment {
     struct transfer_segment segment;
 };
 
-/* Opens the socket for the segments. ERROR_FORBIDDEN may mean that another program has the
- * group. */
+/* Opens the NFLOG socket. ERROR_FORBIDDEN may mean that another program has TRANSFERS_GROUP. */
 MUST_CHECK int transfers_listen(struct mnl_socket **ret_socket, struct error *error);
 
 /* Parses a MESSAGE from the socket of transfers_listen(). Returns false if it has no segment. */

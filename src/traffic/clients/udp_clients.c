@@ -45,7 +45,6 @@ static struct udp_port *find_port(const struct udp_clients *clients, const struc
                              entry);
 }
 
-/* Returns the entry of ADDRESS, or else the one that expires first. */
 static struct udp_client *find_entry(struct udp_port *port, const struct ip *address)
 {
     struct udp_client *oldest = port->clients;

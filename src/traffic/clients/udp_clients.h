@@ -22,13 +22,13 @@
 /* All members are private. */
 struct udp_clients {
     struct hash_table table;
-    struct queue turns; /* All ports, the least recently sent first. */
+    struct queue turns; /* All ports, in the order of their next sending to another node. */
 };
 
 void udp_clients_init(struct udp_clients *clients);
 void udp_clients_close(struct udp_clients *clients);
 
-/* A port keeps its most recently answered clients. Ports beyond the limit are ignored. */
+/* Adds KNOWN. A port keeps its most recently answered clients. A full table takes no new port. */
 void udp_clients_add(struct udp_clients *clients, const struct known_udp_client *known,
                      uint64_t now_us);
 
@@ -44,7 +44,7 @@ bool udp_clients_have(const struct udp_clients *clients, const struct ip *addres
 unsigned udp_clients_count(const struct udp_clients *clients, const struct ip *address,
                            uint16_t number, uint64_t now_us);
 
-/* Writes an array with the clients of some ports. The next call continues with the other ports. */
+/* Writes the clients of some ports as a JSON array. The next call continues with other ports. */
 void udp_clients_write(struct udp_clients *clients, uint64_t now_us, struct json_writer *w);
 
 /* Merges TOLD, from another node's udp_clients_write(), or NULL. Skips malformed entries. */
