@@ -15,7 +15,7 @@
 
 static void on_timer(uv_timer_t *timer);
 
-/* FILE is in the format of `nft list ruleset`, where no line of interest is long. */
+/* True if FILE, a saved `nft list ruleset`, has an ingress chain in lbstate's table. */
 static bool has_own_ingress_chain(FILE *file)
 {
     bool is_own_table = false;
@@ -78,7 +78,7 @@ static void report(uv_work_t *work, int status)
     uv_timer_start(&check->timer, on_timer, PAUSE_MS, 0);
 }
 
-/* Uses the thread pool, because a slow disk must not stall the loop, which answers ARP and ND. */
+/* Reads the files in the thread pool: a slow disk must not stall the loop, which answers ARP. */
 static void on_timer(uv_timer_t *timer)
 {
     struct boot_check *check = timer->data;

@@ -1,8 +1,8 @@
 /* boot_check.h - warns if the node's firewall may not load at the next boot. Runs on the loop.
  *
  * An administrator who saves `nft list ruleset` also saves lbstate's ingress chains. Each names an
- * interface, and nft rejects the whole file if one is missing. And Docker sets no forward filter if
- * it finds forwarding on, as after an upgrade from release 0.4.0. */
+ * interface, and nft rejects the whole file if one is missing. Also, Docker sets no forward filter
+ * if a sysctl.d file has switched forwarding on, like the one left by an upgrade from 0.4.0. */
 #ifndef LBSTATE_TRAFFIC_BOOT_CHECK_H
 #define LBSTATE_TRAFFIC_BOOT_CHECK_H
 
@@ -18,13 +18,13 @@ struct boot_check {
     uv_work_t work;
 
     /* The pool's thread owns the members below while WORK runs. */
-    struct stat judged; /* The saved firewall's file when last read, or zeroed. */
+    struct stat judged; /* The status of /etc/nftables.conf when it was last read, or zeroed. */
     bool names_interfaces;
     bool preempts_docker;
 };
 
-/* Checks the files every two seconds, in libuv's thread pool. A missing or unreadable file causes
- * no warning. FINDINGS are the node's own, and are borrowed. */
+/* Checks /etc/nftables.conf and 50-lbstate-routing.conf every two seconds, in the thread pool. A
+ * missing or unreadable file causes no warning. FINDINGS are the node's own, and are borrowed. */
 void boot_check_start(struct boot_check *check, uv_loop_t *loop, struct findings *findings);
 
 /* CHECK may be zeroed, and must live until the loop has ended. */

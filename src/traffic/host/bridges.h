@@ -12,7 +12,7 @@
 
 #define BRIDGES_MAX 256 /* The kernel allows 1,024 base chains for a hook. */
 
-/* Starts zeroed. It has no padding, so it can be compared as bytes. */
+/* The bridges that get a chain. Starts zeroed. Has no padding, so it can be compared as bytes. */
 struct bridges {
     struct bridge {
         int index;
@@ -20,8 +20,8 @@ struct bridges {
     } all[BRIDGES_MAX]; /* Ordered by index. */
     size_t n;
 
-    /* A *crossing* is a bridge through which other nodes send direct return packets to backends.
-     * This node has no hook there, because it translates for its guests. */
+    /* A *crossing* is a bridge through which other nodes send direct return packets to backends. It
+     * gets no ingress chain, because this node translates its own guests' connections there. */
     struct crossing {
         int index;
         char name[INTERFACE_NAME_SIZE];
@@ -33,7 +33,7 @@ struct bridges {
 /* Adds INTERFACE if it is a bridge, there is room, and nft can quote its name. Ignores NULL. */
 void bridges_add(struct bridges *bridges, const struct interface *interface);
 
-/* Adds BRIDGE to CROSSINGS, unless a list has it, there is no room, or nft can't quote its name. */
+/* Adds BRIDGE to CROSSINGS, unless it is in either list, there's no room, or nft can't name it. */
 void bridges_add_crossing(struct bridges *bridges, const struct interface *bridge);
 
 bool bridges_have(const struct bridges *bridges, int index);

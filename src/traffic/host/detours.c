@@ -20,7 +20,7 @@ void detours_close(struct detours *detours)
     detours->socket = NULL;
 }
 
-/* On return the rules have seen the packet. Send errors are ignored: the rules' drop is one. */
+/* Sends a packet with PRIORITY to TARGET, for the rules. They drop it, so sending may fail. */
 static int send_packet(uint8_t protocol, const struct probe_target *target, uint32_t priority,
                        struct error *error)
 {
@@ -40,8 +40,8 @@ static int send_packet(uint8_t protocol, const struct probe_target *target, uint
     return code;
 }
 
-/* Returns an id for a test packet, which the rules remember for at most two seconds. The id is
- * unique in this thread for that time, and the clock keeps it apart from the previous process's. */
+/* Returns a new id for a test packet, to be sent as its priority. The rules remember an id for two
+ * seconds. It is unique for that time, also over a restart, because it comes from the clock. */
 static uint32_t number_question(void)
 {
     static _Thread_local uint64_t last;
@@ -51,7 +51,7 @@ static uint32_t number_question(void)
     return RULESET_QUESTION | (uint32_t)(last & 0xffff);
 }
 
-/* Returns ERROR_NOT_FOUND without lbstate's rules, when a packet would reach its target. */
+/* Returns ERROR_NOT_FOUND if lbstate's rules are missing: nothing would drop a test packet. */
 static int check_rules(struct detours *detours, struct error *error)
 {
     alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE] = {0};
@@ -102,7 +102,7 @@ static bool is_further(const struct ip *address, const struct probe_target *targ
     return address->family == target->address.family && ip_compare(address, &target->address) != 0;
 }
 
-/* Tries the last hit first, because listing the addresses is slow beside many containers. */
+/* Tries the last address with a detour first: listing all is slow beside many containers. */
 int detours_find_further(struct detours *detours, uint8_t protocol,
                          const struct probe_target *target, bool *ret_has_detour,
                          struct error *error)

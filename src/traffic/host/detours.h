@@ -1,8 +1,8 @@
-/* detours.h - asks the kernel whether this node would translate a target's address again.
+/* detours.h - asks the kernel whether this node has a NAT rule for a target's own address.
  *
  * Such a *detour* exists if a container runtime publishes the port, or if the target is a listen
- * address that the node holds. The kernel translates a flow only once, so lbstate's clients miss
- * the detour. Each function sends a packet that detours.nft notes and drops. None blocks. */
+ * address that the node holds. The kernel translates a flow only once, so that rule misses
+ * lbstate's clients. Each function sends a packet that detours.nft notes and drops. None blocks. */
 #ifndef LBSTATE_TRAFFIC_DETOURS_H
 #define LBSTATE_TRAFFIC_DETOURS_H
 
@@ -13,7 +13,7 @@
 struct detours {
     /* Private. */
     struct mnl_socket *socket;
-    struct ip further[2]; /* By family: the address at which detours_find_further() last hit. */
+    struct ip further[2]; /* By family: where detours_find_further() last found a detour. */
 };
 
 void detours_close(struct detours *detours);
@@ -30,8 +30,8 @@ MUST_CHECK int detours_find_further(struct detours *detours, uint8_t protocol,
                                     const struct probe_target *target, bool *ret_has_detour,
                                     struct error *error);
 
-/* Sets for a day whether flows from other holders to the local TARGET get their own conntrack zone.
- * IS_APART must be false for a target with a detour. Fails with ERROR_IO. */
+/* With IS_APART, flows from other nodes to TARGET on this node get their own conntrack zone for a
+ * day; without, that ends. IS_APART must be false for a target with a detour. ERROR_IO. */
 MUST_CHECK int detours_set_apart(uint8_t protocol, const struct probe_target *target, bool is_apart,
                                  struct error *error);
 

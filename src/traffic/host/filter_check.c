@@ -12,9 +12,9 @@
 #include <string.h>
 
 #define PAUSE_MS  1000
-#define MEMORY_US UINT64_C(10000000) /* A client repeats its SYN within this time. */
+#define MEMORY_US UINT64_C(10000000) /* How long evidence counts. A client retries sooner. */
 
-/* The finding waits this long, so that host_path.h can first report a port that fails wholly. */
+/* The finding waits this long, so that host_path.h can first report a port that serves nobody. */
 #define SETTLING_US UINT64_C(5000000)
 
 #define CLIENTS_MAX 256 /* The limit of trace_read_asymmetric(). */
@@ -63,7 +63,8 @@ static void note(struct reading *reading, enum evidence evidence, const struct h
     }
 }
 
-/* Collects clients that rp_filter drops. One on another local link is probably forged. */
+/* Notes CLIENT if rp_filter drops it on the interface ENTRY. A source whose route leads to another
+ * local link is no evidence, as it is probably forged. */
 static void take_asymmetric(void *data, const char *entry, const struct ip *client)
 {
     struct reading *reading = data;
@@ -122,8 +123,8 @@ static int read_asymmetric(struct filter_check *check, struct reading *reading)
     return (int)error->code;
 }
 
-/* True if IS_SUSPECT, and the kernel's drop counter has lately grown. The traces alone don't
- * suffice: with policy routing, rp_filter may see another return route than the rules do. */
+/* True if IS_SUSPECT and the kernel's counter of rp_filter drops has lately grown. The traces alone
+ * may mislead: with policy routing, rp_filter may see another route back than the rules do. */
 static bool is_confirmed(struct filter_check *check, bool is_suspect)
 {
     int64_t n_before = check->n_dropped;
@@ -148,7 +149,7 @@ static bool is_named_for_an_address(const struct vips *vips)
     return false;
 }
 
-/* The finding causes no failover, because other nodes probably have the same setting. */
+/* Sets the finding, a warning unless FAILS. No failover: other nodes probably filter alike. */
 static void report(struct filter_check *check, const struct reading *reading, bool fails)
 {
     struct finding_text text;
@@ -174,7 +175,7 @@ static void on_timer(uv_timer_t *timer)
                   LOG_TEXT("error", reading.error.message));
     }
     check->has_failed = has_failed;
-    /* A known client is visible only while it has an open attempt, so remember it. */
+    /* Remember that a known client was dropped, as it shows only while its attempt is open. */
     if (reading.evidence == EVIDENCE_KNOWN) {
         check->real_until_us = now_us + MEMORY_US;
     } else if (reading.n_dropped > 0 && now_us < check->real_until_us) {

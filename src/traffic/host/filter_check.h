@@ -17,8 +17,8 @@ struct filter_check {
     uint64_t quiet_us;      /* When a reading last had no evidence of dropped clients. */
 };
 
-/* Reads the asymmetric clients (trace.h) once a second, while the node gets clients or a network
- * has BGP. VIPS is borrowed. */
+/* Checks once a second for clients that arrive on another interface than their route back, while
+ * the node gets clients or a network has BGP. VIPS is borrowed. */
 void filter_check_start(struct filter_check *check, uv_loop_t *loop, const struct vips *vips);
 
 /* CHECK may be zeroed, and must live until the loop has ended. */

@@ -18,11 +18,11 @@
 
 #define DEPTH_MAX 32
 
-/* An arbitrary ephemeral source port. No real rule names a single one. */
+/* The source port of the simulated packet. Any will do: no real rule names one ephemeral port. */
 #define CLIENT_PORT 54979
 
-/* KNOWN masks the valid bits of VALUE, and VARYING the bits that differ between clients. Any other
- * bit is unknown, but equal for all clients. */
+/* A partly known packet (struct packet_image). KNOWN masks the valid bits of VALUE, and VARYING the
+ * bits that differ between clients. Any other bit is unknown, but equal for all clients. */
 struct packet {
     uint8_t value[sizeof(struct packet_image)];
     uint8_t known[sizeof(struct packet_image)];
@@ -48,7 +48,7 @@ struct outcome {
 struct walk {
     const struct firewall *firewall;
     const struct firewall_way *way;
-    bool seeks_nat;   /* Looks for foreign NAT: only a translation counts as a drop. */
+    bool seeks_nat;   /* Search for other programs' DNAT: DROPS then means "translates". */
     size_t client_at; /* The offset of the client's address in PACKET. */
     struct packet packet;
     struct outcome outcomes[FIREWALL_CHAINS_MAX]; /* A cache, so that each chain is walked once. */
@@ -161,7 +161,7 @@ static void put_flow(struct packet *packet, const struct firewall_way *way, bool
              ~(uint32_t)XT_CONNTRACK_STATE_SNAT);
     put_bits(packet, IMAGE_AT(status), is_translated ? IPS_DST_NAT : 0, IPS_DST_NAT);
     put(packet, IMAGE_AT(direction), &(uint8_t){is_answer}, 1);
-    /* Rules pad an IPv4 address with zeros, too, so all 16 bytes can be compared. */
+    /* Set all 16 bytes of the flow's original destination: rules pad IPv4 with zeros, too. */
     if (way->listen.family != 0) {
         put(packet, IMAGE_AT(original_address), way->listen.bytes, sizeof(way->listen.bytes));
     }
@@ -210,7 +210,7 @@ static void describe(struct walk *walk, const struct firewall_chain *chain, bool
 
     memset(packet, 0, sizeof(*packet));
     put_headers(packet, way, is_answer, is_translated && !is_restored);
-    /* ICMPv6 may be untracked, because the kernel doesn't track neighbour discovery. */
+    /* Add conntrack's state if CHAIN sees it. ICMPv6 may lack it: ND is never tracked. */
     if (!is_before(chain, FIREWALL_TRACKING_PRIORITY)) {
         put_flow(packet, way, is_answer, is_translated,
                  way->protocol == IPPROTO_ICMPV6 ||
@@ -309,7 +309,7 @@ static const struct outcome anything = {REACH_ANY, REACH_ANY, REACH_ANY, false, 
 
 static struct outcome walk_chain(struct walk *walk, size_t index, unsigned depth);
 
-/* Applies RULE's action. The result's RETURNS covers the packets that come back from it. */
+/* Returns what RULE's action does to a matching packet. RETURNS: the packet goes on, undecided. */
 /* NOLINTNEXTLINE(misc-no-recursion): DEPTH_MAX limits it. */
 static struct outcome act(struct walk *walk, const struct firewall_rule *rule, unsigned depth)
 {
@@ -345,7 +345,7 @@ static struct outcome walk_chain(struct walk *walk, size_t index, unsigned depth
     if (walk->outcomes[index].is_known) {
         return walk->outcomes[index];
     }
-    walk->outcomes[index] = anything; /* Ends loops, which a change during the read may cause. */
+    walk->outcomes[index] = anything; /* Ends a cycle of jumps, seen if the rules changed. */
     for (size_t i = 0; i < chain->n_rules && reach != REACH_NONE; i++) {
         const struct firewall_rule *rule =
             firewall_at(walk->firewall, rules, firewall_rule, chain->first_rule + i);
@@ -405,7 +405,7 @@ static void write_label(const struct firewall_chain *chain, char out[FIREWALL_LA
     }
 }
 
-/* Recognizes ufw and firewalld by their extra chains: with iptables both use the common tables. */
+/* Tells whether ufw or firewalld manages the table of BASE, by the chains that they add to it. */
 static enum firewall_manager find_manager(const struct firewall *firewall,
                                           const struct firewall_chain *base)
 {
@@ -427,7 +427,7 @@ static enum firewall_manager find_manager(const struct firewall *firewall,
     return MANAGER_UNKNOWN;
 }
 
-/* Returns the first rule of CHAIN that may translate any client of WAY, or NULL. */
+/* Returns CHAIN's first DNAT rule that may match WAY, whoever the client is, or NULL. */
 static const struct firewall_rule *find_translation(const struct firewall *firewall,
                                                     const struct firewall_chain *chain,
                                                     const struct firewall_way *way)

@@ -23,7 +23,7 @@ struct firewall {
     struct buffer rules;
     struct buffer tests;
     struct buffer ranges;
-    /* The number of tests in finished rules. Further tests belong to the rule being added. */
+    /* While rules are read: the number of TESTS in complete rules. The rest are the next rule's. */
     size_t n_ended_tests;
     struct probe_target destination; /* The DNAT destination of the rule being added. */
 };
@@ -32,14 +32,14 @@ struct firewall {
 struct firewall_way {
     int family;
     uint8_t protocol;
-    struct ip listen; /* In LISTEN and TARGET, the family 0 means unknown. */
+    struct ip listen; /* The family of LISTEN or TARGET is 0 if that address is unknown. */
     struct ip target;
-    uint16_t listen_port; /* In both ports, 0 means any of several. */
+    uint16_t listen_port; /* This or TARGET_PORT is 0 if it stands for several ports. */
     uint16_t target_port;
     uint8_t icmp_type;        /* For IPPROTO_ICMPV6, in place of the ports. */
     bool is_local;            /* The target is this host. */
     bool is_floating;         /* The target is this host, and nothing is translated. */
-    bool may_answer_at_front; /* A router may bring the target's answers in through FRONT. */
+    bool may_answer_at_front; /* The target's answers may come in on FRONT, the clients' side. */
     struct hop_interface front;
     struct hop_interface back;
 
@@ -76,8 +76,8 @@ struct firewall_verdict {
  * be closed even after an error. Blocks. Returns errors of nfnetlink.h; ERROR_NOT_FOUND means that
  * the rules have changed meanwhile.
  *
- * Only root may list the legacy tables, and asking for one creates it. So other users ask only for
- * tables whose module is loaded, or with INSISTS for `filter` if x_tables is no module. */
+ * Only root may list the legacy tables, and reading a missing one creates it. So other users read
+ * only tables whose module is loaded, and with INSISTS also `filter` if x_tables is built in. */
 MUST_CHECK int firewall_read(struct firewall *firewall, bool insists, struct error *error);
 
 /* Returns false if firewall_read() would certainly return the rules in FIREWALL again. Blocks. */
@@ -94,7 +94,7 @@ bool firewall_equals(const struct firewall *a, const struct firewall *b);
 void firewall_judge(const struct firewall *firewall, const struct firewall_way *way, bool is_answer,
                     struct firewall_verdict *ret_verdict);
 
-/* Finds the container address that Docker publishes at PUBLISHED, which the host needn't have. */
+/* Finds the container's address and port behind PUBLISHED, a port that Docker publishes. */
 bool firewall_find_container(const struct firewall *firewall, uint8_t protocol,
                              const struct probe_target *published,
                              struct probe_target *ret_container);
@@ -102,12 +102,12 @@ bool firewall_find_container(const struct firewall *firewall, uint8_t protocol,
 /* Whether another program's nat chain translates a client's first packet before lbstate can. */
 enum foreign_nat {
     FOREIGN_NAT_NONE,
-    FOREIGN_NAT_POSSIBLE, /* The chain takes only some clients, or can't be evaluated. */
-    FOREIGN_NAT_PROBABLE, /* The chain takes all at lbstate's priority: the newer chain wins. */
+    FOREIGN_NAT_POSSIBLE, /* The chain translates only some clients, or can't be evaluated. */
+    FOREIGN_NAT_PROBABLE, /* It translates all at lbstate's priority; the newer chain wins. */
     FOREIGN_NAT_CERTAIN,
 };
 
-/* Writes the label of the foreign base chain to CHAIN, unless the result is FOREIGN_NAT_NONE. */
+/* Looks for another program's DNAT of WAY. If one is found, CHAIN gets its base chain's name. */
 enum foreign_nat firewall_find_foreign_nat(const struct firewall *firewall,
                                            const struct firewall_way *way,
                                            char chain[FIREWALL_LABEL_SIZE]);

@@ -17,7 +17,7 @@ struct candidates {
     size_t n;
 };
 
-/* True for a container or VM bridge. Its runtime's rules pass its packets, which proves nothing. */
+/* True for the name of a container or VM bridge. The check skips those: they pass any packet. */
 static bool is_for_guests(const char *name)
 {
     static const char *const patterns[] = {"docker[0-9]*", "br-????????????", "virbr[0-9]*",
@@ -41,7 +41,7 @@ static bool has_index(const struct candidates *candidates, uint32_t index)
     return false;
 }
 
-/* Lists the interfaces with an address. With none or too many, lists one unknown interface. */
+/* Lists the interfaces that have an address. If none or too many do, lists one without a name. */
 static int find_candidates(struct candidates *candidates, struct error *error)
 {
     struct ifaddrs *list;
@@ -102,7 +102,7 @@ static bool blocks_family(const struct firewall *firewall, const struct candidat
     return true;
 }
 
-/* Skips a family that the host doesn't forward, unless the host forwards neither yet. */
+/* Reports the blocking chain of each IP family that is forwarded, or of both if neither is. */
 static unsigned report_families(const struct firewall *firewall,
                                 const struct candidates *candidates, bool has_own_forwarding,
                                 struct buffer *report)

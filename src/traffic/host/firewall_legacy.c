@@ -54,7 +54,7 @@ static unsigned find_tables(bool is_ipv4, bool insists)
         return 0;
     }
     if (file == NULL) {
-        /* If x_tables is a module, sysfs shows all tables, and a request would load a module. */
+        /* Ignore INSISTS if x_tables is a module: sysfs then shows each table that exists. */
         insists &= access("/sys/module/x_tables/initstate", F_OK) != 0;
         for (size_t i = 0; i < N_KINDS; i++) {
             snprintf(text, sizeof(text), "/sys/module/ip%stable_%s/initstate", is_ipv4 ? "" : "6",
@@ -185,7 +185,7 @@ static void add_rule(const struct table *table, size_t chain, struct entry entry
     firewall_end_rule(firewall, chain, action, next_chain);
 }
 
-/* HOOK is NF_INET_NUMHOOKS for a user-defined chain. */
+/* Adds the chain whose entries begin at START. HOOK is NF_INET_NUMHOOKS for a user's chain. */
 static void add_chain(struct table *table, size_t start, uint32_t hook)
 {
     static const char *const names[] = {"PREROUTING", "INPUT",       "FORWARD",
@@ -267,7 +267,7 @@ static int fetch_table(struct table *table, int fd, struct error *error)
         return error_errno(error, errno == EAGAIN ? ERROR_NOT_FOUND : ERROR_IO, errno,
                            "iptables-legacy");
     }
-    /* Detects a concurrent replacement by a table of the same size, which has other offsets. */
+    /* Fail if the table was replaced meanwhile by one of equal size, whose offsets differ. */
     after = table->info;
     size = sizeof(after);
     if (getsockopt(fd, level, IPT_SO_GET_INFO, &after, &size) != 0 ||

@@ -24,7 +24,7 @@ struct reader {
     struct error error;       /* The first error on INNER. */
     size_t chain;
 
-    /* The state of the current rule. Each register holds the test that comparing it would make. */
+    /* The rule being parsed. For each register: the test of the packet field loaded into it. */
     struct firewall_test registers[N_REGISTERS];
     enum firewall_action action;
     size_t next_chain;
@@ -83,8 +83,8 @@ static struct firewall_chain *get_chain(const struct reader *reader, size_t i)
     return firewall_at(reader->firewall, chains, firewall_chain, i);
 }
 
-/* Requests the object NAME, which may be NULL, of CHAIN's table. Rules and elements are dumped. In
- * all these requests, attribute 1 names the table and attribute 2 the object. */
+/* Sends the request TYPE for the object NAME, or NULL, in CHAIN's table. Rules and elements are
+ * dumped. In all these requests, attribute 1 names the table and attribute 2 the object. */
 static int ask(struct mnl_socket *socket, unsigned type, const struct firewall_chain *chain,
                const char *name, void (*on_message)(void *data, const struct nlmsghdr *message),
                void *data, struct error *error)
@@ -145,7 +145,7 @@ static enum firewall_action read_verdict(struct reader *reader, const struct nla
                                 : ACTION_UNKNOWN;
 }
 
-/* Returns an index of 4-byte registers. The kernel also has a numbering for 16-byte registers. */
+/* Returns the register in DATA's attribute TYPE, as an index of 4-byte (not 16-byte) registers. */
 static size_t get_register(const struct nlattr *data, uint16_t type)
 {
     uint32_t number = get_number(data, type);
@@ -266,8 +266,8 @@ static struct firewall_test load_masked(const struct reader *reader, const struc
     return test;
 }
 
-/* Loads TEST into the register in the attribute TYPE. Without one, the expression is a statement
- * that writes to the packet or its flow. */
+/* Stores TEST in the register that DATA's attribute TYPE names. Without that attribute, the
+ * expression writes to the packet or its flow instead, which counts as ACTION_MARK. */
 static void store(struct reader *reader, const struct nlattr *data, uint16_t type,
                   struct firewall_test test)
 {
@@ -277,7 +277,7 @@ static void store(struct reader *reader, const struct nlattr *data, uint16_t typ
         reader->action = ACTION_MARK;
         return;
     }
-    /* The load may overwrite the next registers. A concatenation fills those again later. */
+    /* A value may span up to four registers, so forget the next three. Later loads refill them. */
     for (size_t i = first; i < first + FIREWALL_VALUE_SIZE / 4 && i < N_REGISTERS; i++) {
         reader->registers[i] = i == first ? test : make_opaque(IMAGE_AT(opaque));
     }
@@ -382,7 +382,7 @@ static void close_intervals(struct member *members, size_t n, size_t key_size)
     }
 }
 
-/* Reads only anonymous sets. A named one may be huge, and may change without a transaction. */
+/* Reads SET's elements if it is anonymous. A named set is opaque: it may be huge, or dynamic. */
 static void read_set(struct set *set, const char *name)
 {
     struct reader *reader = set->reader;
@@ -409,7 +409,7 @@ static void read_set(struct set *set, const char *name)
     }
 }
 
-/* A concatenation is opaque, but counts as a test of the client if it has the source address. */
+/* Returns the test for a set lookup. A concatenated key is opaque; it may depend on the client. */
 static struct firewall_test begin_lookup(const struct reader *reader, size_t first, size_t key_size)
 {
     struct firewall_test test = begin_test(reader, first, key_size);
@@ -426,7 +426,7 @@ static struct firewall_test begin_lookup(const struct reader *reader, size_t fir
     return test;
 }
 
-/* Adds a rule for one MEMBER of a verdict map, and copies the earlier tests for the next one. */
+/* Turns one MEMBER of a verdict map into a rule. Copies the tests before the map for the next. */
 static void add_branch(struct reader *reader, struct firewall_test test,
                        const struct member *member)
 {
@@ -500,7 +500,7 @@ static void add_extension(struct reader *reader, const struct nlattr *data, bool
     }
 }
 
-/* Returns false if an expression of this KIND loads no register. */
+/* Parses an expression that loads a register. Returns false if KIND is no such expression. */
 static bool read_load(struct reader *reader, const char *kind, const struct nlattr *data)
 {
     if (strcmp(kind, "payload") == 0) {
@@ -543,7 +543,7 @@ static void read_expression(struct reader *reader, const char *kind, const struc
     } else if (strcmp(kind, "nat") == 0 || strcmp(kind, "redir") == 0) {
         reader->action = ACTION_TRANSLATE;
     } else if (strcmp(kind, "notrack") == 0) {
-        /* Set here too, as a later verdict may replace the action. */
+        /* Note it now, because a later verdict in this rule may replace ACTION_UNTRACK. */
         firewall->has_untracking = true;
         if (get_chain(reader, reader->chain)->priority < FIREWALL_TRACKING_PRIORITY) {
             reader->action = ACTION_UNTRACK;
@@ -594,7 +594,7 @@ static bool is_for_ip(const struct firewall_chain *chain)
            (chain->family == NFPROTO_NETDEV && chain->hook == NF_NETDEV_INGRESS);
 }
 
-/* DEVICE may be NULL. An ingress chain without a device sees no packet, and is skipped. */
+/* Adds CHAIN for DEVICE, or NULL. Skips an ingress chain without a device, which sees no packet. */
 static void append_chain(struct reader *reader, struct firewall_chain chain,
                          const struct nlattr *device)
 {

@@ -184,7 +184,7 @@ enum firewall_action firewall_get_xt_action(const char *name, const void *info, 
     return is_among(name, harmless) ? ACTION_NONE : ACTION_UNKNOWN;
 }
 
-/* Revisions 1 and 2 of DNAT begin with the same fields. iptables no longer uses revision 0. */
+/* Parses the INFO of a DNAT target of revision 1 or 2. iptables no longer uses revision 0. */
 struct probe_target firewall_get_xt_destination(uint8_t family, const void *info, size_t size)
 {
     struct probe_target destination = {.address.family = family == NFPROTO_IPV4 ? 4 : 6};

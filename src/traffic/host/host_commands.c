@@ -35,8 +35,8 @@ static unsigned check_capability(struct buffer *report, unsigned capability, con
     return 1;
 }
 
-/* One forwarding family suffices, because many hosts have IPv6 addresses but balance only IPv4. The
- * daemon later checks the family of each route. */
+/* Reports a host that forwards neither IPv4 nor IPv6. One suffices, because many hosts have IPv6
+ * addresses but balance only IPv4. The daemon later checks the family of each route. */
 static unsigned check_forwarding(struct buffer *report)
 {
     if (sysctl_read("ipv4/ip_forward") > 0 || sysctl_read("ipv6/conf/all/forwarding") > 0) {
@@ -67,7 +67,7 @@ static unsigned check_next_boot(bool has_own_forwarding, struct buffer *report)
         buffer_printf(report,
                       "%s sets %s=0 at each boot: change it there, or IPv6 VIPs with NAT fail.\n",
                       last.path, ipv6[0]);
-        n += sysctl_read("ipv6/conf/all/forwarding") > 0; /* Counts only if IPv6 NAT works now. */
+        n += sysctl_read("ipv6/conf/all/forwarding") > 0; /* A problem only if it is on now. */
     }
     return n;
 }
@@ -94,7 +94,7 @@ static unsigned check_tracking(struct buffer *report)
     return n;
 }
 
-/* Only a remark, not counted as a problem, because most nodes use only NAT. */
+/* Reports if the kernel lacks direct return. That counts as no problem: most nodes use only NAT. */
 static void remark_on_direct(struct buffer *report)
 {
     struct error error = ERROR_INIT;
@@ -107,7 +107,7 @@ static void remark_on_direct(struct buffer *report)
     }
 }
 
-/* Only a remark, not counted as a problem, because the node still serves. */
+/* Reports if the kernel lacks timeouts per flow. It counts as no problem, as the node serves. */
 static void remark_on_timeouts(struct buffer *report)
 {
     struct error error = ERROR_INIT;
@@ -196,7 +196,7 @@ int host_clean_up(struct error *error)
     struct elements services = {0};
     struct mnl_socket *socket = NULL;
     struct export_interface exports = {0};
-    int code = export_interface_remove(&exports, error); /* First, so that routers stop sending. */
+    int code = export_interface_remove(&exports, error); /* First, so that the BGP routes go. */
 
     export_interface_close(&exports);
     if (code == ERROR_NONE) {

@@ -15,14 +15,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* VIPs are examined in time slices, so that the loop stays free to answer on the link. */
+/* The diagnosis of VIPs runs in slices of this length, so that the loop can answer ARP and ND. */
 #define SLICE_US       4000
 #define SLICE_PAUSE_MS 10
 
-/* This many new VIPs a second are examined at once, before a lease offers this node for them. */
+/* This many new VIPs a second are diagnosed at once, before the lease offers to hold them. */
 #define AT_ONCE_MAX 256
 
-/* A new block is reported only after this time: a firewall may block briefly while it loads. */
+/* A blocking firewall is reported only after this time, as it may block briefly while it loads. */
 #define SETTLING_US 1500000
 
 struct host_path {
@@ -76,7 +76,7 @@ static void on_guess_change(struct host_path_vip *entry)
     mark(entry->vip->vips->host_path, entry);
 }
 
-/* Once one port is known to be open, the ports that have failed so far may just be closed. */
+/* Called at a VIP's first known open port. Forgets the failures, whose ports may just be closed. */
 static void on_first_port(struct address_ports *ports)
 {
     struct host_path_vip *entry = port_learning_get_entry(ports);
@@ -141,7 +141,7 @@ static bool explain_losses(struct host_path *host_path, struct host_path_vip *en
         host_path->readings->insists |=
             (loss->kind == LOSS_REQUESTS || loss->kind == LOSS_ANSWERS) &&
             (!is_explained || obstacle.finding.severity != FINDING_UNFIT);
-        /* Restart the count, as when all backends were offline or drained meanwhile. */
+        /* Failing backends that need no finding, as after a drain, start a new count. */
         if (!is_explained && loss->kind >= LOSS_SILENCE) {
             *loss = (struct loss){.has_served = loss->has_served};
         }
@@ -183,7 +183,8 @@ static bool name_suspect(struct host_path_vip *entry, const struct obstacle_scen
     return false;
 }
 
-/* A probe that works only without the listen address says more than traces of failing backends. */
+/* True if IMPAIRED is to be reported instead of OTHER: it is more severe, or as severe and names
+ * the listen address as the cause where OTHER only says that backends fail. */
 static bool supersedes(const struct obstacle *impaired, const struct obstacle *other)
 {
     return impaired->finding.severity > other->finding.severity ||
@@ -191,8 +192,8 @@ static bool supersedes(const struct obstacle *impaired, const struct obstacle *o
             other->is_at_backends);
 }
 
-/* Sets OBSTACLE to the finding about the worst impaired target, unless IS_FOUND says that it has a better cause
- * already. Returns true if OBSTACLE is set now. */
+/* Sets OBSTACLE to the finding about the worst impaired target, unless IS_FOUND and OBSTACLE is
+ * more important. Returns true if OBSTACLE is set now. */
 static bool name_impaired_target(const struct host_path_vip *entry, bool is_found,
                                  struct obstacle *obstacle)
 {
@@ -225,7 +226,7 @@ static bool routes_answers(const struct host_path *host_path, const struct servi
                                          guesses_marks);
 }
 
-/* As name_impaired_target(), for unrouted clients. Skipped with a default route: they are then intended. */
+/* As name_impaired_target(), for clients without a route back, if there is no default route. */
 static bool name_unrouted_clients(const struct host_path *host_path,
                                   const struct host_path_vip *entry, uint64_t now_us, bool is_found,
                                   struct obstacle *obstacle)
@@ -246,7 +247,7 @@ static bool name_unrouted_clients(const struct host_path *host_path,
     return true;
 }
 
-/* True if the node stays unfit for an earlier loss, because its cause may still be there. */
+/* True if the loss that made this node unfit still counts: its cause and its backoff remain. */
 static bool recall_loss(const struct host_path *host_path, struct host_path_vip *entry,
                         const struct obstacle_scene *scene, uint64_t now_us,
                         struct obstacle *ret_obstacle)
@@ -271,7 +272,7 @@ static bool foresee(struct host_path_vip *entry, const struct obstacle_scene *sc
         entry->blocked_since_us = now_us;
         forget_served(entry);
     }
-    /* Only clients that were served since the obstacle appeared disprove the obstacle. */
+    /* A port that has served clients since the obstacle appeared proves the prediction wrong. */
     return entry->losses == NULL || obstacles_foresee(scene, entry->losses, ret_obstacle);
 }
 
@@ -302,8 +303,8 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
     forget_old_losses(host_path, entry);
     is_found = foresee(entry, &scene, now_us, &obstacle);
     if (is_found) {
-        /* A new finding waits until a later reading has confirmed the rules, or until they have
-         * blocked for long enough. */
+        /* Delay a new finding, as the firewall may be loading: until its rules have been unchanged
+         * for SETTLING_US, or have blocked for twice as long. */
         waits = findings_get(findings, FINDING_PASSAGE) == NULL && entry->was_examined &&
                 host_path->readings->started_us < host_path->readings->changed_us + SETTLING_US &&
                 now_us < entry->blocked_since_us + 2 * SETTLING_US;
@@ -390,9 +391,9 @@ static size_t count_of_port(const struct trace *traces, size_t n)
     return count;
 }
 
-/* Passes a client's ICMP refusal to the prober: with traffic.source=node, clients and probes share
- * a host's rate limit for ICMP errors. KEY is the trace of a UDP target. A trace has no target
- * port, so a host with several targets at PORT_INDEX is skipped. */
+/* Tells the prober that the UDP target of KEY has refused a client by ICMP. With
+ * traffic.source=node, clients use up the target's rate limit for the errors that probes need. A
+ * trace has no target port, so an address with several targets at PORT_INDEX is skipped. */
 static void tell_of_refusal(const struct host_path *host_path, const struct plan *plan,
                             size_t port_index, const struct trace *key)
 {
@@ -415,7 +416,7 @@ static void tell_of_refusal(const struct host_path *host_path, const struct plan
     }
 }
 
-/* TRACES are sorted, and are of one port. Without TRACE_ARRIVED their sources are forged. */
+/* Adds one port's sorted TRACES to its targets' losses, unless all sources lack a route back. */
 static void add_target_samples(struct host_path *host_path, struct host_path_vip *entry,
                                size_t port_index, const struct trace *traces, size_t n)
 {
@@ -453,8 +454,8 @@ static void add_target_samples(struct host_path *host_path, struct host_path_vip
     }
 }
 
-/* TRACES are sorted, and are of one address. The ports of a range make one sample, and so do all
- * ports that lead to the default target. */
+/* Adds the sorted TRACES of one address to its ports' losses. The ports of a range make one sample,
+ * and so do all ports that lead to the default target. */
 static void add_samples(struct host_path *host_path, const struct trace *traces, size_t n)
 {
     const struct vip *vip = vips_find(host_path->vips, &traces->address);
@@ -464,8 +465,8 @@ static void add_samples(struct host_path *host_path, const struct trace *traces,
     unsigned stages = 0;
     size_t port_index = 0;
 
-    /* With direct return only the node's own clients are traced, which say nothing about others. A
-     * tenant over its flow limit has its clients refused on purpose. */
+    /* Skip direct return, where only the node's own clients are traced. Skip a tenant over its flow
+     * limit, whose clients are refused on purpose. */
     if (entry == NULL || !entry->was_held || get_service(entry)->is_direct ||
         entry->vip->plan->node.is_over_flow_limit) {
         return;
@@ -516,8 +517,8 @@ static void take_traces(struct host_path *host_path, const struct buffer *buffer
     }
 }
 
-/* Sets or clears the finding for a full conntrack table. The finding outlasts the pressure, because
- * a node that has lost its addresses has room again, but would fill up as before. */
+/* Sets or clears the finding for a full conntrack table. The finding stays for a backoff, because a
+ * node that has lost its addresses has room again, but would fill up as before. */
 static void take_tracking(struct host_path *host_path, const struct tracking_sample *sample)
 {
     const struct vips *vips = host_path->vips;
@@ -542,8 +543,8 @@ static void take_tracking(struct host_path *host_path, const struct tracking_sam
     }
 }
 
-/* Forgets the unrouted clients when a default route appears. Other route changes don't reset them,
- * since those may be too frequent for a loss to become certain. */
+/* Notes whether FAMILY has a default route. A new one resets the failures of clients without a
+ * route. Other route changes don't, as they may be too frequent for a loss to become certain. */
 static void follow_default_route(struct host_path *host_path, int family)
 {
     bool had = host_path->has_default_route[family == 6];
@@ -770,7 +771,7 @@ bool host_path_catch_up(const struct vip *vip, uint64_t since_us)
     const struct host_path_vip *entry = vip->notes->host_path;
 
     if (host_path->readings->taken_us >= since_us) {
-        /* A waiting VIP without a finding means that a firewall is still settling. */
+        /* A VIP that waits without a finding may get one once the firewall has loaded. */
         return entry == NULL || (queue_empty(&entry->in_stale) &&
                                  (queue_empty(&entry->in_waiting) ||
                                   findings_get(vip->findings, FINDING_PASSAGE) != NULL));

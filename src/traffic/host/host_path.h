@@ -27,23 +27,23 @@ MUST_CHECK int host_path_open(uv_loop_t *loop, const struct vips *vips,
 /* Call host_path_forget() for each VIP first. The loop must run afterwards, to free the memory. */
 void host_path_close(struct host_path *host_path);
 
-/* Call after each change of VIP, which must have rules or be a floating address. PARENT is the
- * parent interface of VIP's route. */
+/* Starts or renews the diagnosis of VIP. Call after each change of VIP, which must have rules or be
+ * a floating address. PARENT is the parent interface of VIP's route. */
 void host_path_follow(struct host_path *host_path, const struct vip *vip, const char *parent);
 
 /* Drops the state of VIP, and clears its finding. Harmless if VIP was never followed. */
 void host_path_forget(const struct vip *vip);
 
 /* Returns what stops the packets of VIP on this host, holder or not, or NULL if nothing is known.
- * The finding is about a second old, and valid until control returns to the loop. Recent client
- * failures at the backends are left out, because a probe is more current, except with
- * traffic.source=client, whose source no probe can have. */
+ * The finding is about a second old, and valid until control returns to the loop. A finding that
+ * blames the backends is left out, since the caller's probe knows better. The exception is
+ * traffic.source=client, because no probe can have a client's source address. */
 const struct finding *host_path_get_finding(const struct vip *vip);
 
-/* True if the firewall admits certain clients to PORT of VIP, but none of the members' cluster
- * addresses on that link. This node's own address there stands for the members' other addresses.
- * False if the admitted clients may be just administrators, while the port drops all clients and
- * has served none. */
+/* True if the firewall admits certain clients to PORT of VIP, but no member, so that trials must
+ * fail. It tests the members' cluster addresses on VIP's link, and this node's address there. False
+ * if the port drops all real clients and has served none, while the firewall admits only by rules
+ * without a port, which may be meant for administrators. */
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port);
 
 /* True if the firewall may drop some clients' packets to PORT of VIP, and pass those of others. */

@@ -12,27 +12,29 @@ struct host_path_vip {
     int64_t version; /* The service's version. A new one restarts the diagnosis. */
     struct queue in_all;
     struct queue in_stale;
-    struct queue in_waiting; /* Queued while the mere passing of time may change the finding. */
+    struct queue in_waiting; /* Queued if the VIP is to be examined again after the next reading. */
 
     uint64_t blocked_since_us; /* Since when obstacles_foresee() finds an obstacle, or 0. */
     bool was_held;
     bool was_examined;
-    bool has_dropped_clients; /* Since the last edit. Kept over a move, or the move would repeat. */
-    bool blames_backends;     /* The VIP's finding blames the backends. */
-    bool blames_firewall;     /* The VIP's finding blames the firewall. */
+    /* The host has dropped all clients of a port since the record's last edit. A failover doesn't
+     * reset this, or the address would move back and forth. */
+    bool has_dropped_clients;
+    bool blames_backends; /* The VIP's finding blames the backends. */
+    bool blames_firewall; /* The VIP's finding blames the firewall. */
 
     struct loss *losses; /* One for each port index (obstacles.h); NULL until a client comes. */
     uint64_t losses_epoch;
     struct unrouted_clients unrouted;
-    struct wide_ports *wide;  /* Owned by port_learning.c; NULL if no port is known or shared. */
+    struct wide_ports *wide;  /* The VIP's open ports (port_learning.c), or NULL. */
     struct suspect *suspects; /* An array of SUSPECTS_MAX; NULL until a target fails a client. */
 
-    /* The loss that makes this node unfit. It is kept after the node has lost the address, although
-     * no new sample can then end the loss. */
+    /* Whether a loss makes this node unfit, and that loss. It is kept after the address has moved
+     * to another node, although no new sample can then end it. */
     bool is_unfit;
     size_t unfit_port_index;
     struct loss unfit_loss;
-    uint64_t unfit_epoch; /* The epoch of the blamed firewall or routes at that loss. */
+    uint64_t unfit_epoch; /* The count of changes of the firewall or routes, whichever is blamed. */
     struct backoff backoff;
 };
 

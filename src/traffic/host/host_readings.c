@@ -10,16 +10,16 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* Readings take at most a fiftieth of a core, but the pause must end before the traces expire. */
+/* The pause between readings: PAUSE_FACTOR times their CPU time, but less than a trace lasts. */
 #define PAUSE_MS     1000
 #define PAUSE_MAX_MS 5000
 #define PAUSE_FACTOR 50
 
-/* While somebody waits for a finding, readings may take a twentieth of a core. */
+/* The shorter pause for host_readings_hurry(), when a caller waits for a finding. */
 #define URGENT_PAUSE_MS     250
 #define URGENT_PAUSE_FACTOR 20
 
-/* The pool's thread owns a job while the job runs. */
+/* One reading's inputs and results. The pool's thread owns the job while it runs. */
 struct job {
     uv_work_t work;
     bool insists;
@@ -32,7 +32,7 @@ struct job {
 };
 
 struct reader {
-    struct host_readings readings; /* Must be first. The job reads its firewall and epoch, too. */
+    struct host_readings readings; /* First, for casts. A running job reads its firewall, too. */
     struct host_readings_owner owner;
     uv_timer_t timer; /* Stopped while the job runs. */
     struct job job;
@@ -78,7 +78,7 @@ static void run_job(uv_work_t *work)
         code = trace_read(job->traces_since_us, traces, error);
     }
     if (code == ERROR_NOT_FOUND) {
-        /* lbstate's nftables table is being rebuilt. */
+        /* The sets are missing while lbstate's table is rebuilt. That is no error. */
         buffer_reset(traces);
         error_clear(error);
         code = ERROR_NONE;
@@ -97,7 +97,7 @@ static void run_job(uv_work_t *work)
     job->cost_ms = clock_thread_cpu_us() / 1000 - before_ms;
 }
 
-/* Returns true if the rules have changed. */
+/* Moves the firewall that JOB has read into READINGS. Returns true if the rules have changed. */
 static bool take_firewall(struct host_readings *readings, struct job *job)
 {
     struct firewall before = readings->firewall;

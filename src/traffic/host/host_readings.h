@@ -31,7 +31,7 @@ struct host_readings {
     bool insists; /* Passed to firewall_read(); set when packets are lost without a known cause. */
 };
 
-/* The first reading begins at once. */
+/* Starts the periodic readings, the first one at once. OWNER is copied. */
 struct host_readings *host_readings_open(uv_loop_t *loop, const struct host_readings_owner *owner);
 
 /* No callback follows. The loop must run afterwards, to free the memory. */

@@ -10,7 +10,7 @@
 #include <sys/param.h>
 
 #define PAUSE_MS     1000
-#define PAUSE_FACTOR 500 /* Rounds take at most 1/PAUSE_FACTOR of a core. */
+#define PAUSE_FACTOR 500 /* The pause between rounds is this many times a round's CPU time. */
 
 struct examined {
     struct probe_target target;
@@ -37,13 +37,14 @@ static int set_apart(struct round *round, const struct examined *port, bool has_
         }
         round->follower = is_found ? FOLLOWER_RUNS : FOLLOWER_ABSENT;
     }
-    /* The zone stays when conntrackd ends, because its copies of flows outlive it. */
+    /* While conntrackd runs, give the target its own conntrack zone, unless it has a detour. The
+     * zone stays when conntrackd ends, because its copies of flows outlive it. */
     return has_detour || round->follower == FOLLOWER_RUNS
                ? detours_set_apart(port->protocol, &port->target, !has_detour, &round->error)
                : ERROR_NONE;
 }
 
-/* A detour is harmless if a proxy, such as Docker's, also listens on the published port. */
+/* Sets PORT->fails if PORT has a detour, and no proxy, such as Docker's, listens there instead. */
 static int examine(struct round *round, struct examined *port, bool is_own)
 {
     bool has_detour = false;
@@ -61,7 +62,7 @@ static int examine(struct round *round, struct examined *port, bool is_own)
     return rv;
 }
 
-/* Returns the result for WANTED, examining it once a round. Returns NULL if it is unknown. */
+/* Examines the port WANTED, or returns this round's result for it. NULL: no room, or an error. */
 static const struct examined *find(struct round *round, struct examined wanted, bool is_own)
 {
     for (size_t i = 0; i < round->n_examined; i++) {
@@ -80,7 +81,7 @@ static const struct examined *find(struct round *round, struct examined wanted, 
     return &round->examined[round->n_examined++];
 }
 
-/* Returns a port of TARGET at which clients would fail, or NULL. */
+/* Examines TARGET if it is this node or a listen address. Returns a failing port of it, or NULL. */
 static const struct examined *visit_target(struct round *round, const struct service_port *port,
                                            const struct target *target)
 {
@@ -102,8 +103,8 @@ static const struct examined *visit_target(struct round *round, const struct ser
     return target->state == TARGET_ACTIVE ? failing : NULL;
 }
 
-/* For a TARGET whose clients would fail: true if this node's probes would fail too, and remove it.
- * A node that isn't the holder can't use the check's status, which is the holder's. */
+/* True if a detour makes TARGET's health check fail, too, so that the target gets no clients. The
+ * check's actual status can't tell that on a standby node, because it comes from the holder. */
 static bool fails_check(struct round *round, const struct service *service,
                         const struct target *target)
 {
@@ -122,7 +123,7 @@ static bool fails_check(struct round *round, const struct service *service,
     return result != NULL && result->fails;
 }
 
-/* A target at which this node would translate a connection twice. */
+/* A target whose clients would need a second DNAT on this node (a detour), and so fail. */
 struct near_target {
     const struct ip *target; /* NULL if there is no such target. */
     const char *further_advice;
@@ -224,8 +225,8 @@ static void check_barriers(const struct vips *vips)
     findings_set(vips->findings, OWNER_BARRIERS, codes[gap], FIELDS(.limit = BARRIERS_MAX));
 }
 
-/* Warns if a flush removes the last nat chain. The kernel then stops translating existing flows,
- * takes a backend's packet for its own, and resets the connection. */
+/* Warns if a firewall reload flushes the rules and leaves no nat chain. The kernel then stops
+ * translating open flows, takes a backend's packet for its own, and resets the connection. */
 static void check_reloads(const struct round *round)
 {
     struct near_targets *near = round->near;

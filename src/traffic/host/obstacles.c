@@ -5,17 +5,17 @@
 #include <netinet/in.h>
 #include <stdio.h>
 
-/* Rules that have served clients may drop others on purpose, by a test that can't be evaluated.
- * Such rules are blamed only after this many samples without a served client. */
+/* A firewall that has passed a port's clients may drop others on purpose, by an opaque test. So it
+ * is blamed only after this many samples in a row (losses.h) without a served client. */
 #define DISTRUST_SAMPLES 8
 
-/* A port that hardly any rule names, to see what the rules do regardless of the port. */
+/* A port that hardly any rule names. It shows what the firewall does to any port. */
 #define UNUSED_PORT 4
 
 #define CLIENT_LOOKUPS_MAX   32
 #define PORT_INDEX_TEXT_SIZE 40
 
-/* An iterator over the paths from one port index to its targets; see next_path(). */
+/* An iterator over the targets of one port, with the interfaces and routes on the way to each. */
 struct path {
     const struct obstacle_scene *scene;
     struct firewall_way way;
@@ -102,7 +102,7 @@ static bool next_target(struct path *path)
 
 static void find_way_to_target(struct path *path)
 {
-    /* A floating address is judged as if this node had it, even while it doesn't. */
+    /* A floating address counts as local, even while another node holds it. */
     path->back = path->way.is_floating
                      ? (struct hop){.kind = HOP_LOCAL}
                      : route_lookup_find_forwarded(path->scene->route_lookup, &path->way.target,
@@ -273,7 +273,7 @@ static bool foresee_path(const struct path *path, struct obstacle *obstacle)
             return blame_firewall(path, &verdict, is_answer, obstacle);
         }
     }
-    /* own_forwarding.h enables forwarding with the first rules, which may not be loaded yet. */
+    /* With --forwarding=own, don't blame forwarding: it is on only once the rules are loaded. */
     if (path->scene->has_own_forwarding && !path->back.host_forwards) {
         return false;
     }
@@ -290,7 +290,7 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
     size_t n_targets = 1; /* The targets examined for each port. */
     struct hop front;
 
-    /* Without rules only blame_forwarding() could apply, and it doesn't with this source. */
+    /* Nothing to find: no firewall, and forwarding is never blamed with the listen source. */
     if (firewall_is_empty(scene->firewall) && service->source == SOURCE_LISTEN) {
         return false;
     }
@@ -366,8 +366,8 @@ bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstac
     return false;
 }
 
-/* False if the range is routed to another interface than the clients', as a container subnet is. A
- * rule that accepts such a range admits no client. */
+/* False if the addresses FIRST to LAST can't be clients, because they are routed to another
+ * interface, as a container subnet is. A rule that accepts only such a range admits no client. */
 static bool may_be_client(void *data, const struct ip *first, const struct ip *last)
 {
     struct path *path = data;
@@ -408,7 +408,7 @@ static bool blocks_sources(const struct path *path, struct firewall_way way, str
     return verdict.effect == FIREWALL_BLOCKS;
 }
 
-/* True if the firewall admits only some clients on WAY. IS_CLIENT gets PATH as its data. */
+/* True if the firewall admits only some clients on WAY. IS_CLIENT tells which ranges count. */
 static bool admits_some(struct path *path, struct firewall_way way,
                         bool (*is_client)(void *, const struct ip *, const struct ip *))
 {
@@ -462,8 +462,8 @@ static struct firewall_way to_unused_port(struct firewall_way way)
     return way;
 }
 
-/* True if clients in the range pass only by a rule for this port. Each call evaluates all rules
- * again, so only the first CLIENT_LOOKUPS_MAX ranges count. */
+/* True if the clients FIRST to LAST pass the firewall only by a rule that names PATH's port. Each
+ * call evaluates all rules again, so only the first CLIENT_LOOKUPS_MAX ranges count. */
 static bool needs_rule_for_port(void *data, const struct ip *first, const struct ip *last)
 {
     struct path *path = data;
@@ -524,7 +524,7 @@ static bool explain_requests(struct path *path, const struct loss *loss, struct 
            name_loss(path, false, FINDING_WARNING, obstacle);
 }
 
-/* Blames even a selective firewall: nobody admits a client in order to drop its answers. */
+/* Looks for what drops a target's answers. Even rules for some clients count: none intends this. */
 static bool explain_answers(const struct path *path, const struct loss *loss,
                             struct obstacle *obstacle)
 {
@@ -537,7 +537,7 @@ static bool explain_answers(const struct path *path, const struct loss *loss,
     if (verdict.effect >= FIREWALL_ADMITS_SOME) {
         return blame_firewall(path, &verdict, true, obstacle);
     }
-    /* An unnumbered uplink has strict rp_filter by default. Blame it only if answers use it. */
+    /* Blame rp_filter. An unnumbered uplink is strict by default, so only if answers may use it. */
     if (((path->way.may_answer_at_front || !path->front.lacks_loose_mode) &&
          blame_filter(path, &path->front, true, obstacle)) ||
         blame_filter(path, &path->back, true, obstacle)) {
@@ -547,8 +547,8 @@ static bool explain_answers(const struct path *path, const struct loss *loss,
            name_loss(path, true, FINDING_UNSERVED, obstacle);
 }
 
-/* Uses the rules alone, because traces can't tell who has translated a packet. Floating addresses
- * are skipped, because other programs may rightly translate them. */
+/* Blames another program's DNAT that takes the port first. Only the rules show that; traces can't.
+ * Floating addresses are skipped, because other programs may rightly translate them. */
 static bool blame_foreign_nat(const struct path *path, struct obstacle *obstacle)
 {
     char port_index[PORT_INDEX_TEXT_SIZE];
@@ -612,8 +612,8 @@ static bool explain_backends(const struct path *path, const struct loss *loss,
     return true;
 }
 
-/* Blames the service of a floating address. A refusal counts only beside a failed probe, so its
- * finding ends with the next good probe, or is replaced by that of the health check. */
+/* Blames the local service of a floating address. Refused clients count only after a failed probe.
+ * So that finding ends with the next good probe, or yields to that of the health check. */
 static bool explain_own_service(const struct path *path, const struct loss *loss,
                                 struct obstacle *obstacle)
 {
@@ -655,7 +655,7 @@ bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
     bool is_found = false;
 
     assert(loss->n_samples >= LOSS_SAMPLES);
-    /* All targets fail, so examining four of them is enough. */
+    /* The loss concerns all targets of the port, so examining four of them is enough. */
     path = begin_paths(scene, find_front(scene), port_index, 4);
     if (loss->kind == LOSS_UNROUTED) {
         return name_unrouted(&path, loss, ret_obstacle);
@@ -680,7 +680,7 @@ bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
     return is_found;
 }
 
-/* Returns extra advice, or "". A PORT_INDEX beyond SERVICE's ports means its default target. */
+/* Returns the advice for a failing target at PORT_INDEX, or "" if a health check covers it. */
 static const char *get_further_remedy(const struct service *service, size_t port_index)
 {
     const struct service_port *port =
@@ -697,8 +697,8 @@ static const char *get_further_remedy(const struct service *service, size_t port
                : "";
 }
 
-/* Explains one target's lost answers only by a definite cause, because answers to forged clients
- * don't leave either. There is no failover, because other targets serve their clients. */
+/* Looks for what drops one target's answers. Only a definite cause counts, as answers to forged
+ * clients don't leave either. It causes no failover, because other targets serve their clients. */
 static bool explain_answers_of_target(struct path *path, struct obstacle *obstacle)
 {
     struct firewall_verdict verdict;

@@ -13,17 +13,17 @@
 /* The most targets of one service that are examined, spread over its ports. */
 #define OBSTACLES_TARGETS_MAX 64
 
-/* The inputs of a diagnosis. A *port index* is an index into SERVICE's ports; the index N_PORTS
- * stands for the default target. */
+/* The inputs of a diagnosis. A *port index* is an index into the ports of PLAN's service; the index
+ * N_PORTS stands for the default target. */
 struct obstacle_scene {
     const struct firewall *firewall;
     struct route_lookup *route_lookup;
     const struct plan *plan;
     const char *front;     /* The interface on which the node answers for the address, or "". */
     bool has_failed_probe; /* A floating address's service has failed a probe, but isn't offline. */
-    /* From host_path_is_port_unused(). A closed port is then only a warning. */
+    /* No client uses the port (host_path_is_port_unused()), so blocking it gets only a warning. */
     bool is_port_unused;
-    bool has_own_forwarding; /* As in options.h. */
+    bool has_own_forwarding; /* The daemon runs with --forwarding=own. */
 };
 
 struct obstacle {
@@ -37,13 +37,13 @@ struct obstacle {
 bool obstacles_find_port_index(const struct plan *plan, uint8_t protocol, uint16_t port,
                                size_t *ret_port_index);
 
-/* Looks for an obstacle that the rules and routes show without any traffic. LOSSES has an entry for
- * each port index, or is NULL. A port that has served clients is blamed only if just some of its
- * targets are blocked. If all seem blocked, the rules must have been misread. */
+/* Predicts an obstacle from the firewall and the routes, without any traffic. LOSSES has an entry
+ * for each port index, or is NULL. If a port has served clients although all its targets seem
+ * blocked, the prediction is wrong, and the port isn't blamed. */
 bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *losses,
                        struct obstacle *ret_obstacle);
 
-/* Looks on this host for the reason why all targets of a port are offline. */
+/* Looks for a firewall that drops neighbour discovery, if a port's IPv6 targets are all offline. */
 bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstacle *ret_obstacle);
 
 /* Looks for the cause of the certain LOSS at PORT_INDEX. Returns false if it may be intended. */
@@ -63,8 +63,8 @@ bool obstacles_single_clients_out(const struct obstacle_scene *scene, uint8_t pr
  * Such rules may be meant for administrators. */
 bool obstacles_admit_without_port(const struct obstacle_scene *scene, size_t port_index);
 
-/* Reports the missing default route for unrouted clients. Their sources may be forged, so the
- * finding is an error only if the node once had that route (HAD_ROUTE). */
+/* Reports that clients arrive to which there is no route, as FAMILY has no default route. Their
+ * sources may be forged, so the finding is an error only if the node once had one (HAD_ROUTE). */
 void obstacles_name_unrouted_clients(int family, bool had_route, struct obstacle *ret_obstacle);
 
 /* Reports the target of SUSPECT, whose loss is certain. Returns false if the target gets no

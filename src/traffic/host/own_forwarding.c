@@ -26,8 +26,8 @@ static bool is_tagged(const struct interface *interface)
     return interface->tag == INTERFACE_OWN_TAG;
 }
 
-/* A new interface is left alone until it is up, because systemd-networkd applies IPv4Forwarding=
- * before that, and the kernel wouldn't report a write that leaves the value unchanged. */
+/* True if lbtrafficd may set INTERFACE's forwarding. A new one must be up first: systemd-networkd
+ * applies IPv4Forwarding= before that, and a write of the same value would go unnoticed. */
 static bool is_eligible(const struct interface *interface)
 {
     return !interface->host_forwards_ipv4 && !interface->is_loopback && !interface->is_port &&
@@ -57,7 +57,7 @@ bool own_forwarding_plan(struct own_forwarding *list, const struct interface *in
     return !interface->forwards_ipv4;
 }
 
-/* The caller closes INVENTORY, even after an error. */
+/* Reads INVENTORY, again if the interfaces change meanwhile. Close it even after an error. */
 static int read_interfaces(struct inventory *inventory, struct error *error)
 {
     int code = inventory_read(inventory, error);
@@ -70,9 +70,9 @@ static int read_interfaces(struct inventory *inventory, struct error *error)
     return code;
 }
 
-/* The kernel can't forward packets that LRO has merged. It switches LRO off when the sysctl enables
- * forwarding, but older kernels don't when netlink does. A bond or bridge passes the change on to
- * its ports. As with the sysctl, a card that refuses is no error. */
+/* Switches LRO off, as the kernel can't forward packets that LRO has merged. The sysctl for
+ * forwarding does that itself, but netlink in older kernels doesn't. A bond or bridge passes the
+ * change on to its ports. As with the sysctl, a card that refuses is no error. */
 static void disable_lro(const struct interface *interface)
 {
     struct ethtool_value flags = {.cmd = ETHTOOL_GFLAGS};
@@ -91,7 +91,7 @@ static void disable_lro(const struct interface *interface)
     close(fd);
 }
 
-/* Sets both values in one request, so that no crash leaves forwarding on without the tag. */
+/* Sets INTERFACE's forwarding and tag in one request, so that no crash leaves it on untagged. */
 static int configure(const struct interface *interface, bool forwards, uint32_t tag,
                      struct error *error)
 {
@@ -152,7 +152,7 @@ int own_forwarding_restore(const struct own_forwarding *kept, struct error *erro
     return code;
 }
 
-/* Checks for rules, not just for the chain, because `flush table` leaves the chain empty. */
+/* Sets *HAS_RULES if the chain in MESSAGE has rules. `flush table` leaves it empty. */
 static void read_chain(void *has_rules, const struct nlmsghdr *message)
 {
     *(bool *)has_rules = !nfnetlink_is_u32(nfnetlink_find(message, NFTA_CHAIN_USE), 0);

@@ -45,7 +45,7 @@ MUST_CHECK int own_forwarding_switch_on(const struct own_forwarding *list, struc
 /* Restores the host's setting on the tagged interfaces, except those in KEPT, which may be NULL. */
 MUST_CHECK int own_forwarding_restore(const struct own_forwarding *kept, struct error *error);
 
-/* Returns true if the kernel has the filter, or else switches the interfaces off. Logs errors. */
+/* True if the kernel has the filter. If not, switches own forwarding off. Logs errors. */
 bool own_forwarding_check_filter(void);
 
 /* Restores all interfaces, and deletes the filter, which would block a host that routes later. May

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-/* Allocated separately, because few VIPs have a range, a default target or a guessed port. */
+/* A VIP's open ports. Allocated on demand: few have a range, a default target or a guessed port. */
 struct wide_ports {
     struct address_ports ports;
     struct host_path_vip *entry;

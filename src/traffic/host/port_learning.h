@@ -13,13 +13,13 @@ struct address_ports *port_learning_get_ports(struct host_path_vip *entry);
 /* Returns the entry that owns PORTS, which is a result of port_learning_get_ports(). */
 struct host_path_vip *port_learning_get_entry(struct address_ports *ports);
 
-/* Call after each change of ENTRY's VIP. IS_EDITED says that its service has a new version. */
+/* Starts or stops sharing ENTRY's ports after a change of its VIP. IS_EDITED: of its record. */
 void port_learning_follow(struct shared_ports *shared, struct host_path_vip *entry, bool is_edited);
 
-/* Call before ENTRY is freed. */
+/* Stops sharing ENTRY's ports, and frees them. Call before ENTRY is freed. */
 void port_learning_forget(struct shared_ports *shared, struct host_path_vip *entry);
 
-/* Returns shared_ports_is_guess_unused() for the VIP of ENTRY. */
+/* True if no client is known to use the guessed port of ENTRY's floating address. */
 bool port_learning_is_guess_unused(const struct host_path_vip *entry);
 
 /* Learns the ports at which floating addresses have served a client, even if the firewall has

@@ -9,7 +9,7 @@
 /* A file overrides files of the same name in the later folders. */
 #define FILES "{/etc,/run,/usr/local/lib,/usr/lib,/lib}/sysctl.d/*.conf"
 
-/* The last matching assignments so far. An empty path means none. */
+/* The last assignments to NAMES so far, by exact name and by glob. An empty path means none. */
 struct search {
     const char *const *names;
     struct sysctl_assignment by_name;

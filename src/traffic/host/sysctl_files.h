@@ -10,8 +10,8 @@ struct sysctl_assignment {
     long value;
 };
 
-/* Finds the assignment that wins. NAMES are the dotted aliases of one setting, and end with NULL.
- * ROOT is a prefix for each folder. Returns false if no readable file has the setting. Blocks. */
+/* Finds the last assignment to a setting, whose dotted aliases are NAMES, ending with NULL. ROOT is
+ * a prefix for each folder. Returns false if no readable file has the setting. Blocks. */
 bool sysctl_files_find(const char *root, const char *const *names,
                        struct sysctl_assignment *ret_assignment);
 
