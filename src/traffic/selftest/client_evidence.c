@@ -11,7 +11,7 @@
 
 #define TIMEOUT_MS 1000
 
-/* The JSON keys of an answer. */
+/* The JSON keys of a member's answer; see client_evidence_write(). */
 static const char *const keys[] = {[CLIENTS_SERVED] = "served", [CLIENTS_FAILING] = "failing"};
 #define GUARDED_KEY "guarded"
 #define UNUSED_KEY  "unused"
@@ -52,7 +52,7 @@ static bool matches(const struct client_evidence_question *question, const char 
     return port != NULL && (question->port == NULL || strcmp(question->port, port) == 0);
 }
 
-/* Ends all waiting questions after one has failed, since they would probably time out, too. */
+/* Ends all queued questions unanswered, after one has failed: they'd probably time out, too. */
 static void give_up(struct client_evidence *client_evidence)
 {
     QUEUE_FOR_EACH_POP(struct client_evidence_question, question, &client_evidence->waiting, link) {
@@ -155,7 +155,7 @@ uint64_t client_evidence_choose_member(const struct vip *vip, const struct catal
                                                                      : record->holder;
 }
 
-/* Looks at this node's kernel first, because behind BGP this node may serve clients, too. */
+/* Asks the member, unless this node's kernel shows a served client, as it may behind BGP. */
 void client_evidence_ask(struct client_evidence *client_evidence,
                          struct client_evidence_question *question)
 {

@@ -7,7 +7,7 @@
 #include "traffic/core/vips.h"
 #include "traffic/session/caller.h"
 
-/* The caller owns a question, and sets the members from ADDRESS to DONE. */
+/* Asks a member whether real clients are served. The caller owns it, and sets ADDRESS to DONE. */
 struct client_evidence_question {
     struct ip address;
     uint64_t member_id; /* The member that is asked. */
@@ -20,8 +20,8 @@ struct client_evidence_question {
     /* Results, which DONE may read. */
     bool is_answered;  /* The member has answered. */
     struct ip gateway; /* The member's default gateway. Its family is 0 if unknown. */
-    bool is_guarded;   /* The member's result of host_path_shuts_members_out(). */
-    bool is_unused;    /* The member's result of host_path_is_port_unused(). */
+    bool is_guarded;   /* Its firewall admits some clients to PORT, but no member. */
+    bool is_unused;    /* ADDRESS floats, and no client is known to use its checked port. */
 
     struct queue link; /* Private. */
 };
@@ -33,7 +33,7 @@ struct client_evidence {
     struct caller caller;
     char path[64 + IP_TEXT_SIZE];
     struct queue waiting;
-    struct client_evidence_question *asked; /* In flight; NULL if none, or if cancelled. */
+    struct client_evidence_question *asked; /* The question awaiting an answer, or NULL. */
 };
 
 /* SOCKET is the path of lbstated's socket; it and VIPS are borrowed. CLIENT_EVIDENCE must be closed

@@ -18,7 +18,7 @@ enum failure_level failure_level_advance(enum failure_level failure_level,
                    ? FAILURE_LEVEL_FADING
                    : FAILURE_LEVEL_NONE;
     }
-    /* One failure is no fault: a link that loses a tenth of its packets fails one trial in 150. */
+    /* One failed trial is no fault: on a link with 10% packet loss, one trial in 150 fails. */
     if (!failure_level_is_fault(failure_level) && tally->n_failed == 1) {
         return FAILURE_LEVEL_RAISED;
     }

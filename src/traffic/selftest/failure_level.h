@@ -5,7 +5,7 @@
 
 #include "traffic/selftest/trial_series.h"
 
-/* With this many trials, a series hits one bad backend or path of three in 96 of 100 cases. */
+/* The trials in a series. If one backend of three is bad, 96% of series hit it: 1 - (2/3)^8. */
 #define TRIALS_PER_SERIES 8
 
 enum failure_level {
@@ -13,7 +13,7 @@ enum failure_level {
     FAILURE_LEVEL_RAISED,  /* One trial has failed, maybe by packet loss, a move or an edit. */
     FAILURE_LEVEL_TOTAL,   /* All trials fail. This and the later levels are faults. */
     FAILURE_LEVEL_PARTIAL, /* Some trials fail. */
-    FAILURE_LEVEL_FADING,  /* Some trials failed, but none in the last series, maybe by luck. */
+    FAILURE_LEVEL_FADING,  /* Still a fault: the last series had no failure, but maybe by luck. */
 };
 
 static inline bool failure_level_is_fault(enum failure_level failure_level)
@@ -21,8 +21,8 @@ static inline bool failure_level_is_fault(enum failure_level failure_level)
     return failure_level >= FAILURE_LEVEL_TOTAL;
 }
 
-/* With more failing ports than this on a node, series are halved and FAILURE_LEVEL_FADING is
- * skipped. Otherwise the last fault would outlast its repair by most of a minute. */
+/* With more failing ports than this on a node, a series has half the trials, and one good series
+ * ends a fault. Otherwise the last port's finding would outlast the repair by most of a minute. */
 #define MANY_FAILING_PORTS 50
 
 /* Returns how many trials the next series needs. */

@@ -2,10 +2,10 @@
 
 #include "base/clock.h"
 
-/* Longer than the gap between two reports: a silent series takes 5 s with its pause and RPC. */
+/* A report's finding lasts this long. Reports come up to 5 s apart: trials, pause and RPC. */
 #define MEMORY_US UINT64_C(7000000)
 
-/* True if TESTER has the current record. With an old one it may try a port that is now closed. */
+/* True if the reporting node TESTER has the current record. An old one may list a closed port. */
 static bool is_current(const struct vip *vip, const struct speaker *tester)
 {
     const struct catalog *catalog = &vip->vips->catalog;
@@ -15,7 +15,7 @@ static bool is_current(const struct vip *vip, const struct speaker *tester)
            tester->revision >= (uint64_t)record->revision;
 }
 
-/* True if testers would ask this node about the real clients of VIP. */
+/* True if this node is VIP's holder, which the testing nodes ask about real clients. */
 static bool is_active(const struct vip *vip)
 {
     return vip->advertisement.is_bgp ? vip->is_assigned : vip->state >= VIP_HOLDER;

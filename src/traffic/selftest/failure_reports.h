@@ -1,6 +1,6 @@
 /* failure_reports.h - receives, on the holder, the failed trials of a node that can't reach the
- * holder through lbstated. The holder's status then lacks that node's lease, so the node reports
- * its failures by frames on the link. One address at a time gets a finding of the topic
+ * holder through lbstated. The status read on the holder then lacks that node's findings, so the
+ * node sends its failures in frames on the link. One address at a time gets a finding of the topic
  * `self_test`, which is enough to fail the status. Runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_FAILURE_REPORTS_H
 #define LBSTATE_TRAFFIC_FAILURE_REPORTS_H

@@ -35,7 +35,7 @@ bool router_reports_cover(const struct vip *vip, uint8_t protocol, uint16_t port
            report->port == port;
 }
 
-/* The time is rounded down, so that nodes which repeat each other's reports don't prolong them. */
+/* Rounds the remaining time down, so that nodes which repeat a report don't prolong it. */
 struct frame router_reports_make(const struct vip *vip, uint64_t now_us)
 {
     const struct router_report *report = &vip->notes->router_report;

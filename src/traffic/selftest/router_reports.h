@@ -1,7 +1,7 @@
-/* router_reports.h - the nodes report to each other on the link that the router has delivered an
- * address's packets to its holder, and that the address has routed clients. A node that the router
- * has never reached can't learn that otherwise. A report is valid for a day after a holder last saw
- * both facts. Each node repeats the reports, so a restarted daemon learns them again. No report
+/* router_reports.h - a *router report* tells the other nodes on the link that the router has
+ * delivered an address's trials to its holder, and that the address has routed clients. A new
+ * holder needs that to judge its own failed trials. A report is valid for a day after a holder last
+ * saw both facts. Each node repeats the reports, so a restarted daemon learns them again. No report
  * causes a failover. Runs on the loop; each NOW_US is monotonic. */
 #ifndef LBSTATE_TRAFFIC_ROUTER_REPORTS_H
 #define LBSTATE_TRAFFIC_ROUTER_REPORTS_H
@@ -10,7 +10,7 @@
 
 #define ROUTER_REPORT_MINUTES (24 * 60)
 
-/* Call when this node holds VIP, its trial of PORT has passed, and VIP has routed clients. */
+/* Renews VIP's report. Call on the holder if a trial of PORT passed, and routed clients came. */
 void router_reports_renew(const struct vip *vip, uint8_t protocol, uint16_t port, uint64_t now_us);
 
 /* Handles a FRAME_ROUTER_REPORT about VIP, unless it is from another cluster or an older record. */

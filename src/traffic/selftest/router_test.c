@@ -17,18 +17,18 @@
 /* The pause between trials. Each trial makes the router and a backend send an ARP request. */
 #define PAUSE_MS 1000
 
-#define REPORT_MS 1000 /* The pause between reports; the addresses take turns. */
+#define REPORT_MS 1000 /* The pause between router reports (router_reports.h), for any address. */
 
-#define ADDRESSES_PER_TICK 256 /* The most addresses searched for one that is due. */
+#define ADDRESSES_PER_TICK 256 /* The most addresses examined in one run of a timer. */
 
 struct tried_address {
     struct hash_entry entry;
     struct ip address;
-    uint8_t protocol; /* The members below concern this protocol and PORT. */
+    uint8_t protocol; /* The port that is tried. A change resets the members below. */
     uint16_t port;
     struct router_way way;
-    bool has_passed;           /* A trial of this node has passed the router. */
-    bool has_passed_as_holder; /* A trial has passed since this node last got the address. */
+    bool has_passed;           /* The router has delivered a trial of this node. */
+    bool has_passed_as_holder; /* It has done so since this node last became the holder. */
     uint64_t suspected_ms;     /* When WAY last became ROUTER_SUSPECT. */
 };
 
@@ -37,13 +37,13 @@ struct subject {
     const struct vip *vip;
     struct trial_port port;
     struct trial_way way;
-    uint16_t tcp_ports[TRIAL_PLAN_PORTS_MAX]; /* Searched for routed clients. */
+    uint16_t tcp_ports[TRIAL_PLAN_PORTS_MAX]; /* The ports at which to look for routed clients. */
     size_t n_tcp_ports;
 };
 
 static void on_tick(uv_timer_t *timer);
 
-/* Finds the way through the gateway. The holder needs no answer, so it ignores traffic.allow. */
+/* Finds the way to VIP via the gateway. The holder ignores traffic.allow: it needs no answer. */
 static bool find_way(const struct vip *vip, struct trial_way *ret_way)
 {
     const struct interface *front = host_path_get_front(vip);
@@ -60,7 +60,7 @@ static bool find_way(const struct vip *vip, struct trial_way *ret_way)
            trial_ways_find_other_way(vip, &way, ret_way);
 }
 
-/* Finds a TCP port without a health check. The holder can try it: its trial needs no backend. */
+/* Finds a TCP port without a health check, for the holder, whose trial need only come back. */
 static bool find_unchecked_port(const struct vip *vip, const struct catalog_record *record,
                                 struct trial_port *ret_port)
 {
@@ -98,7 +98,7 @@ static void list_tcp_ports(struct subject *subject, const struct catalog_record 
     }
 }
 
-/* Sets all of RET_SUBJECT but WAY, which costs requests to the kernel. */
+/* Sets RET_SUBJECT except for its WAY, which is costly. False if ADDRESS has no port to try. */
 static bool find_ports(const struct router_test *test, const struct ip *address,
                        struct subject *ret_subject)
 {
@@ -167,7 +167,7 @@ static struct served_groups count_clients(struct router_test *test, const struct
     return groups;
 }
 
-/* Only for TCP: the rules can't tell whether a UDP client is routed. */
+/* True if the tried port has just served a routed client. The rules can't tell that for UDP. */
 static bool has_routed_client(struct router_test *test, const struct subject *subject)
 {
     return subject->port.protocol == IPPROTO_TCP &&
@@ -194,8 +194,8 @@ static bool had_routed_clients_at_any_port(struct router_test *test, const struc
     return false;
 }
 
-/* True if all recent clients were on the link. That is known only after a trial has passed the
- * router, because a new holder doesn't know whom the former holder has served. */
+/* True if the tried port has had only clients on the link. That is known only once this holder's
+ * trial has passed the router, because a new holder doesn't know the former holder's clients. */
 static bool has_only_link_clients(struct router_test *test, const struct tried_address *tried,
                                   const struct subject *subject)
 {
@@ -227,7 +227,7 @@ static bool report(struct router_test *test, const struct tried_address *tried,
     return !is_harmless;
 }
 
-/* Applies EVENT to the current address, which stays current while it is suspect or failing. */
+/* Applies EVENT to the address being tried. It stays CURRENT while it is suspect or failing. */
 static void note(struct router_test *test, enum router_event event)
 {
     struct tried_address *tried = test->current;
@@ -248,7 +248,8 @@ static void note(struct router_test *test, enum router_event event)
     }
 }
 
-/* The first failure makes the kernel probe the router, so the next shows if the router is dead. */
+/* Returns the event for a failed trial. The trial is void if this node isn't the holder, or if the
+ * router is dead. The first failure makes the kernel probe the router, to find that out. */
 static enum router_event judge_failure(const struct router_test *test,
                                        const struct subject *subject)
 {
@@ -268,8 +269,8 @@ static enum router_event judge_failure(const struct router_test *test,
     return ROUTER_TRIAL_FAILED;
 }
 
-/* True if real clients show that the router works. A filter may stop a single port, so only the
- * tried port counts. But if no trial has ever passed, trials prove little, and any port counts. */
+/* True if routed clients are served although trials fail. A filter may stop a single port, so only
+ * the tried port counts. If no trial has ever passed, trials prove little, and any counts. */
 static bool contradicts_trials(struct router_test *test, const struct subject *subject)
 {
     if (test->current->has_passed) {
@@ -285,7 +286,7 @@ static void take_failure(struct router_test *test, const struct subject *subject
     const struct tried_address *tried = test->current;
 
     if (tried->way.state >= ROUTER_SUSPECT && contradicts_trials(test, subject)) {
-        /* Within SERVED_MEMORY_MS of the first failure, the client may predate the fault. */
+        /* Wait SERVED_MEMORY_MS: until then the client may have been served before the fault. */
         if (tried->way.state == ROUTER_FAILS ||
             uv_now(test->timer.loop) - tried->suspected_ms >= SERVED_MEMORY_MS) {
             note(test, ROUTER_CLIENT_SERVED);
@@ -293,7 +294,7 @@ static void take_failure(struct router_test *test, const struct subject *subject
         return;
     }
     note(test, judge_failure(test, subject));
-    /* After a mere warning, go on to the other addresses, which may have errors. */
+    /* If the finding is only a warning, go on to the other addresses, which may have errors. */
     if (tried->way.state == ROUTER_FAILS && !report(test, tried, subject)) {
         test->current = NULL;
     }
@@ -316,7 +317,6 @@ static void on_result(void *data, const struct trial_result *result)
     uv_timer_start(&test->timer, on_tick, PAUSE_MS, 0);
 }
 
-/* Returns false if the trial couldn't start. */
 static bool start_trial(struct router_test *test, const struct subject *subject)
 {
     const struct trial_options options = {
@@ -360,7 +360,7 @@ static const struct ip *get_address(const struct router_test *test, size_t i)
     return (const struct ip *)(const void *)test->addresses.data + i;
 }
 
-/* Unless FORGETS_ALL, an address with a finding is kept until note() has cleared the finding. */
+/* Frees the state of all addresses, or only of those that are gone, or untested and not failing. */
 static void forget_addresses(struct router_test *test, bool forgets_all)
 {
     HASH_TABLE_FOR_EACH_SAFE(struct tried_address, tried, &test->ways, entry) {
@@ -411,9 +411,9 @@ static struct tried_address *get_tried(struct router_test *test, const struct su
     return tried;
 }
 
-/* Returns NULL unless ADDRESS is due for a trial. Routed clients prove more than a trial, and an
- * open trial socket slows their packets. So they replace the trials, but only after one has passed:
- * a holder needs that for its report. */
+/* Returns the state of ADDRESS if it is due for a trial, or NULL. Served routed clients replace the
+ * trials, as they prove more, and the open trial socket slows their packets. But one trial must
+ * have passed first, because the holder needs that for its router report. */
 static struct tried_address *find_due(struct router_test *test, const struct ip *address)
 {
     struct tried_address *tried = find_tried(test, address);
@@ -486,7 +486,7 @@ static bool renew_report(struct router_test *test, const struct vip *vip)
     return true;
 }
 
-/* Returns false if there is nothing to send. */
+/* Sends VIP's router report on its link. Returns false if there is none to send. */
 static bool send_report(const struct vip *vip)
 {
     const struct frame frame = router_reports_make(vip, clock_monotonic_us());
@@ -499,7 +499,7 @@ static bool send_report(const struct vip *vip)
     return true;
 }
 
-/* Reports have their own timer, because the trials' timer stays with an address that fails. */
+/* Renews and sends the next address's router report. The trials' timer stays at a failing one. */
 static void on_report_tick(uv_timer_t *timer)
 {
     struct router_test *test = timer->data;

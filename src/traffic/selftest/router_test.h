@@ -1,10 +1,10 @@
 /* router_test.h - sends trials to listen addresses through the default gateway, if the gateway is
  * on their link. Runs on the loop.
  *
- * The holder's trial comes back to the holder, unless the router has a wrong ARP entry or a filter.
- * Any other node tries only until one trial has passed, so that it knows the path works when it
- * takes over; that needs a health check. A report (router_reports.h) tells a new holder the same.
- * The holder's finding has the topic `self_test`, and causes no failover. */
+ * The router sends the holder's trial back to the holder, unless it has a wrong ARP entry or a
+ * filter. Another node tries a checked port until one trial has passed, so that as holder it knows
+ * that the path once worked. A router report (router_reports.h) tells a new holder the same. The
+ * holder's finding has the topic `self_test`, and causes no failover. */
 #ifndef LBSTATE_TRAFFIC_ROUTER_TEST_H
 #define LBSTATE_TRAFFIC_ROUTER_TEST_H
 
@@ -20,7 +20,7 @@ struct router_test {
     uv_timer_t report_timer;
     unsigned round;
     struct hash_table ways;  /* A struct tried_address for each address with a trial. */
-    struct buffer addresses; /* The struct ip values of the present round. */
+    struct buffer addresses; /* The addresses (struct ip) to try in the present round. */
     size_t next;
     size_t next_report;
     struct tried_address *current; /* The address with an open trial or a fault, or NULL. */

@@ -19,20 +19,20 @@ enum router_event {
     ROUTER_TRIAL_PASSED,
     ROUTER_TRIAL_FAILED,
     ROUTER_CLIENT_SERVED, /* A routed client was served, so the router drops only the trials. */
-    ROUTER_TRIALS_VOID,   /* This node has lost the address, or the router itself is silent. */
+    ROUTER_TRIALS_VOID,   /* No verdict: the router is silent, or this node isn't the holder. */
     ROUTER_REPORTED, /* This node holds the address, and has a valid report (router_reports.h). */
 };
 
 /* Starts zeroed, in the state ROUTER_UNPROVEN. */
 struct router_way {
     uint8_t state;     /* An enum router_state. */
-    uint8_t n_refuted; /* The failed trials before ROUTER_PASSES, capped. Each halves the rate. */
+    uint8_t n_refuted; /* Failed trials while none passes, capped. Each halves the trial rate. */
 };
 
 struct router_way router_way_advance(struct router_way way, enum router_event event);
 
-/* True if WAY gets a trial in ROUND. A router may log what it drops, so an unproven way gets fewer
- * and fewer trials. */
+/* True if WAY gets a trial in ROUND. Once trials pass, only the holder goes on. Until then they get
+ * rarer with each failure, because a router may log what it drops. */
 bool router_way_is_due(struct router_way way, bool is_holder, unsigned round);
 
 #endif

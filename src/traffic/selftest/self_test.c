@@ -16,39 +16,39 @@
 
 #define TICK_MS 200
 
-#define ROUND_US (2 * 1000 * 1000) /* The shortest time for one round. */
+#define ROUND_US (2 * 1000 * 1000) /* The shortest time for one trial of each port. */
 
-/* These allow rounds 25 addresses and 100 trials a second, and series another 100 trials. */
+/* The budgets of a tick: a round gets 25 addresses and 100 trials a second, and series 100 more. */
 #define ADDRESSES_PER_TICK 5
 #define TRIALS_PER_TICK    20
 
-/* A backend has no neighbour entry for a listen address that sends no health checks, so a trial
- * causes ARP traffic. Such an address costs this much credit, which allows one a second. */
+/* A trial of a listen address that sends no health checks makes the backend ask for it by ARP. So
+ * such an address counts this many times against ADDRESSES_PER_TICK, and one a second is tried. */
 #define NEIGHBOUR_COST 25
 
 #define SERIES_PAUSE_US   (1000 * 1000)
 #define FAILING_PORTS_MAX FINDINGS_SENT_MAX
 
-/* ARP or ND lookups go to the addresses in turn. An unanswered lookup is repeated sooner. */
+/* test_link() resolves one address after each pause, and repeats an unanswered lookup sooner. */
 #define LOOKUP_PAUSE_US    (2 * 1000 * 1000)
 #define LOOKUP_REPEAT_US   (800 * 1000)
 #define LOOKUPS_MISSED_MAX 6
 
-/* A lost BGP session is reported later than CLIENT_AGE_MS, so a client that still counts then has
- * arrived without that session. */
+/* How often look_for_clients() runs, and how recent a client must be. A lost BGP session is
+ * reported later than CLIENT_AGE_MS, so a client that counts then has come without that session. */
 #define CLIENTS_PAUSE_US (2 * 1000 * 1000)
 #define CLIENT_AGE_MS    3000
 
-/* If a node has never got through, while real clients were served this many times, it is treated
- * unlike other clients. Its failures then stay excused even without clients. */
+/* If this node's trials have never passed, while the holder said this many times that it serves
+ * real clients, something bans this node. Its failures then stay warnings even without clients. */
 #define LASTING_EXCUSES 16
 
-/* If trials through one router partly fail, the router spreads real clients over good and bad
- * paths, too. The port then has no excuse for this many failed series, since the next ones may miss
- * the good paths by chance. A route change during a series looks the same, but only once. */
+/* If only some trials through one router fail, that router sends real clients over bad paths, too.
+ * The port then has no excuse for this many failed series, since the next ones may miss the good
+ * paths by chance. A route change during a series looks the same, but only once. */
 #define SPLIT_SERIES 3
 
-/* A member's last answer counts this long: over a daemon's restart, but not in a later outage. */
+/* The holder's last answer about its clients counts this long, to cover a daemon's restart. */
 #define LAST_ANSWER_US (30 * 1000 * 1000)
 
 /* Tests stop once the holder's daemon is silent for this long. The status reports that anyway. */
@@ -63,14 +63,14 @@ struct answer {
     uint64_t time_us;
 };
 
-/* The fault of a port, or of the ARP or ND lookups on the link. */
+/* The state behind a finding: of a port whose trials fail, or of unanswered ARP or ND lookups. */
 struct fault {
     bool is_set;
     enum trial_excuse excuse; /* An excuse turns the finding into a warning. */
     unsigned n_inexcusable;   /* How many more failed series can't be excused; see SPLIT_SERIES. */
-    bool has_other_way;       /* See trial_tally_has_other_way(). */
+    bool has_other_way;       /* The trials fail, but one on another way was answered. */
     bool has_wrong_source;
-    /* The way whose source gets no answers, unless its interface is 0. */
+    /* Behind BGP: the way whose source address gets no answers. Its interface is 0 if none. */
     struct trial_way lost_way;
     unsigned n_excuses;
     bool is_asking;
@@ -81,7 +81,7 @@ struct fault {
     char text[160]; /* Storage for one text in FIELDS. */
 };
 
-/* Exists while the port has an open trial, or a level above FAILURE_LEVEL_NONE. */
+/* The test of one port. Exists only while the port has an open trial, or has lately failed. */
 struct port_test {
     struct queue link;
     struct self_test *test;
@@ -116,9 +116,10 @@ struct self_test {
     size_t next;
     unsigned n_rounds;
     uint64_t next_round_us;
-    bool lacks_neighbours; /* Some listen addresses send no health checks; see NEIGHBOUR_COST. */
+    /* Too many listen addresses for all to send probes; see NEIGHBOUR_COST. */
+    bool lacks_neighbours;
 
-    /* The remaining budgets of this tick. A negative rest is deducted from the next tick. */
+    /* What this tick may still start. An overdraft is deducted from the next tick. */
     int address_credit;
     int round_credit;
     int series_credit;
@@ -139,8 +140,8 @@ struct subject {
     struct trial_plan plan;
 };
 
-/* True if VIP's holder or stand-in runs without records. It checks no backend, so it can't report a
- * port without a usable one. It may not know its member id either. */
+/* True if the daemon that answers for VIP runs without records. It checks no backend, so it can't
+ * report a port without a usable one. It may not know its member id either. */
 static bool is_served_without_records(const struct vip *vip)
 {
     struct silence silence;
@@ -150,8 +151,8 @@ static bool is_served_without_records(const struct vip *vip)
            silence.is_private && silence.speaker.revision == 0;
 }
 
-/* True if this node tests VIP. On a link, the first two candidates for standing in do, because one
- * may be unable to. Behind BGP there is no such order, and all other nodes test. */
+/* True if this node tests VIP. On a link, the first two nodes in line to take VIP over do, as one
+ * may be unable to send trials. Behind BGP there is no such line, and all but the holder test. */
 static bool is_tester(const struct vip *vip)
 {
     const struct liveness_group *group = vip->monitored.group;
@@ -160,7 +161,7 @@ static bool is_tester(const struct vip *vip)
     if (vip->advertisement.is_bgp) {
         return !vip->is_assigned;
     }
-    /* With two nodes, only the former holder can test the stand-in to which it has yielded. */
+    /* A holder that has yielded VIP tests, too: of two nodes, no other can test the stand-in. */
     return (vip->state == VIP_BACKUP ||
             (vip->state == VIP_YIELDED &&
              (liveness_is_member(vip->failover.successor) || is_served_without_records(vip)))) &&
@@ -258,8 +259,8 @@ static void end_fault(struct self_test *test, struct fault *fault, const struct 
     }
 }
 
-/* True if the other way shows that routed clients are served. It doesn't if the holder's gateway is
- * on the link that the holder has lost. */
+/* True if a trial on another way was answered, so that routed clients get through. Behind BGP they
+ * don't if the holder's default gateway is on the link where the answers are lost. */
 static bool passes_routed_clients(const struct fault *fault, const struct vip *vip)
 {
     const struct ip *gateway = &fault->question.gateway;
@@ -283,9 +284,9 @@ static enum trial_excuse find_excuse(const struct fault *fault, const struct vip
                                  .hits_clients = fault->n_inexcusable > 0});
 }
 
-/* Sets FAULT's finding once the question about real clients has ended. PORT is 0 for the link's
- * fault. No answer comes while a daemon of either member restarts, so the member's last answer
- * still counts. The member then gets a failure report on the link, and judges for itself. */
+/* Sets FAULT's finding once the holder has been asked about real clients. PORT is 0 for a fault of
+ * ARP or ND. If the holder doesn't answer, as while a daemon restarts, its last answer counts. The
+ * holder then also gets a failure report on the link, and judges for itself. */
 static void take_testimony(struct self_test *test, struct fault *fault, enum clients clients,
                            uint8_t protocol, uint16_t port)
 {
@@ -313,7 +314,7 @@ static void take_testimony(struct self_test *test, struct fault *fault, enum cli
     }
 }
 
-/* The answer will set the finding. The caller has set the question's DATA, DONE and PORT. */
+/* Asks the holder whether real clients are served. The question's DONE then sets the finding. */
 static void ask_for_client_evidence(struct self_test *test, struct fault *fault,
                                     const struct subject *subject)
 {
@@ -357,7 +358,7 @@ static void on_port_testimony(void *data, enum clients clients)
     take_testimony(port->test, &port->fault, clients, port->protocol, port->number);
 }
 
-/* False if a backend may ban this node: it sees the clients' sources, and fails our probes. */
+/* False if a backend may ban this node: it sees real source addresses, and fails our probes. */
 static bool admits_this_node(const struct health *health)
 {
     const struct service *service = health->service;
@@ -394,7 +395,7 @@ static void blame_port(struct port_test *port, const struct subject *subject)
     ask_for_client_evidence(port->test, &port->fault, subject);
 }
 
-/* Drops an excused port if needed. Returns false if there is no room for another failing port. */
+/* Makes room for another failing port, by ending the test of an excused one. False if none is. */
 static bool make_room(struct self_test *test)
 {
     if (test->n_failing_ports < FAILING_PORTS_MAX) {
@@ -409,7 +410,7 @@ static bool make_room(struct self_test *test)
     return false;
 }
 
-/* An answered trial proves that BGP carries its family, even over a session of the other family. */
+/* Tells the uplinks that BGP delivers this IP family, if a trial through a router was answered. */
 static void note_delivery(const struct self_test *test, const struct trial_series *series)
 {
     struct uplinks *uplinks = test->vips->advertisements.uplinks;
@@ -449,7 +450,7 @@ static void on_series_done(void *data)
     }
 }
 
-/* Returns the number of trials started. Frees PORT if it can't be tried. */
+/* Starts PORT's next series, and returns the number of its trials. Frees PORT after an error. */
 static int begin_series(struct port_test *port, const struct subject *subject,
                         const struct trial_port *planned)
 {
@@ -505,7 +506,7 @@ static bool is_under_test(const struct self_test *test, const struct ip *address
     return false;
 }
 
-/* Starts one trial for each port. A series waits TRIAL_LIMIT_MS, so a brief refusal is no fault. */
+/* Starts a trial of each port. A series follows a failure only later, to skip a brief refusal. */
 static void trial_address(struct self_test *test, const struct subject *subject, uint64_t now_us)
 {
     for (size_t i = 0; i < subject->plan.n_ports; i++) {
@@ -615,7 +616,7 @@ static void on_looked_up(struct lookup *lookup)
     }
 }
 
-/* Tests ARP and ND, which trials don't need: they go to the MAC address that answers pings. */
+/* Checks that the holders answer ARP or ND. Trials don't: they go to a known MAC address. */
 static void test_link(struct self_test *test, uint64_t now_us)
 {
     struct link_test *link = &test->link;
@@ -645,7 +646,7 @@ static void test_link(struct self_test *test, uint64_t now_us)
     }
 }
 
-/* Like trials, served clients prove that BGP carries their family, even without a self-test. */
+/* Tells the uplinks that BGP delivers an IP family, if a real client behind BGP was served. */
 static void look_for_clients(struct self_test *test, uint64_t now_us)
 {
     struct uplinks *uplinks = test->vips->advertisements.uplinks;

@@ -15,7 +15,7 @@ struct self_test;
 struct self_test *self_test_open(uv_loop_t *loop, const struct vips *vips, struct trials *trials,
                                  struct client_evidence *client_evidence);
 
-/* The on_report() callback of struct vips. DATA is the self-test. */
+/* Takes a failure report or a router report from the link. DATA is the self-test. */
 void self_test_hear(void *data, const struct vip *vip, const struct frame *frame);
 
 /* TEST may be NULL. The loop must run afterwards, to free the memory. */

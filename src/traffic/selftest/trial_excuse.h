@@ -10,14 +10,14 @@ enum trial_excuse {
     EXCUSE_SERVED,    /* Real clients are served. */
     EXCUSE_GUARDED,   /* The holder's firewall admits some clients, but not this node. */
     EXCUSE_UNUSED,    /* No client is known to use the port. */
-    EXCUSE_OTHER_WAY, /* A trial along the path of routed clients was answered. */
+    EXCUSE_OTHER_WAY, /* The trials on the link fail, but one through the router passes. */
 };
 
 /* What else is known about a port with failed trials, or an address that doesn't answer ARP. */
 struct trial_evidence {
     enum clients clients;
-    bool is_guarded;       /* The holder's result of host_path_shuts_members_out(). */
-    bool is_unused;        /* The holder's result of host_path_is_port_unused(). */
+    bool is_guarded;       /* The holder's firewall admits some clients, but no member. */
+    bool is_unused;        /* No client is known to use this port of a floating address. */
     bool has_wrong_source; /* Answers come from another address, which is never on purpose. */
     bool has_other_way;
     bool was_singled_out; /* Earlier clients were served while this node never got through. */

@@ -63,7 +63,7 @@ static bool is_end(const struct probe_target *end, const struct ip *address, con
     return ip_packet_get_16(port) == end->port && ip_compare(address, &end->address) == 0;
 }
 
-/* A SYN is recognized by its sequence number, because NAT may have changed its destination. */
+/* True if PACKET is the trial's own request. For TCP, NAT may have changed its destination. */
 static bool is_request(const struct trial_ends *ends, const struct ip_packet *packet)
 {
     if (packet->protocol != ends->protocol || packet->size < UDP_SIZE ||

@@ -25,7 +25,7 @@ struct trial_ends {
 enum trial_outcome {
     TRIAL_SILENT, /* No packet for the trial has arrived. */
     TRIAL_ANSWERED,
-    /* The request has come back to this node, by a router's choice or for a local backend. The
+    /* The request itself has come back, from a router or on its way to a backend on this node. The
      * kernel drops a packet with its own source address, so the rest of the path is untested. */
     TRIAL_RETURNED,
     TRIAL_REFUSED,      /* A reset or an ICMP "port unreachable" has arrived. */
@@ -40,8 +40,8 @@ struct trial_result {
     struct ip sender; /* The source of the deciding packet. Its family is 0 if none has come. */
 };
 
-/* Both return the packet's size. A TCP request is a SYN, and ignores PAYLOAD. SIZE is at most
- * TRIAL_PAYLOAD_MAX. The reset is for TCP only. */
+/* These write a trial's request or its TCP reset into OUT, and return the packet's size. A TCP
+ * request is a SYN, and ignores PAYLOAD. SIZE is at most TRIAL_PAYLOAD_MAX. */
 size_t trial_packet_write_request(const struct trial_ends *ends, const char *payload, size_t size,
                                   uint8_t out[TRIAL_PACKET_SIZE_MAX]);
 size_t trial_packet_write_reset(const struct trial_ends *ends, uint8_t out[TRIAL_PACKET_SIZE_MAX]);

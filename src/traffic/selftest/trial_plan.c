@@ -18,7 +18,7 @@ static void add(struct trial_plan *plan, struct trial_port port)
     }
 }
 
-/* Returns a target of PORT, or NULL if PORT isn't to be tried. */
+/* Returns a usable target of PORT; or with WITH_CLOSED, any target; or else NULL. */
 static const struct target *find_target(const struct plan *plan, const struct service_port *port,
                                         bool with_closed)
 {

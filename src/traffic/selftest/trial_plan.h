@@ -19,7 +19,7 @@ struct trial_port {
     /* The port may be closed on purpose: it is the unchecked first port of a range, or the checked
      * port of a floating address that doesn't name its clients' ports. */
     bool may_refuse;
-    /* Gives the UDP request, which is empty if this is zeroed. Borrows the record's texts. */
+    /* The health check whose UDP request is sent; zeroed for an empty one. Borrows its texts. */
     struct check_settings check;
 };
 
@@ -39,7 +39,6 @@ void trial_plan_make(const struct catalog_record *record, const struct plan *pla
 void trial_plan_of_vip(const struct vip *vip, const struct catalog_record *record, bool with_closed,
                        struct trial_plan *ret_plan);
 
-/* Returns NULL if PLAN lacks the port. */
 const struct trial_port *trial_plan_find(const struct trial_plan *plan, uint8_t protocol,
                                          uint16_t number);
 

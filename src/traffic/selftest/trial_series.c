@@ -24,7 +24,8 @@ static bool loses_only_source(const struct trial_series *series)
     return true;
 }
 
-/* The extra trial isn't awaited: it matters only beside silent trials, which take longest. */
+/* Completes the tally, and calls DONE. Doesn't await the trial on the other way: that one matters
+ * only if trials were silent, and then it has had the full time. */
 static void finish(struct trial_series *series)
 {
     struct trial_tally *tally = &series->tally;
@@ -48,7 +49,7 @@ static void on_result(void *data, const struct trial_result *result)
     struct trial_slot *slot = data;
     struct trial_series *series = slot->series;
     struct trial_tally *tally = &series->tally;
-    /* A backend's direct answer may even go unseen, if the holder has changed the port. */
+    /* A backend that answers this node directly causes a wrong source or silence: no failure. */
     bool is_bypassed = series->has_shortcut &&
                        (result->outcome == TRIAL_WRONG_SOURCE || result->outcome == TRIAL_SILENT);
     bool fails = !is_bypassed && trial_outcome_fails(result->outcome, series->may_refuse);
@@ -69,7 +70,6 @@ static void on_result(void *data, const struct trial_result *result)
     }
 }
 
-/* The caller has set the way of SLOT. */
 static int start_one(struct trial_slot *slot, struct trials *trials, const struct trial_port *port,
                      unsigned turn, struct error *error)
 {
@@ -109,7 +109,7 @@ int trial_series_start(struct trial_series *series, struct trials *trials, const
                        const struct trial_port *port, unsigned n, unsigned turn,
                        struct error *error)
 {
-    const struct ip suspected_router = series->tally.router; /* From the previous series. */
+    const struct ip suspected_router = series->tally.router; /* Where the last series failed. */
     int rv = ERROR_NONE;
 
     assert(series->n_open == 0 && n > 0 && n <= TRIAL_SERIES_MAX);
@@ -123,7 +123,7 @@ int trial_series_start(struct trial_series *series, struct trials *trials, const
         .n_open = n,
         .may_refuse = port->may_refuse,
         .is_passed_on = passes_on(vip),
-        /* UDP flows outlast their trials, so the holder may change the port of every trial. */
+        /* Not for UDP: old flows may make the holder change each trial's port, so none is seen. */
         .expects_answer = port->protocol == IPPROTO_TCP && vip->notes->was_heard,
         .other_way.series = series};
     for (unsigned i = 0; i < n && rv == ERROR_NONE; i++) {
@@ -135,7 +135,7 @@ int trial_series_start(struct trial_series *series, struct trials *trials, const
                  : error_set(error, ERROR_UNAVAILABLE, "The node can't be a client");
     }
     series->suspected_way = *find_way(series, &suspected_router);
-    /* Search even if not wanted: the kernel then resolves the gateway before it is needed. */
+    /* Look for the other way even if not wanted, so that the kernel resolves the gateway early. */
     series->has_other_way =
         rv == ERROR_NONE &&
         trial_ways_find_other_way(vip, &series->suspected_way, &series->other_way.way) &&

@@ -15,11 +15,11 @@ struct trial_tally {
     /* The result of a failed trial, or else of an unanswered one; preferably with a sender. */
     struct trial_result result;
     struct ip router; /* The router that RESULT's trial has taken, as in struct trial_way. */
-    /* Set if all trials were silent, but one through this gateway was answered. The path of routed
-     * clients then works, as with a stateful router that must see both directions. Else zeroed. */
+    /* The default gateway, if all trials to the holder were silent, but one through the gateway was
+     * answered, as with a stateful router. Routed clients then get through. Else zeroed. */
     struct ip gateway;
-    /* Behind BGP: set if only the trials from this address were silent, while their router passed
-     * one from another address. The return path to one link is then broken. Else zeroed. */
+    /* Behind BGP: this node's source address, if only the trials from it were silent, while their
+     * router passed one from another source. The way back to one link is broken. Else zeroed. */
     struct ip lost_source;
 };
 
@@ -38,16 +38,16 @@ struct trial_series {
     /* Read-only. */
     struct ip address;
     bool is_bgp;       /* The address is behind BGP, so trials go to routers. */
-    bool has_shortcut; /* The result of trial_ways_have_shortcut(). */
+    bool has_shortcut; /* A backend may answer trials directly, and not through the holder. */
     bool has_other_way;
-    struct trial_way suspected_way; /* The way of which the extra trial takes a variant. */
+    struct trial_way suspected_way; /* The way that failed last; the extra trial varies it. */
     struct trial_tally tally;
     unsigned n_open;
 
     /* Private. */
     bool may_refuse;
-    bool is_passed_on;   /* As in struct trial_options. */
-    bool expects_answer; /* Even with HAS_SHORTCUT, at least one trial must get some answer. */
+    bool is_passed_on;   /* This node forwards a trial that a router sends back. */
+    bool expects_answer; /* A wholly silent series fails, even if backends bypass the holder. */
     struct trial_slot {
         struct trial_series *series;
         struct trial *trial;
@@ -57,9 +57,9 @@ struct trial_series {
     } slots[TRIAL_SERIES_MAX], other_way;
 };
 
-/* Starts N trials of PORT at VIP, with TURN, TURN + 1, ... (struct trial_options). SERIES must have
- * no open trial. After an error it has none, and DONE isn't called. ERROR_UNAVAILABLE: the node
- * can't be a client now. Other errors are those of trials_start(). */
+/* Starts N trials of PORT at VIP. TURN, TURN + 1, ... choose their source ports and routers. SERIES
+ * must have no open trial. After an error it has none, and DONE isn't called. ERROR_UNAVAILABLE:
+ * the node can't be a client now. Other errors are those of trials_start(). */
 MUST_CHECK int trial_series_start(struct trial_series *series, struct trials *trials,
                                   const struct vip *vip, const struct trial_port *port, unsigned n,
                                   unsigned turn, struct error *error);

@@ -53,7 +53,7 @@ static void write_part(struct sock_filter out[NEXT_PART], bool is_ipv4)
     memcpy(out, code, sizeof code);
 }
 
-/* Returns false and sets errno after an error. */
+/* Makes the socket FD receive only packets for trials. Returns false and sets errno on an error. */
 static bool attach_filter(int fd)
 {
     struct sock_filter code[2 + 2 * NEXT_PART] = {LOAD_FACT(SKF_AD_PKTTYPE),

@@ -13,8 +13,8 @@ enum trial_obstacle {
     TRIAL_DENIED,    /* traffic.allow excludes the node's address, which is the way's SOURCE. */
 };
 
-/* Finds the way for trials to VIP. On a link it leads to the machine that answers this node's
- * pings. Behind BGP, TURN chooses among the routers. */
+/* Finds the way for trials to VIP. On a link it leads to the holder's MAC address, known from the
+ * pings between the daemons. Behind BGP it leads to a router, which TURN chooses. */
 enum trial_obstacle trial_ways_find(const struct vip *vip, unsigned turn,
                                     struct trial_way *ret_way);
 

@@ -17,7 +17,7 @@
 
 #define REPEAT_MS 1000
 
-/* The socket closes after this idle time. It slows every packet, but closing takes milliseconds. */
+/* The socket closes after this idle time: it slows all packets, but closing takes milliseconds. */
 #define IDLE_MS 30000
 
 struct trial {
@@ -50,7 +50,7 @@ static void send_request(const struct trial *trial)
     trial_socket_send(trial->trials->fd, trial->way.interface, &trial->way.receiver, packet, size);
 }
 
-/* Sends a reset even without an answer, to free the SYN's state on the holder and the backend. */
+/* Frees TRIAL. For TCP it first sends a reset, to free the state on the holder and the backend. */
 static void end(struct trial *trial)
 {
     uint8_t packet[TRIAL_PACKET_SIZE_MAX];
@@ -66,8 +66,8 @@ static void end(struct trial *trial)
     free(trial);
 }
 
-/* A datagram from another address may be stray, or answer another trial from the same port. So it
- * counts as TRIAL_WRONG_SOURCE only if no trial expects it, and nothing better follows. */
+/* Gives a received PACKET to its trial. A datagram from an unexpected address may be stray, so it
+ * counts as TRIAL_WRONG_SOURCE only if no other trial expects it, and nothing better follows. */
 static void take_packet(struct trials *trials, const struct ip_packet *packet)
 {
     QUEUE_FOR_EACH(struct trial, trial, &trials->open, link) {
@@ -118,7 +118,7 @@ static void close_socket(uv_timer_t *timer)
     }
 }
 
-/* A callback may start and cancel trials, so the ended trials first move to a separate queue. */
+/* Reads packets, repeats requests, and ends trials. Callbacks run last, as they may add trials. */
 static void on_tick(uv_timer_t *timer)
 {
     struct trials *trials = timer->data;
@@ -167,9 +167,9 @@ void trials_close(struct trials *trials)
     }
 }
 
-/* Prefers a source port that no other trial uses: only the port identifies an answer from another
- * address, and a holder changes a port that two trials use towards one backend. Returns 0 if all
- * ports are in use for the destination. */
+/* Returns a source port for a trial, or 0 if all are in use for its destination. Prefers one that
+ * no trial uses: only the port identifies an answer from another address, and a holder's NAT
+ * changes a port that two trials use towards one backend. */
 static uint32_t choose_port(const struct trials *trials, const struct trial_options *options)
 {
     bool is_taken[TRIAL_PORTS] = {false};

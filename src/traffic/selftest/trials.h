@@ -34,10 +34,10 @@ struct trial_options {
     /* For UDP: the check whose request is sent, after check_settings_resolve(), or NULL for an
      * empty datagram. Only trials_start() reads it. */
     const struct check_settings *check;
-    /* Chooses the source port. The caller increments TURN for each trial, because conntrack sends a
-     * UDP port that is reused within two minutes to its earlier backend. */
+    /* Chooses the source port. The caller increments TURN for each trial: conntrack sends a UDP
+     * flow whose port is reused within two minutes to the same backend as before. */
     unsigned turn;
-    /* If a router sends the trial back, this node passes it to a backend, so keep waiting. */
+    /* If a router sends the request back, this node forwards it, so wait for a backend's answer. */
     bool is_passed_on;
 
     void *data;
@@ -52,8 +52,8 @@ struct trials *trials_open(uv_loop_t *loop);
 /* All trials must have ended. TRIALS may be NULL. The loop must run afterwards, to free it. */
 void trials_close(struct trials *trials);
 
-/* ERROR_UNAVAILABLE: all source ports are in use for that destination. ERROR_INVALID: the check's
- * request is invalid. Also ERROR_IO and ERROR_NO_MEMORY. */
+/* Starts a trial. ERROR_UNAVAILABLE: all source ports are in use for that destination.
+ * ERROR_INVALID: the check's request is invalid. Also ERROR_IO and ERROR_NO_MEMORY. */
 MUST_CHECK int trials_start(struct trials *trials, const struct trial_options *options,
                             struct trial **ret_trial, struct error *error);
 
