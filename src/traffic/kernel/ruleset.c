@@ -38,8 +38,8 @@ static const struct {
     [TABLE_FEATURES] = {"inet " RULESET_TABLE "_test", "test", NFPROTO_INET},
 };
 
-/* A flush leaves the sets that only earlier releases use. A set is added first, because the deletion of
- * a missing one would fail. */
+/* Commands that delete a set which only earlier releases use; a flush would leave it. The set is
+ * added first, because the deletion of a missing one would fail. */
 #define RETIRED(NAME, TYPE)                                                                        \
     "add set inet " RULESET_TABLE " " NAME " { type " TYPE "; }\n"                                 \
     "delete set inet " RULESET_TABLE " " NAME "\n"
