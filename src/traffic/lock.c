@@ -62,7 +62,7 @@ static int refuse(pid_t pid, struct error *error)
                      (long)pid);
 }
 
-/* Only a socket with a protocol can join a fanout group. With NO_PROTOCOL it slows no packet. */
+/* Takes the lock. A socket needs a protocol to join a fanout group; NO_PROTOCOL slows no packet. */
 static int join_group(struct lock *lock, struct error *error)
 {
     const struct fanout_args group = {

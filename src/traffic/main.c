@@ -30,8 +30,8 @@
 #define RESTART_WAIT_MS 10000
 #define RESTART_POLL_MS 250
 
-/* One thread for each user of libuv's thread pool (doc/development/threads.md). Each user runs one
- * job at a time, so a load of the rules never waits for a dump of the conntrack table. */
+/* The size of libuv's thread pool: a thread for each module that uses it, so a load of the rules
+ * never waits for a dump of the conntrack table (doc/development/threads.md). */
 #define N_POOL_THREADS "15"
 
 /* The exit codes. The systemd unit restarts lbtrafficd after END_TEMPORARY or a crash. */
@@ -152,7 +152,7 @@ static int report_failure(const struct error *error)
                                                                            : END_TEMPORARY;
 }
 
-/* Uses _exit(), because exit() would make OpenSSL free memory that the TLS thread still uses. */
+/* Ends the process after ERROR. exit() would make OpenSSL free memory that the TLS thread uses. */
 static void give_up(const struct error *error)
 {
     int end = report_failure(error);
@@ -161,7 +161,7 @@ static void give_up(const struct error *error)
     _exit(end);
 }
 
-/* Never releases the lock: its sockets close when the process ends. */
+/* Takes the lock, sets up the process, and runs the daemon. The lock ends with the process. */
 static int run(const struct traffic_options *options, struct error *error)
 {
     int metrics_fd = -1;
@@ -169,12 +169,12 @@ static int run(const struct traffic_options *options, struct error *error)
     int rv = lock_take(&lock, error);
 
     if (rv == ERROR_NONE && options->metrics_address != NULL) {
-        /* Bind while a port below 1024 is allowed. metrics_start() retries, and logs errors. */
+        /* Bind while ports below 1024 are allowed. metrics_start() retries, and logs errors. */
         metrics_fd = metrics_listen(options->metrics_address, &(struct error){0});
     }
     raise_file_limit();
     process_shorten_time_slice();
-    /* With an arena for each thread, each would keep the megabytes of one load of the rules. */
+    /* Use one malloc arena: each thread's own would keep megabytes after a load of the rules. */
     mallopt(M_ARENA_MAX, 1);
     if (rv == ERROR_NONE && setenv("UV_THREADPOOL_SIZE", N_POOL_THREADS, 1) != 0) {
         rv = error_no_memory(error);

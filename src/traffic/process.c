@@ -12,7 +12,7 @@
 
 #define KEPT (1U << CAP_NET_ADMIN | 1U << CAP_NET_RAW)
 
-/* About the CPU time for applying a change of one record. The kernel's default is 0.7 to 3 ms. */
+/* The scheduler time slice: about the CPU time to apply one record. The default is 0.7 to 3 ms. */
 #define TIME_SLICE_NS 500000
 
 /* The group of lbstated's socket in a packaged installation. */
@@ -94,7 +94,7 @@ int process_demote_thread(struct error *error)
 
         (void)syscall(SYS_sched_setattr, 0, &usual, 0);
     }
-    /* Else a child could reach the privileged threads' memory by this thread's /proc/PID/mem. */
+    /* If dumpable, the child could write to the privileged threads' memory by /proc/PID/mem. */
     if (prctl(PR_SET_DUMPABLE, 0L, 0L, 0L, 0L) != 0 ||
         prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) != 0 ||
         syscall(SYS_capset, &header, none) != 0) {

@@ -209,7 +209,8 @@ static void start_notifier(struct run *run, const struct traffic_options *option
     }
 }
 
-/* Reports readiness without waiting for lbstated: the previous run's addresses are served. */
+/* Starts the periodic checks, tells systemd that the daemon is ready, and runs the loop. It doesn't
+ * wait for lbstated, because the previous run's addresses are served without it. */
 static void serve(struct run *run)
 {
     uint64_t limit_us;
@@ -294,7 +295,7 @@ static void on_no_memory(void *data)
 
     stop_limit_begin();
     vips_part(&run->vips);
-    flow_copies_stop(&run->flow_copies); /* A running pass could exceed the time limit of a stop. */
+    flow_copies_stop(&run->flow_copies); /* Its dump of flows could outlast the stop's limit. */
     uv_library_shutdown(); /* Joins the thread pool, so that a running load of rules completes. */
     notifier_close(&run->notifier);
     error_no_memory(run->error);

@@ -11,14 +11,14 @@
 
 #define REPEAT_S 10
 
-/* The lookups of one audit; enough to cover a full sync table within AUDIT_CHECK_S. */
+/* The most notes in an audit's list CHECKED; enough to check a full table in AUDIT_CHECK_S. */
 #define CHECKS_MAX 16384
 
 /* How long a connection that this node has ended is remembered, so that no peer revives it. */
 #define CUT_S 60
 
-/* The delay of provoke(). By then the other nodes have the change, and the client's ACK rate limit
- * is over. */
+/* How long after a backend's change provoke() sends a SYN-ACK to a client. By then the other nodes
+ * have the change, and the client's rate limit for ACKs allows an answer. */
 #define PROVOKE_DELAY_S 3
 
 #define DRAIN_PROVOKE_S 60
@@ -32,7 +32,7 @@ struct group {
         uint16_t family;
     } name;
     struct hash_entry entry;
-    size_t first; /* FIRST up to END: the indexes of the services with the group's address. */
+    size_t first; /* The services with this address have the indexes FIRST to END - 1. */
     size_t end;
     bool is_ended;
     bool is_draining;
@@ -138,7 +138,7 @@ static void find_services(const struct pass *pass, struct group *group)
     }
 }
 
-/* NULL: SERVICE no longer has the group's target. The connections to that target go on. */
+/* Returns the target of GROUP in SERVICE, or NULL if it was removed; its connections go on. */
 static const struct target *find_target(const struct service *service, const struct group *group,
                                         const struct service_port **ret_port)
 {
@@ -158,7 +158,7 @@ static const struct target *find_target(const struct service *service, const str
     return NULL;
 }
 
-/* True: GROUP may go on, by nat_keeps_flow(). IS_BUSY is NULL unless GROUP has open connections. */
+/* True: GROUP's connections may go on. Pass IS_BUSY, for nat_keeps_flow(), only if one is open. */
 static bool keeps(const struct plan *plan, const struct group *group, const struct target *target,
                   bool *is_busy)
 {
@@ -175,7 +175,8 @@ static bool keeps(const struct plan *plan, const struct group *group, const stru
     return nat_keeps_flow(plan, &flow, is_busy);
 }
 
-/* Spares an outdated service: newer rules may have made the connections that the round has read. */
+/* Decides whether GROUP's connections end or drain. An outdated service ends none, because rules
+ * that are newer than its plan may have made them. */
 static void judge_group(const struct pass *pass, struct group *group)
 {
     bool is_kept = false;
@@ -237,8 +238,8 @@ static void forget(const struct pass *pass, struct sync_table_entry *entry)
     sync_table_remove(pass->sync_table, entry);
 }
 
-/* Queues a stray SYN-ACK (flows/resets.h). The client answers with an ACK, or with a reset if it
- * has no such connection. IPv6 is skipped, because its keys have only hashes of the addresses. */
+/* Queues an unsolicited SYN-ACK to NOTE's client (flows/resets.h). The client answers with an ACK,
+ * or with a reset if it lacks the connection. Skips IPv6, whose keys have only address hashes. */
 static void provoke(const struct pass *pass, const struct note *note)
 {
     struct flow flow = {.client.family = 4,
@@ -372,7 +373,8 @@ static void count_group(const struct pass *pass, const struct group *group)
     }
 }
 
-/* Keeps a service's drains going if the sync table, at its PEAK, may have refused connections. */
+/* Marks all backends of a service busy if the sync table, at its PEAK size, may have refused
+ * connections of that service. No backend counts as drained then. */
 static void hold_drains(struct audited *const *services, size_t n_services, size_t peak)
 {
     for (size_t i = 0; i < n_services; i++) {
@@ -391,7 +393,6 @@ int audit_run(struct sync_table *sync_table, struct audited *const *services, si
                         .is_complete = is_complete,
                         .now_s = now_s,
                         .audit = ret_audit};
-    /* Use the peak: connections may have been refused then, even if there is room now. */
     size_t peak = sync_table->n_open_peak;
 
     sync_table->n_open_peak = sync_table->n_open;
@@ -401,7 +402,8 @@ int audit_run(struct sync_table *sync_table, struct audited *const *services, si
         memset(services[i]->is_busy, false, services[i]->n_backends);
         services[i]->n_open = 0;
     }
-    /* Twice: refusals went by the old N_ENTRIES, but a new service has only the new count. */
+    /* Called before and after audit_count(): a new service has no N_ENTRIES before, but past
+     * refusals depended on the old N_ENTRIES. */
     hold_drains(services, n_services, peak);
     pass.has_excess = peak > AUDIT_TIGHT && audit_count(sync_table, services, n_services);
     hold_drains(services, n_services, peak);

@@ -15,11 +15,11 @@
 /* How often the time of a connection's last packet is looked up in the kernel. */
 #define AUDIT_CHECK_S (5 * 60)
 
-/* How long to keep connections of an unknown address, until peers reveal any newer revision. */
+/* The connections of an unknown listen address stay this long, as its record may yet arrive. */
 #define AUDIT_RECORD_WAIT_S 10
 
-/* Anybody can forge connections. So once the sync table has AUDIT_OVER_LIMIT, it takes no more
- * connections for an address that has over AUDIT_QUOTA. The remaining room is for the others. */
+/* Anybody can forge connections. So once the sync table has AUDIT_OVER_LIMIT open entries, it
+ * refuses new ones for a listen address with over AUDIT_QUOTA. Other addresses get the rest. */
 #define AUDIT_OVER_LIMIT 262144
 #define AUDIT_QUOTA      16384
 
@@ -34,7 +34,7 @@ struct audited {
     uint8_t address[4]; /* As in struct map_key, so IPv6 addresses may collide. */
     bool is_held;
     atomic_bool is_outdated; /* The kernel may have a newer plan than PLAN. */
-    size_t n_backends;       /* The result of nat_count_backends(). */
+    size_t n_backends;       /* The length of IS_BUSY, from nat_count_backends(). */
     bool *is_busy;           /* For each backend: it drains, and may have a connection. */
     size_t n_entries;        /* Its unclosed entries in the sync table, by audit_count(). */
     size_t n_open;           /* Its connections that the last audit_run() counted as open. */
@@ -64,9 +64,9 @@ struct orphan {
 struct audit {
     struct buffer orphans;  /* Of struct orphan; may have duplicates. */
     struct buffer counts;   /* Of struct count, with N_OPEN set. A key may occur twice. */
-    struct buffer dropped;  /* Notes to delete from MAP_KEPT; their IS_KEPT is false already. */
+    struct buffer dropped;  /* Notes to delete from the kernel's MAP_KEPT (maps.h). */
     struct buffer checked;  /* Notes whose last packet the caller must look up in MAP_KEPT. */
-    struct buffer provoked; /* Of struct flow, for resets_provoke(). */
+    struct buffer provoked; /* Of struct flow: the clients that must get resets_provoke(). */
     int64_t next_s;         /* When the next audit is due, even if nothing changes. */
     bool was_over_limit;    /* The sync table has reached AUDIT_OVER_LIMIT since the last audit. */
 };

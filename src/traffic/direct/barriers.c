@@ -16,7 +16,7 @@
 /* This policy priority distinguishes a barrier from the policies of other programs. */
 #define PRIORITY 27746 /* "lb" in ASCII. */
 
-/* The errno of a kernel without XFRM. It is final, because each retry would run modprobe. */
+/* The errno of a kernel without XFRM. It is never retried, as each retry would run modprobe. */
 #define UNSUPPORTED EPROTONOSUPPORT
 
 struct barrier {
@@ -136,7 +136,7 @@ static bool answers_inherit_marks(void)
            sysctl_read("ipv6/fwmark_reflect") > 0;
 }
 
-/* True: disable_policy=1 bypasses barriers. For IPv6, the interface with the address counts. */
+/* True: the sysctl disable_policy bypasses barriers. IPv6 uses that of lo, which has the VIP. */
 static bool skips_policies(int family, const struct entrances *entrances)
 {
     bool skips = sysctl_read("ipv%d/conf/all/disable_policy", family) > 0;
@@ -203,13 +203,13 @@ static void update_kernel(struct barriers *barriers, bool has_rules, bool renews
     barriers->failure = errno_value;
 }
 
-/* Behind BGP a backend has the address as a route, which IS_LOCAL misses; hence HAS_OWN_TARGET. */
+/* HAS_OWN_TARGET counts too: behind BGP a backend has the VIP as a route, which IS_LOCAL misses. */
 bool barriers_are_needed(const struct service *service, const struct node_facts *node)
 {
     return service->is_direct && (node->has_own_target || node->is_local);
 }
 
-/* A node that stops being a target keeps the barrier, because it may still have the address. */
+/* Updates WANTED for CHANGE. A former target keeps its barrier, as it may still have the VIP. */
 static void take_change(struct barriers *barriers, const struct load_change *change)
 {
     const struct plan *plan = change->refusal == NULL ? change->new_plan : NULL;
@@ -232,7 +232,7 @@ static void take_change(struct barriers *barriers, const struct load_change *cha
     }
 }
 
-/* Chooses up to BARRIERS_MAX of the wanted addresses. True: a new one was chosen. */
+/* Selects wanted addresses to get a barrier, up to BARRIERS_MAX. True: it has selected more. */
 static bool choose(struct barriers *barriers)
 {
     size_t n_before = barriers->n_chosen;
@@ -273,7 +273,7 @@ void barriers_follow(struct barriers *barriers, const struct load_change *change
 
 void barriers_prepare(struct barriers *barriers)
 {
-    /* If barriers exist, review() decides: they must go before the rules that set the bit. */
+    /* While barriers exist, review() decides, as they must go before the marking rules do. */
     if (barriers->n_chosen == 0 && answers_inherit_marks()) {
         barriers->needs_plain_marks = true;
     }

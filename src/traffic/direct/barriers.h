@@ -13,7 +13,7 @@
 #include "base/error.h"
 #include "base/hash_table.h"
 
-/* The limit exists because each renewal of an IPv6 barrier makes the kernel scan its routes. */
+/* The most barriers. Each renewal of an IPv6 barrier makes the kernel scan its routes. */
 #define BARRIERS_MAX 256
 
 #define BARRIERS_MARK 0x08000000U /* The bit in the packet mark that passes a barrier. */

@@ -13,13 +13,13 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The pause between two readings of the maps: PAUSE_FACTOR times search_us, within these limits. */
+/* The pause between readings of the maps is PAUSE_FACTOR times a reading's CPU time, in limits. */
 #define PAUSE_MS     400
 #define PAUSE_FACTOR 9
 #define PAUSE_MAX_MS 10000
 #define HURRY_FACTOR 10 /* Divides the pause while the last reading has left elements unread. */
 
-/* Failures in a row before a warning. A table that another program deleted is restored sooner. */
+/* Failed rounds in a row before a warning. Restoring a deleted nftables table takes fewer. */
 #define QUIET_FAILURES 8
 
 struct version {
@@ -35,7 +35,7 @@ struct conn_sync {
     struct forwarding *forwarding;
     uv_timer_t timer;
     struct hash_table versions;
-    struct queue retired; /* Replaced versions that the round may still point to. */
+    struct queue retired; /* Of struct version: replaced ones that a round may still use. */
     bool has_new_services;
     bool must_read;
     bool is_restoring; /* The rules drop unknown segments until the maps are complete again. */
@@ -43,7 +43,7 @@ struct conn_sync {
     struct buffer received;
     struct removed_targets removed_targets;
     struct queue questions;
-    struct buffer counts; /* Of struct count. */
+    struct buffer counts; /* Of struct count: each target's open connections at the last audit. */
     int64_t horizon;
     int64_t newest_revision;
     int64_t last_revision; /* The catalog's revision when the last reading began. */
@@ -59,7 +59,7 @@ struct conn_sync {
     size_t n_taken; /* The received notes and targets that the running round has taken. */
     int64_t round_horizon;
     int64_t round_revision;
-    int64_t read_revision; /* All local connections made by older rules are in the sync table. */
+    int64_t read_revision; /* The sync table has all local connections from before this revision. */
     bool is_current;
     struct error error;
 };
@@ -288,7 +288,8 @@ static void report_room(const struct conn_sync *conn_sync)
     }
 }
 
-/* The quotas divide AUDIT_TIGHT, since above that size the sync table drops silent connections. */
+/* Applies the tenants' quotas of DSR connections. They are shares of AUDIT_TIGHT, the size above
+ * which the sync table drops silent connections. */
 static void judge_tenants(const struct conn_sync *conn_sync)
 {
     const struct round *round = &conn_sync->round;
@@ -404,7 +405,7 @@ static bool list_services(struct conn_sync *conn_sync)
     return true;
 }
 
-/* A node without a loaded DSR service has no connections, so questions get empty answers. */
+/* Replaces a round while no DSR service is loaded: forgets all, and gives peers empty answers. */
 static void rest(struct conn_sync *conn_sync)
 {
     uv_timer_stop(&conn_sync->timer);
@@ -440,7 +441,8 @@ static void advance(struct conn_sync *conn_sync)
         conn_sync->must_read && (!conn_sync->has_new_services || list_services(conn_sync));
     conn_sync->must_read = false;
     if (round->reads && !round->has_more) {
-        /* Lag by one reading, so that new rules are loaded and old handshakes are over. */
+        /* Use the previous reading's revision: by now its rules are loaded, older handshakes
+         * over. */
         conn_sync->round_revision = conn_sync->last_revision;
         conn_sync->last_revision = conn_sync->vips->catalog.revision;
     }

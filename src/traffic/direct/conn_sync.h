@@ -45,8 +45,8 @@ MUST_CHECK int conn_sync_receive(struct conn_sync *conn_sync, const json_t *answ
 /* Returns how many received notes and removed targets aren't in the kernel yet. */
 size_t conn_sync_count_waiting(const struct conn_sync *conn_sync);
 
-/* Declares that all connections have arrived that other nodes made with rules older than REVISION.
- * No backend of a record with a later revision counts as drained. */
+/* Declares that the other nodes' connections have all arrived, as far as they were made with rules
+ * older than REVISION. The drains of a record with a later revision can't finish yet. */
 void conn_sync_set_horizon(struct conn_sync *conn_sync, int64_t revision);
 
 /* Sets the highest REVISION that another node has reported. Once this node has reached it, the

@@ -16,7 +16,7 @@ struct host {
     const struct target *target;
 };
 
-/* The id stays in a forwarded packet's priority, whose low 4 bits choose a queue and stay 0. */
+/* The id's low 4 bits are 0, as it stays in the packet's priority, where they choose a queue. */
 uint32_t direct_target_id(const struct ip *address)
 {
     size_t n_high = address->family == 4 ? 1 : 13;
@@ -118,8 +118,8 @@ static uint32_t add_slot_table(const struct spread *spread, enum level level, st
     return slot_table;
 }
 
-/* Returns the number of PORT's first slot table. A port with affinity needs no spare table, because
- * balance/affinity.h keeps its slots stable. */
+/* Adds PORT's slot table and maybe a spare (direct.h), and returns the first one's number. A port
+ * with affinity needs no spare, because balance/affinity.h keeps its slots stable. */
 static uint32_t add_slot_tables(const struct plan *plan, const struct service_port *port,
                                 struct elements *out)
 {
@@ -173,7 +173,7 @@ static void add_host(const struct plan *plan, const struct host *host, struct el
         out);
 }
 
-/* Adds all targets, since unusable ones may have old connections. HOSTS has room for all. */
+/* Adds the elements of all targets, as unusable ones may have connections. HOSTS is scratch. */
 static void add_hosts(const struct plan *plan, struct host *hosts, struct elements *out)
 {
     const struct service *service = plan->service;

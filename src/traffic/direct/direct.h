@@ -15,9 +15,9 @@
 #define DIRECT_GUARDED    1U /* traffic.allow restricts the clients. */
 #define DIRECT_HAS_OWN    2U /* A target is this node. */
 #define DIRECT_HAS_PEERS  4U /* With DIRECT_HAS_OWN: other nodes balance the address, too. */
-#define DIRECT_OVER_LIMIT 8U /* Over its tenant's quota: new connections aren't tracked. */
+#define DIRECT_OVER_LIMIT 8U /* The tenant is over its quota: new flows aren't tracked. */
 
-/* These bits are zero in a target's id, and nonzero in the number of a slot table. */
+/* These bits tell a slot table's number (nonzero) from a target's id (zero) in the rules. */
 #define DIRECT_LEVEL_MASK 0xfU
 
 /* Returns the id, never 0, that stands for the target ADDRESS in the kernel's maps. Addresses that

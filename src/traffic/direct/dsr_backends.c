@@ -1,6 +1,6 @@
 #include "traffic/direct/dsr_backends.h"
 
-/* Limits the search in one record, because port ranges repeat the targets. */
+/* The most targets of a record that are searched for a MAC address. Port ranges repeat targets. */
 #define TARGETS_MAX 1024
 
 /* Returns the address of a target that has one of the N MACS, or an address of family 0 if none. */
@@ -27,7 +27,8 @@ bool dsr_backends_have_mac(const struct vip *vip, const struct mac *mac)
            find_target(vip, vip->health->service, mac, 1).family != 0;
 }
 
-/* MACS has the N backends that answer ARP or neighbour discovery for the listen address. */
+/* Takes out of service each target that is on no link of this node, or has one of the N MACS. MACS
+ * belong to the backends that answer ARP or neighbour discovery for the listen address. */
 static void bar_targets(const struct vip *vip, const struct target_place *places,
                         const struct mac *macs, size_t n)
 {
@@ -56,12 +57,12 @@ void dsr_backends_update(struct vip *vip, const struct target_place *places)
 {
     struct health *health = vip->health;
     const struct service *service = health->service;
-    /* Behind BGP nobody resolves the listen address on the link, so such answers do no harm. */
+    /* ARP answers for the listen address do no harm behind BGP, where nobody asks for it. */
     bool has_acd = service->is_direct && !service->is_bgp && vip->conflict_check.has_acd;
     struct mac macs[ARP_BACKENDS_MAX];
     size_t n = has_acd ? link_get_arp_backends(vip->vips->link, &vip->address, macs) : 0;
 
-    /* Probe now: a new version may add a backend, and a new holder doesn't know the offenders. */
+    /* Send an ARP probe now, to find such backends in a new record version or on a new holder. */
     if (has_acd && vip->probed_version != health->version) {
         link_probe_soon(vip->vips->link, &vip->address);
     }

@@ -12,10 +12,11 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* A transaction delays changes of the rules, and must fit the send buffer in a user namespace. */
+/* The most notes in one nftables transaction. A larger one would delay changes of the rules, and
+ * exceed the socket's send buffer in a user namespace. */
 #define PART_NOTES 1024
 
-/* An element of MAP_FLOWS with at most this much time left counts as made by one stray packet. */
+/* A *stray* is an element of MAP_FLOWS made by a single packet. It has at most this time left. */
 #define STRAY_MS 60000
 
 #define READING_MAX   8192
@@ -111,7 +112,7 @@ int maps_read(struct maps *maps, enum map map, struct buffer *out, struct map_re
     return rv == ERROR_NONE && buffer_failed(out) ? error_no_memory(error) : rv;
 }
 
-/* Sends one request for each key, because the kernel aborts a request at the first missing key. */
+/* Appends PART's elements in MAP to OUT. One request a key, as a missing key aborts a request. */
 static int look_up(const struct maps *maps, enum map map, struct part part, struct buffer *out,
                    struct error *error)
 {
@@ -138,7 +139,6 @@ int maps_look_up(const struct maps *maps, enum map map, const struct buffer *wan
                    error);
 }
 
-/* Sends BATCH as one transaction, and frees it. */
 static int send_batch(const struct maps *maps, struct buffer batch, struct error *error)
 {
     int rv = loader_send(maps->loader, maps->socket, &batch, error);
@@ -162,7 +162,7 @@ static int transact(const struct maps *maps, enum map map, enum raw_change chang
         const struct note *note = &part.notes[i];
         int64_t left_s = NOTE_LIFETIME_S - MAX(maps->now_s - note->seen_s, 0);
 
-        /* Must outlast the transaction, and stay below the map's timeout if rounded up. */
+        /* The timeout must outlast the transaction, and stay below the map's if rounded up. */
         left_s = MIN(MAX(left_s, 60), NOTE_LIFETIME_S - 1);
         elements[i] =
             (struct raw_element){.family = note->family,
@@ -190,8 +190,8 @@ int maps_keep(const struct maps *maps, const struct buffer *notes, bool renews, 
     return rv;
 }
 
-/* One missing element fails a deletion, and packets delete elements at any time. So each element is
- * added first. If that fails (a full map, another target), the present ones are looked up. */
+/* Deletes PART from MAP. A missing element would fail the transaction, so RAW_DELETE adds each one
+ * first. If that fails (a full map, another target), only those that a lookup finds are deleted. */
 static int delete_part(const struct maps *maps, enum map map, struct part part, struct error *error)
 {
     struct buffer present = {0};

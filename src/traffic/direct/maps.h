@@ -7,7 +7,7 @@
 #include "traffic/kernel/loader.h"
 #include "traffic/kernel/nfnetlink.h"
 
-/* While this set has an element, as after a load of rules, netdev.nft drops unknown segments. */
+/* While this set has an element, as after a load of rules, TCP packets of unknown flows drop. */
 #define MAPS_RESTORING_SET "restoring"
 
 enum map {
@@ -20,7 +20,7 @@ enum map {
 struct maps {
     struct loader *loader;
     struct mnl_socket *socket;
-    int64_t now_s; /* The current note_clock_s(). */
+    int64_t now_s;
 };
 
 /* Gets the handle of the nftables table, which changes when the table is created anew. */
@@ -30,7 +30,7 @@ MUST_CHECK int maps_identify(const struct maps *maps, uint64_t *ret_table, struc
 MUST_CHECK int maps_end_restoring(const struct maps *maps, struct error *error);
 
 struct map_reading {
-    size_t n_strays; /* Skipped elements of MAP_FLOWS with one packet. */
+    size_t n_strays; /* Elements of MAP_FLOWS that were skipped, as they saw only one packet. */
     bool has_more;
 };
 

@@ -20,8 +20,8 @@ static inline bool mtu_relay_is_needed(const struct vips *vips)
 MUST_CHECK int mtu_relay_write(struct mnl_socket **socket, struct json_writer *w,
                                struct error *error);
 
-/* Injects the ICMP errors in TOLD, another node's array or NULL. Skips malformed items, and
- * addresses for which this node does no NAT behind BGP. ERROR_IO, ERROR_NO_MEMORY. */
+/* Injects the ICMP errors in TOLD, from another node's mtu_relay_write(), or NULL. Skips malformed
+ * items, and VIPs for which this node does no NAT behind BGP. ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int mtu_relay_read(const struct vips *vips, const json_t *told, struct error *error);
 
 #endif

@@ -37,7 +37,7 @@ struct note {
 /* Returns the monotonic clock in seconds, as used for SEEN_S and NOW_S. */
 int64_t note_clock_s(void);
 
-/* A list of notes is a struct buffer. */
+/* Returns the length of a list of notes, which is a struct buffer of struct note. */
 static inline size_t notes_count(const struct buffer *notes)
 {
     return notes->size / sizeof(struct note);

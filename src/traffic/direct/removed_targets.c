@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-/* A target is forgotten after this time without connections, which reach the sync table sooner. */
+/* A removed target is forgotten after this time without a connection in the sync table. */
 #define UNUSED_S 60
 
 /* How often a target's elements are written again. A renewal also picks up a changed interface. */
@@ -65,7 +65,7 @@ static bool add(struct removed_targets *removed_targets, const struct ip *addres
     return true;
 }
 
-/* The targets aren't due, because the loader has added their elements with the change. */
+/* The targets aren't marked as new, because the loader has already added their set elements. */
 bool removed_targets_note_change(struct removed_targets *removed_targets,
                                  const struct service *before, const struct service *after,
                                  int64_t now_s)

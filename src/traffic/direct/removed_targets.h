@@ -16,7 +16,7 @@
 
 /* A zeroed struct is empty. */
 struct removed_targets {
-    size_t n_new; /* Read-only: the targets that are due at once. */
+    size_t n_new; /* Read-only: how many targets still lack their set elements in the kernel. */
     struct hash_table table;
 };
 
@@ -38,7 +38,7 @@ void removed_targets_write(const struct removed_targets *removed_targets, struct
 MUST_CHECK int removed_targets_read(struct removed_targets *removed_targets, const json_t *list,
                                     int64_t now_s, struct error *error);
 
-/* Makes all targets due. Call it when the kernel may have lost their elements. */
+/* Makes the next removed_targets_take_due() return all targets, as after a loss of the rules. */
 void removed_targets_mark_due(struct removed_targets *removed_targets);
 
 /* Appends to OUT the set elements of the targets that are new, or that need a renewal. */

@@ -5,10 +5,11 @@
 #include "base/random.h"
 #include "traffic/flows/resets.h"
 
-/* An element of MAP_KEPT is renewed once it lags this far behind the packets at other nodes. */
+/* An element of MAP_KEPT is rewritten once another node has seen a packet this much later. */
 #define RENEW_S (NOTE_LIFETIME_S / 5)
 
-/* This many strays, half the size of MAP_FLOWS, may fill it: expired elements take room unseen. */
+/* MAP_FLOWS may be full with this many one-packet elements, half its size, because expired elements
+ * also take room, and no dump shows them. */
 #define FLOODED 131072
 
 struct lists {
@@ -116,7 +117,8 @@ static int record_ends(struct round *round, const struct buffer *ended, struct e
     return rv != ERROR_NONE ? rv : maps_delete(&round->maps, MAP_KEPT, ended, error);
 }
 
-/* Records new connections. Refused ones also leave MAP_FLOWS later: all addresses need it. */
+/* Adds the FRESH connections to the sync table, unless audit_refuses() them. write_changes()
+ * deletes the refused ones from MAP_FLOWS too, because all addresses share that map's room. */
 static int record_fresh(struct round *round, const struct buffer *fresh, struct error *error)
 {
     int64_t wall_s = clock_wall_s();
@@ -146,8 +148,8 @@ static int record_fresh(struct round *round, const struct buffer *fresh, struct 
     return rv;
 }
 
-/* A client may reuse its port. The old connection enters MAP_ENDED before the new one enters
- * MAP_FLOWS. So MAP_ENDED is read last, and applied first. */
+/* Reads the new and the ended connections into the sync table. MAP_ENDED is read last and applied
+ * first: if a client reuses its port, the old connection ends before the new one begins. */
 static int read_news(struct round *round, struct lists *lists, struct error *error)
 {
     uint64_t start_us = clock_thread_cpu_us();
@@ -257,7 +259,7 @@ static int check_packets(struct round *round, const struct buffer *checked, stru
     return rv;
 }
 
-/* Only logs a failure, because the next audit wouldn't list these connections again. */
+/* Sends SYN-ACKs to the clients of FLOWS. A failure is only logged: no audit lists them again. */
 static void provoke(const struct buffer *flows)
 {
     struct error error;
@@ -290,7 +292,7 @@ static int audit(struct round *round, struct buffer *found, struct error *error)
     return rv;
 }
 
-/* Skipped if the nftables table was replaced during the round. The new table gets its own round. */
+/* Calls maps_end_restoring(), unless the nftables table was replaced during this round. */
 static int end_restoring(const struct round *round, struct error *error)
 {
     uint64_t table;

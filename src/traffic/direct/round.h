@@ -10,8 +10,8 @@ struct round {
     /* Inputs, which the owner sets before each round_run(). */
     struct buffer received;          /* Notes from other nodes. round_run() empties the list. */
     struct elements removed_targets; /* To renew in the kernel; emptied by round_run(). */
-    bool reads;                      /* Also read new and ended connections, and audit if due. */
-    bool restores;                   /* The nftables table may be new, and needs all connections. */
+    bool reads;          /* Also read the kernel's new and ended connections, and audit if due. */
+    bool restores;       /* The nftables table may be new, and needs all connections. */
     bool ends_restoring; /* The sync table is complete: call maps_end_restoring() afterwards. */
     struct audited **services;
     size_t n_services;
@@ -24,7 +24,7 @@ struct round {
     bool has_audited;
     struct audit audit; /* The results of the last audit. */
     bool is_flooded;    /* At the last reading, stray packets may have filled MAP_FLOWS. */
-    uint64_t search_us; /* The CPU time for reading MAP_FLOWS and for the audit; sets the pause. */
+    uint64_t search_us; /* The CPU time of reading MAP_FLOWS and of the audit. */
 
     /* Private. */
     struct maps maps;

@@ -22,7 +22,7 @@
 /* The polling interval for a member that has failed for SILENT_US, e.g. without lbtrafficd. */
 #define ASK_SILENT_US (1000 * 1000)
 
-/* The polling interval while only the open ports of clients/shared_ports.h are needed. */
+/* The polling interval while the answers are needed only for clients/shared_ports.h. */
 #define ASK_PORTS_US (2000 * 1000)
 
 /* The polling interval while only clients/answered_ports.h needs answers. */
@@ -31,11 +31,11 @@
 /* After a member has failed for this long, drains no longer wait for its connections. */
 #define SILENT_US (5 * 1000 * 1000)
 
-/* The MSS is clamped after this long without a member's MTU errors. Must exceed ASK_SILENT_US. */
+/* Without a member's "too big" errors for this long, clamp the MSS. Must exceed ASK_SILENT_US. */
 #define UNRELAYED_US (3 * 1000 * 1000)
 
-/* A resync gives up on a member when a request fails that was sent this long after the resync
- * began. Earlier requests may have failed because a link wasn't up yet. */
+/* A resync (fetching all missed connections) gives up on a member when a request fails that was
+ * sent this long after its start. Earlier requests may have failed because a link wasn't up yet. */
 #define ANSWER_TIMEOUT_US (2500 * 1000)
 
 /* The most pending requests. lbstated needs room for the requests of the other members, too. */
@@ -56,10 +56,10 @@ struct sync_peer {
     char path[PATH_SIZE];
     uint64_t due_us;
     int64_t cursor;
-    int64_t revision;          /* The member's connections from older rules have all arrived. */
+    int64_t revision; /* The member has sent all its connections from before this revision. */
     int64_t newest_revision;   /* The revision in the last answer, even if more pages follow. */
     uint64_t failing_since_us; /* 0: the last request was answered. */
-    uint64_t relayed_us;       /* Up to this time, all of the member's MTU errors have arrived. */
+    uint64_t relayed_us;       /* When the member last relayed its ICMP "too big" errors. */
     bool has_logged;
     bool has_relay_failed;
 
@@ -113,7 +113,7 @@ static void take_too_big(struct sync_peer *peer, const json_t *metadata)
     }
 }
 
-/* True: a member's MTU errors are overdue. A cut-off member may still get errors for our flows. */
+/* True: a member hasn't relayed its ICMP "too big" errors in time, which may be for our flows. */
 static bool lacks_errors(struct sync_peers *peers, uint64_t now_us)
 {
     bool lacks = false;
@@ -208,7 +208,7 @@ static void on_list(void *data, const json_t *metadata)
 {
     struct sync_peers *peers = data;
 
-    /* Also here, because on_page() never runs if there is no other member. */
+    /* on_page() calls this too, but never runs if there is no other member. */
     missing_backends_compare(peers->vips, NULL, clock_monotonic_us());
     peers->has_list = json_is_array(metadata);
     QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
@@ -257,7 +257,7 @@ static void ask_due(struct sync_peers *peers, uint64_t now_us)
     }
 }
 
-/* True: the resync can end. Members relay each other's notes, so one complete member suffices. */
+/* True: this node has fetched the members' connections. One member that has them all suffices. */
 static bool has_heard_all(const struct sync_peers *peers)
 {
     bool are_all_done = peers->has_list;
@@ -283,7 +283,7 @@ static int64_t get_horizon(const struct sync_peers *peers)
     return horizon;
 }
 
-/* Returns the members' highest revision. Without their list it is INT64_MAX: any may be ahead. */
+/* Returns the members' highest revision, or INT64_MAX while the list of members is unknown. */
 static int64_t get_newest(const struct sync_peers *peers)
 {
     int64_t newest = peers->has_list ? 0 : INT64_MAX;
@@ -308,7 +308,7 @@ static void begin_resync(struct sync_peers *peers, uint64_t now_us)
     }
 }
 
-/* Resets the cursors, because the connection sync forgets everything without a DSR service. */
+/* Stops fetching connections while no service has DSR. The next fetch starts from the beginning. */
 static void rest(struct sync_peers *peers)
 {
     peers->asks_flows = false;
@@ -324,7 +324,7 @@ static void on_tick(uv_timer_t *timer)
     (void)timer;
 }
 
-/* On a switch to fast polling, all requests are due at once. */
+/* Switches between fast and slow polling. A switch to fast makes all requests due at once. */
 static void set_pace(struct sync_peers *peers, bool asks_often)
 {
     const uint64_t tick_ms = asks_often ? TICK_MS : SLOW_TICK_MS;
@@ -370,7 +370,7 @@ void sync_peers_advance(struct sync_peers *peers)
         begin_resync(peers, now_us);
     }
     if (vips->lacks_flows && has_heard_all(peers)) {
-        /* Send no requests meanwhile, so that the backlog empties even under constant changes. */
+        /* Pause polling until all received notes are in the kernel, which ends the resync. */
         if (conn_sync_count_waiting(peers->conn_sync) > 0) {
             return;
         }
@@ -384,7 +384,7 @@ int sync_peers_open(struct sync_peers *peers, uv_loop_t *loop, const char *socke
                     struct vips *vips, struct conn_sync *conn_sync,
                     struct answered_ports *answered_ports, struct error *error)
 {
-    /* Quiet, because the lease already logs when lbstated is unreachable. */
+    /* Failures aren't logged, because the lease's requests log that lbstated is unreachable. */
     const struct caller_options lister = {.loop = loop,
                                           .socket = socket,
                                           .method = "GET",

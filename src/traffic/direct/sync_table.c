@@ -5,7 +5,7 @@
 
 #define SLOTS_MIN 256
 
-/* A version is the wall clock's seconds times this, to leave room for changes within a second. */
+/* A note's version is the wall clock's seconds times this, to allow several changes a second. */
 #define VERSIONS_PER_S 1000
 
 struct sync_table_slot {
@@ -106,7 +106,7 @@ static int compare_versions(const struct note *a, const struct note *b)
     return (a->target > b->target) - (a->target < b->target);
 }
 
-/* Drops the oldest closed entries, but waits at one that is still in MAP_KEPT. */
+/* Drops the oldest closed entries beyond the limit, but stops at one that is still in MAP_KEPT. */
 static void limit_closed(struct sync_table *sync_table)
 {
     while (sync_table->table.n_entries - sync_table->n_open > SYNC_TABLE_CLOSED_MAX) {
@@ -160,7 +160,6 @@ int sync_table_merge(struct sync_table *sync_table, const struct note *note, str
     return ERROR_NONE;
 }
 
-/* The wall clock matters only between nodes that haven't seen each other's note for the key. */
 int sync_table_record(struct sync_table *sync_table, struct note note, int64_t wall_s,
                       struct error *error)
 {

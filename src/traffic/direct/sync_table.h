@@ -10,8 +10,8 @@
 #define SYNC_TABLE_OPEN_MAX   294912
 #define SYNC_TABLE_CLOSED_MAX 131072 /* Beyond this, the oldest closed entries are dropped. */
 
-/* A note with an unchanged version counts as a change only if its packet is this much later. That
- * exceeds any delay between the nodes, so a note that a peer echoes never renews itself. */
+/* A note with an unchanged version replaces the stored one only if its SEEN_S is this much later.
+ * That exceeds any delay between nodes, so a note that a peer echoes never renews itself. */
 #define SYNC_TABLE_NEWS_S 60
 
 struct sync_table_entry {
@@ -52,7 +52,7 @@ struct sync_table {
     uint32_t salt;
 };
 
-/* SALT and SEED must be random. SEED sets the first cursor, so another run's cursors don't fit. */
+/* SALT and SEED must be random. SEED sets the first cursor, which voids earlier runs' cursors. */
 void sync_table_init(struct sync_table *sync_table, uint32_t salt, uint64_t seed);
 
 /* Frees all memory. SYNC_TABLE can be used again. */
@@ -67,18 +67,17 @@ struct sync_table_entry *sync_table_find(const struct sync_table *sync_table,
 MUST_CHECK int sync_table_merge(struct sync_table *sync_table, const struct note *note,
                                 struct error *error);
 
-/* As sync_table_merge(), for a start or end that this node has seen. NOTE gets a version above that
- * of the stored note, so it always wins. WALL_S is the wall clock. */
+/* As sync_table_merge(), for a start or end that this node has seen. NOTE gets a version above the
+ * stored note's. WALL_S, the wall clock, orders notes of nodes that haven't seen each other's. */
 MUST_CHECK int sync_table_record(struct sync_table *sync_table, struct note note, int64_t wall_s,
                                  struct error *error);
 
 /* Frees ENTRY. Other nodes aren't told. */
 void sync_table_remove(struct sync_table *sync_table, struct sync_table_entry *entry);
 
-/* A cursor is a position in the order of changes. A foreign cursor, such as 0, means the start.
- *
- * Appends up to NOTES_PAGE_MAX notes that have changed after *CURSOR to TEXT, and advances *CURSOR.
- * True: more notes follow. */
+/* Appends up to NOTES_PAGE_MAX notes that have changed after *CURSOR to TEXT, and advances *CURSOR.
+ * True: more notes follow. A cursor is a position in the order of changes; one that this table
+ * hasn't issued, such as 0, means the start. */
 bool sync_table_write_page(const struct sync_table *sync_table, int64_t *cursor, int64_t now_s,
                            struct buffer *text);
 

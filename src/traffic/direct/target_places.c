@@ -9,8 +9,8 @@ static const struct interface *locate(const struct link *link, const struct targ
     return link_locate(link, &host, "");
 }
 
-/* For a target on this node, starts hellos on its link. The rules recognise the other nodes by
- * their answers to the hellos. */
+/* Returns the place of TARGET. If the target is this node, also starts sending hello frames on its
+ * link, because the rules recognise the other nodes by their answers. */
 static struct target_place place(const struct target *target, bool is_own, struct link *link,
                                  struct target_routes *target_routes, bool has_odd_links)
 {
@@ -53,8 +53,7 @@ struct target_place *target_places_find(const struct service *service, struct li
     return places;
 }
 
-/* Returns the bridge at the place AT, if other nodes' packets for the target can cross it, or
- * NULL. */
+/* Returns the interface of AT if it is a bridge that other nodes' packets may cross, else NULL. */
 static const struct interface *find_bridge(const struct plan *plan, struct target_place at,
                                            const struct link *link)
 {

@@ -1,5 +1,4 @@
-/* target_places.h - finds each target's *place* (plan/plan.h): this node, or an interface's
- * link. */
+/* target_places.h - finds each target's *place*: this node, or the link of an interface. */
 #ifndef LBSTATE_TRAFFIC_TARGET_PLACES_H
 #define LBSTATE_TRAFFIC_TARGET_PLACES_H
 
@@ -17,13 +16,13 @@ struct target_place *target_places_find(const struct service *service, struct li
                                         const struct service_routes *routes,
                                         struct node_facts *node);
 
-/* True: a target of PLAN has moved since BEFORE, to a bridge that target_places_find_bridges()
- * would add and that KNOWN lacks. BEFORE may be NULL. */
+/* True: a target of PLAN is now on a bridge that KNOWN lacks, so the caller must repeat
+ * target_places_find_bridges(). BEFORE is the previous plan, or NULL. */
 bool target_places_have_new_bridge(const struct plan *before, const struct plan *plan,
                                    const struct link *link, const struct bridges *known);
 
-/* Adds the bridges on which this node is a DSR target to both lists: other nodes send clients and
- * probes there. Behind BGP, adds the other targets' bridges with bridges_add_crossing(). */
+/* Adds each bridge on which this node is a DSR target to ENTRANCES and BRIDGES, as other nodes send
+ * packets there. Behind BGP, adds the other targets' bridges with bridges_add_crossing(). */
 void target_places_find_bridges(const struct plan *plan, const struct link *link,
                                 struct entrances *entrances, struct bridges *bridges);
 

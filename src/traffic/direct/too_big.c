@@ -49,7 +49,7 @@ struct ip too_big_get_address(const struct too_big *too_big)
     return address;
 }
 
-/* Only ICMPv4 needs a checksum here: the kernel computes that of ICMPv6. */
+/* Sends TOO_BIG to its listen address. The kernel computes the checksum only for ICMPv6. */
 static void send_one(int fd, const struct too_big *too_big)
 {
     const struct probe_target host = {.address = too_big_get_address(too_big)};

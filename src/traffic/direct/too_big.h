@@ -14,7 +14,7 @@
 /* For each protocol family in this set, SYNs to held addresses get an MSS for an MTU of 1,280. */
 #define TOO_BIG_CLAMP_SET "clamped"
 
-/* The stored ICMP bytes, from the fifth on: the MTU, the quoted IP header, and 8 more bytes. */
+/* How many bytes of an ICMP error are stored: the MTU, the quoted IP header, and 8 more. */
 #define TOO_BIG_SIZE_4 32
 #define TOO_BIG_SIZE_6 52
 

@@ -1,8 +1,8 @@
-/* transit.h - the replies of direct return that a node drops while it is the backends' gateway.
+/* transit.h - reads which DSR replies this node has dropped as the backends' gateway. No blocking.
  *
- * The rules record a backend's SYN-ACK that arrives for another host, unless one from that listen
- * address has just left the node. The next one that leaves deletes the entry. Nothing here
- * blocks. */
+ * The rules add an entry when a backend's SYN-ACK arrives to be routed, unless one from that listen
+ * address has just left. A SYN-ACK that leaves deletes the entry, so an entry that stays is a
+ * loss. */
 #ifndef LBSTATE_TRAFFIC_TRANSIT_H
 #define LBSTATE_TRAFFIC_TRANSIT_H
 
@@ -17,7 +17,7 @@ struct mnl_socket;
 struct lost_answer {
     struct ip address;
     uint32_t interface; /* The index of the interface on which the SYN-ACK arrived. */
-    uint32_t age_ms; /* Since the last SYN-ACK; below 30 s. 0 may mean that it is still passing. */
+    uint32_t age_ms;    /* Since the last SYN-ACK; below 30 s. If 0, it may yet leave the node. */
 };
 
 /* Calls VISIT for each entry of the map transit_lost. Fails with the errors of nfnetlink.h. */

@@ -10,8 +10,8 @@
 
 #define PAUSE_MS 1000
 
-/* A listen address with lost replies. CAUSE is reported only if a reply is lost after SINCE_US.
- * Backends repeat SYN-ACKs, so this holds for a lasting fault, but not for a repaired one. */
+/* A listen address with lost replies. CAUSE was first seen at SINCE_US, and is reported only if a
+ * later reply is lost too. Backends repeat SYN-ACKs, so a lasting fault is always reported. */
 struct dropped {
     struct ip address;
     enum finding_code cause;

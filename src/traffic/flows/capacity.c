@@ -6,7 +6,8 @@
 #define WARNING_PERCENT 80
 #define LASTING_PERCENT 70 /* An existing warning stays while the use is at least this high. */
 
-/* From this use on, exhaustion within FORECAST_S warns, too. Below, short bursts would warn. */
+/* From this use on, also warn if the resource would run out within FORECAST_S. At a lower use,
+ * short bursts would cause warnings. */
 #define FORECAST_PERCENT 25
 #define FORECAST_S       30
 

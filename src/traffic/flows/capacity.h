@@ -18,8 +18,8 @@ struct capacity_sample {
 /* The state of the warning for one resource. A zeroed struct doesn't warn. */
 struct capacity {
     bool warns;
-    /* The figures in the warning's text. They are rounded, and updated only after large changes,
-     * because each new text is logged and sent to the cluster. */
+    /* The use and the rate that the warning's text shows. They are rounded, and updated only after
+     * large changes, because each new text is logged and sent to the cluster. */
     uint64_t n_used;
     uint64_t rate;
 

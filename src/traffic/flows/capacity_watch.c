@@ -13,7 +13,7 @@
 /* With fewer flows than this, source ports can't run out. */
 #define FEW_FLOWS (SOURCE_PORTS / 16)
 
-/* Pauses are multiples of CPU time: samples take at most 1/50 of a core, and counts 1/30. */
+/* The pause after a sample or a count is its CPU time times the factor, to limit CPU use. */
 #define SAMPLE_PAUSE_MS     1500 /* So every second tick takes a sample. */
 #define SAMPLE_PAUSE_FACTOR 50
 #define COUNT_PAUSE_FACTOR  30
@@ -69,7 +69,8 @@ static void add_total(struct capacity_watch *watch, const struct ip *ip, int64_t
     target->total += n;
 }
 
-/* A default target has no counter. Its total is the listen address' minus the other targets'. */
+/* Adds COUNT to its target's total. A forward's default target has no counter: its total is that of
+ * the listen address minus those of the other targets. */
 static void add_count(struct capacity_watch *watch, const struct count *count)
 {
     const bool is_target = count->key.set == SET_SENT_PORTS || count->key.set == SET_SENT_HOSTS;
@@ -200,7 +201,7 @@ static void report_ports(struct capacity_watch *watch)
     watch->warned = warned;
 }
 
-/* counters.c has logged any FAILURE. COUNTS may be a cached reading that this watch has seen. */
+/* Takes a count of the source ports, unless it was seen before. counters.c logs any FAILURE. */
 static void on_counted(void *data, const struct counts *counts, const char *failure)
 {
     struct capacity_watch *watch = data;
@@ -303,7 +304,7 @@ static void on_tick(uv_timer_t *timer)
     const long n_flows = sysctl_read("netfilter/nf_conntrack_count");
     const uint64_t now_ms = get_now_ms();
 
-    /* A small conntrack table is sampled from a quarter full: its warning needs the rate. */
+    /* Take no samples while flows are few. A small table needs them from a quarter full. */
     if (n_flows >= 0 && n_flows < (size > 0 ? MIN(size / 4, FEW_FLOWS) : FEW_FLOWS)) {
         forget_counts(watch, now_ms);
     } else if (!watch->reads_totals && now_ms >= watch->next_sample_ms) {

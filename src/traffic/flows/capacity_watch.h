@@ -25,19 +25,19 @@ struct capacity_watch {
     struct counters *counters;
     struct counters_request count_request;
     bool is_counting;
-    uint64_t counted_ms; /* When the source ports were last counted. 0: not since flows were few. */
+    uint64_t counted_ms; /* When the source ports were last counted; 0 on a quiet node. */
     uint64_t next_count_ms;
 
     struct hash_table targets;
     struct hash_table ports;
     uint64_t rate; /* New connections a second, to all targets together. */
-    bool has_rate; /* Two samples have given RATE, or a sample has failed. */
+    bool has_rate; /* RATE is known, or can't be read, so a warning needn't wait for it. */
     long table_size;
     struct capacity table;
     struct buffer warned; /* Of struct ip: the listen addresses that have a finding. */
 };
 
-/* VIPS and COUNTERS are borrowed. */
+/* Starts measuring once a second. VIPS and COUNTERS are borrowed. */
 void capacity_watch_start(struct capacity_watch *watch, uv_loop_t *loop, const struct vips *vips,
                           struct counters *counters);
 

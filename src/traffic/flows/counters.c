@@ -46,7 +46,7 @@ static void add_count(void *data, const struct element *element, uint64_t n_pack
     buffer_append(data, &count, sizeof count);
 }
 
-/* A service with direct return has each counter in both nftables tables. Merges each such pair. */
+/* Adds each counter of the DSR table to the same counter of the NAT table, and drops the former. */
 static void add_direct_totals(struct counts *counts)
 {
     size_t n = 0;

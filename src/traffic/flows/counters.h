@@ -17,7 +17,8 @@
 struct count {
     struct element key; /* An element of an nftables set that has counters. */
     uint64_t n_total;   /* Connections since the element was added. */
-    uint64_t n_open; /* Open connections; only for targets. A UDP flow is open until it expires. */
+    /* Open connections of a target. A UDP flow is open until it expires. */
+    uint64_t n_open;
 };
 
 struct counts {
@@ -45,11 +46,11 @@ struct counters_request {
 };
 
 struct counters {
-    /* Set by the owner; may be NULL. Adds the connections that conntrack lacks to each reading. */
+    /* Set by the owner; may be NULL. Adds the open DSR connections, which conntrack lacks. */
     void (*add_open)(void *data, struct counts *counts);
     void *data;
     bool skips_flows;       /* Set by the owner. Readings dump no flows, and have only N_TOTAL. */
-    bool skips_half_closed; /* Set by the owner. A target's FIN ends a connection. */
+    bool skips_half_closed; /* Set by the owner. A flow isn't open after its target's FIN. */
     /* Set by the owner; may be NULL. Limits readings to the counters of NAT targets and to the open
      * connections in SCOPE, without source ports. Must not change during a reading. */
     const struct flows_scope *scope;

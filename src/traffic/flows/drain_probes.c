@@ -37,14 +37,14 @@ void drain_probes_close(struct drain_probes *probes)
     buffer_close(&probes->seen);
 }
 
-/* False: FLOW should expire when idle, so probes aren't repeated: their answers would renew it. */
+/* True: FLOW's timeout is long, so probes may repeat. Their answers would renew a short one. */
 static bool is_lasting(const struct service *service, const struct flow *flow)
 {
     return flow->left_s > LASTING_S && (service->idle_timeout_s == 0 ||
                                         flow->left_s > idle_timeout_round(service->idle_timeout_s));
 }
 
-/* True: the client is due for a probe. Any change of expiry shows a packet; data may shorten it. */
+/* True: the client is due for a probe. Any change of FLOW's expiry counts as an answer. */
 static bool advance(struct connection *connection, const struct service *service,
                     const struct flow *flow, uint64_t now_ms)
 {
@@ -92,7 +92,7 @@ bool drain_probes_visit(struct drain_probes *probes, const struct service *servi
         connection.due_ms = now_ms + (uint64_t)period_s * 1000;
     }
     buffer_append(&probes->seen, &connection, sizeof connection);
-    /* Not >=, because the latest probe has had no time for an answer. */
+    /* The client has vanished. Not >=, because the latest probe has had no time for an answer. */
     return connection.n_probes > DRAIN_PROBES_UNANSWERED;
 }
 

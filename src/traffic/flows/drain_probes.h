@@ -26,8 +26,8 @@ struct drain_probes {
 
 void drain_probes_close(struct drain_probes *probes);
 
-/* A sweep calls this for each FLOW of the address, read at NOW_MS. If a probe is due, appends a
- * struct flow for resets_provoke() to OUT. True: the client has vanished. SERVICE may be NULL. */
+/* Tracks the probes of FLOW, which a sweep read at NOW_MS. If one is due, appends a struct flow for
+ * resets_provoke() to OUT. True: the client has vanished. SERVICE may be NULL. */
 bool drain_probes_visit(struct drain_probes *probes, const struct service *service,
                         const struct flow *flow, uint64_t now_ms, uint32_t period_s,
                         struct buffer *out);

@@ -10,7 +10,7 @@
 
 #define TICK_MS 200
 
-/* Passes go on for this long after the last drop, when a flood's last flows are still too young. */
+/* Passes over the flows go on this long after the last drop, to get a flood's youngest flows. */
 #define AFTERMATH_MS 2000
 
 /* Drops have other causes than floods, too. So a pass that frees nothing is followed by a pause of
@@ -40,8 +40,8 @@ struct floods {
     bool has_count;
     uint32_t n_drops;
     uint64_t until_ms;  /* Passes repeat until one has started after this time. */
-    uint64_t rested_ms; /* No pass starts before this time, unless the table reaches FLOOD_FLOWS. */
-    long flood_flows;   /* The number of flows that indicates a new flood. */
+    uint64_t rested_ms; /* The end of the pause after a pass that has freed nothing. */
+    long flood_flows;   /* With this many flows in the table, that pause ends early. */
     uint64_t quiet_ms;  /* Nothing is logged before this time. */
     bool is_running;
     bool is_closing;
@@ -55,7 +55,6 @@ static uint32_t read_timeout(const char *state, uint32_t fallback_s)
     return timeout_s < 0 ? fallback_s : (uint32_t)timeout_s;
 }
 
-/* Returns the number of conntrack entries, or -1 if the sysctl can't be read. */
 static long count_flows(void)
 {
     return sysctl_read("netfilter/nf_conntrack_count");

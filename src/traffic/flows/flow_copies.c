@@ -19,21 +19,21 @@
 
 #define REPORTS_PER_TIMEOUT 4
 
-/* The longest time between reports: a flow with unacknowledged data, or its copy, lasts 300 s. */
+/* The longest time between two events for a flow: with unacknowledged data it lasts only 300 s. */
 #define PERIOD_MAX_MS 30000
 
-/* The longest time between reports for TCP without an idle timeout, whose flows last for days. */
+/* The same limit for TCP flows without an idle timeout, which last for days. */
 #define LASTING_PERIOD_MAX_MS 3600000
 
-/* At most 10,000 reports a second. A burst would overflow conntrackd's sockets, and conntrackd
- * would then lose the events of new flows, too. */
+/* Limits the conntrack events to 10,000 a second. A burst would overflow conntrackd's sockets, and
+ * conntrackd would then lose the events of new flows, too. */
 #define BURST_REPORTS  100
 #define BURST_PAUSE_MS 10
 
 /* The pause after a pass, as a multiple of its CPU time: passes take at most a tenth of a core. */
 #define REST_FACTOR 9
 
-/* A listen address, and which kinds of its flows a pass reports. */
+/* A listen address, and the kinds of its flows for which this pass triggers a conntrack event. */
 struct due {
     struct ip address; /* Must be first: compare() takes the struct for an address. */
     bool has_udp;
@@ -58,7 +58,7 @@ static bool includes(const struct flow_copies *copies, const struct due *due,
            (due->has_tcp || (due->has_lasting_tcp && flow->left_s > copies->established_s / 2));
 }
 
-/* Runs in the worker thread, which it slows down to the rate that BURST_REPORTS sets. */
+/* True: FLOW needs a conntrack event. Sleeps in the worker thread to limit the rate of events. */
 static bool reports_flow(void *data, const struct flow *flow)
 {
     struct flow_copies *copies = data;
@@ -112,7 +112,7 @@ static void finish_pass(uv_work_t *work, int status)
     buffer_close(&copies->addresses);
 }
 
-/* Returns the service of VIP if this node must report its flows, else NULL. VIP may be NULL. */
+/* Returns VIP's service if this node must renew the copies of its flows. VIP may be NULL. */
 static const struct service *get_service(const struct vip *vip)
 {
     const struct service *service =

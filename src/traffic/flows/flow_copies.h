@@ -24,8 +24,8 @@ struct flow_copies {
     bool has_failed;
     bool is_running;
 
-    /* During a pass, the next two members are constant, except for each address' atomic flag. */
-    struct buffer addresses; /* Of struct due: the addresses to report, sorted. */
+    /* While a pass over the flows runs, the next two members are constant, except is_cancelled. */
+    struct buffer addresses; /* Of struct due: the VIPs whose flows to report, sorted. */
     uint32_t established_s;  /* The host's timeout of an open TCP connection. */
 
     /* During a pass, the worker thread owns the members below. */
@@ -35,7 +35,7 @@ struct flow_copies {
     struct error error;
 };
 
-/* VIPS is borrowed. */
+/* Starts renewing the copies whenever conntrackd runs. VIPS is borrowed. */
 void flow_copies_start(struct flow_copies *copies, uv_loop_t *loop, const struct vips *vips);
 
 /* COPIES may be zeroed, and must stay allocated until the loop has ended. */

@@ -20,8 +20,9 @@ struct filter {
     bool (*loosens)(void *data, const struct flow *flow);
     bool (*reports)(void *data, const struct flow *flow);
     void *data;
-    struct mnl_socket *deleter; /* For changes, because the dump occupies the other socket. */
-    struct error *error;        /* The first error of the dump's callbacks. */
+    /* For changes, as the dump occupies the other socket. */
+    struct mnl_socket *deleter;
+    struct error *error; /* The first error of the dump's callbacks. */
 };
 
 static struct ip get_address(const struct nf_conntrack *entry, enum nf_conntrack_attr ipv4,

@@ -6,7 +6,7 @@
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/nfnetlink.h"
 
-/* Each filtered address costs the kernel a scan of its table, about a tenth of a full dump. */
+/* The most addresses that get a filtered dump. Each costs about a tenth of a full dump. */
 #define FLOWS_SCOPE_IPV4_MAX 4
 
 /* Selects the flows that a dump reads. A zeroed struct selects none. */
@@ -49,7 +49,7 @@ MUST_CHECK int flows_filter_some(const struct flow *keys, size_t n_keys,
 MUST_CHECK int flows_count_losses(uint32_t *ret_n_dropped, uint32_t *ret_n_evicted,
                                   struct error *error);
 
-/* Gets only the drops, through SOCKET. Doesn't block, because it needn't close a socket. */
+/* Gets how many new flows the kernel has dropped. Uses the caller's SOCKET, and doesn't block. */
 MUST_CHECK int flows_count_drops(struct mnl_socket *socket, uint32_t *ret_n_dropped,
                                  struct error *error);
 

@@ -19,13 +19,12 @@ struct reconnect_watch {
     bool has_failed;
 };
 
-/* The source or the destination of a packet, in network order. */
+/* One side of a flow: an address and a port, in network order. */
 struct end {
     uint8_t address[16];
     uint16_t port;
 };
 
-/* The reply tuple of a flow. */
 struct tuple {
     bool is_ipv4;
     struct end source;

@@ -69,7 +69,8 @@ static int provoke_family(int family, const struct flow *flows, size_t n_flows, 
             if (fd < 0) {
                 return error_errno(error, ERROR_IO, errno, "Can't open a socket for resets");
             }
-            (void)probe_socket_enlarge(fd); /* Optional. Packets waiting for ARP take room. */
+            /* Packets that await ARP fill the send buffer. */
+            (void)probe_socket_enlarge(fd);
         }
         provoke(fd, (struct probe_target){flow->address, flow->port},
                 (struct probe_target){flow->client, flow->client_port});

@@ -5,10 +5,10 @@
 #include "traffic/kernel/nat.h"
 #include "traffic/sources/source_slots.h"
 
-/* A sweep may dump all flows of the node, so a change of only the targets usually gets none. If a
- * target is lost or diverted, the general sweep can wait: the other sweepers close its connections,
- * and free its waiting clients, except those that came while the target was still in the set
- * `proven`. sweeper_resume() schedules the sweeps for inactive backends by itself. */
+/* Returns the need of SWEEPER_GENERAL. A sweep may dump all flows, so a change of only the targets
+ * usually gets none. If a target is lost or diverted, this sweep can wait: the other sweepers close
+ * its connections and free its waiting clients, except those that came while it was in the set
+ * `proven`. sweeper_resume() itself schedules the sweeps for drains. */
 static enum sweep_need get_general(const struct address_state *loaded,
                                    const struct address_state *loading, bool is_rebuilt)
 {
@@ -41,7 +41,7 @@ static enum sweep_need get_general(const struct address_state *loaded,
     return diversion_is_active(new) || nat_loses_target(old, new) ? SWEEP_LATER : SWEEP_NONE;
 }
 
-/* A client repeats its SYN after a second. When a target is diverted, most of that has passed. */
+/* Returns the need of SWEEPER_UNANSWERED. A diversion is urgent, as clients soon repeat SYNs. */
 static enum sweep_need get_unanswered(const struct address_state *loaded,
                                       const struct address_state *loading)
 {
@@ -69,8 +69,8 @@ static size_t count_disabled(const struct service *service)
     return n;
 }
 
-/* True: every port is exclusive, and has had at most one chosen target. IS_CLOSED also demands that
- * no port accepts clients yet. */
+/* True: each port uses one target at a time, and hasn't yet switched from its first choice. With
+ * IS_CLOSED, also no port may accept clients yet. */
 static bool is_at_first_choice(const struct plan *plan, bool is_closed)
 {
     for (size_t i = 0; i < plan->service->n_ports; i++) {
@@ -84,14 +84,15 @@ static bool is_at_first_choice(const struct plan *plan, bool is_closed)
     return plan->service->n_ports > 0;
 }
 
-/* If a change disables one backend and enables another, only the general sweeper notices. */
+/* Returns the need of SWEEPER_CLOSING. If a change disables one backend and enables another, only
+ * the general sweeper notices. */
 static enum sweep_need get_closing(const struct address_state *loaded,
                                    const struct address_state *loading)
 {
     const struct plan *old = address_state_get_translated(loaded);
     const struct plan *new = address_state_get_translated(loading);
 
-    /* New records can wait, and share a sweep. They need one: flows outlive a deleted record. */
+    /* A new record's sweep can wait. It only deletes flows left by an earlier, deleted record. */
     if (old != NULL && new != NULL && is_at_first_choice(old, true) &&
         is_at_first_choice(new, false)) {
         return SWEEP_LATER;

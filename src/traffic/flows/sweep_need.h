@@ -5,7 +5,8 @@
 #include "traffic/flows/sweeper.h"
 #include "traffic/kernel/address_state.h"
 
-/* The rules change from LOADED to LOADING. IS_REBUILT: by a rebuild of the whole table. Pure. */
+/* Returns how soon JOB must sweep an address whose rules change from LOADED to LOADING. IS_REBUILT:
+ * the whole nftables table is loaded anew. Pure. */
 enum sweep_need sweep_need_get(enum sweeper_job job, const struct address_state *loaded,
                                const struct address_state *loading, bool is_rebuilt);
 

@@ -36,7 +36,7 @@
  * announcement of a new address or its first connections. */
 #define START_DELAY_MS 8
 
-/* For SWEEP_LATER. Clients repeat a SYN at most once a second, so more sweeps would help few. */
+/* The timing of SWEEP_LATER. Clients repeat a SYN at most once a second, so that rate suffices. */
 #define LATER_DELAY_MS  250
 #define LATER_PERIOD_MS 1000
 
@@ -84,7 +84,7 @@ struct sweeper {
     uint64_t affinity_ms; /* The time of the next sweep of the affinity table. */
     bool has_failed;
 
-    /* The running sweep. The worker thread owns the members up to ERROR, but for is_outdated. */
+    /* During a sweep, the worker thread owns the members up to ERROR, except items' is_outdated. */
     bool is_running;
     uv_work_t work;
     uint64_t start_ms;
@@ -96,7 +96,7 @@ struct sweeper {
     uint32_t probe_period_s;
     uint64_t cost_ms;       /* The CPU time of the sweep. */
     struct buffer ended;    /* Of struct flow: the connections to reset or to probe. */
-    struct buffer diverted; /* Of struct flow: those deleted by nat_diverts_flow(), for counting. */
+    struct buffer diverted; /* Of struct flow: deleted so that the client tries another target. */
     struct error error;
 
     void (*closed)(void *data); /* Not NULL after sweeper_close(). */
@@ -202,7 +202,6 @@ static void note_news(struct sweeper *sweeper, uint64_t delay_ms)
     }
 }
 
-/* Returns the milliseconds until the next sweep for SWEEP_LATER. */
 static uint64_t plan_later_sweep(struct sweeper *sweeper)
 {
     uint64_t now_ms = uv_now(sweeper->options.loop);
@@ -213,7 +212,7 @@ static uint64_t plan_later_sweep(struct sweeper *sweeper)
     return sweeper->later_ms - now_ms;
 }
 
-/* Returns a new is_awaited array for PLAN, without drains that TASK reported for this version. */
+/* Returns which backends of PLAN are inactive, and not yet reported as drained. NULL: no memory. */
 static bool *new_awaited(const struct task *task, const struct plan *plan, size_t n_backends)
 {
     bool *is_awaited = calloc(n_backends + 1, sizeof(*is_awaited));
@@ -314,7 +313,7 @@ static bool is_own_address(const struct sweeper *sweeper, const struct ip *ip)
             return true;
         }
     }
-    return ip_compare(ip, &export_routes_source) == 0; /* Ours, though maybe on no interface. */
+    return ip_compare(ip, &export_routes_source) == 0; /* Ours, even if on no interface. */
 }
 
 static bool service_keeps_flow(struct sweeper *sweeper, const struct item *item, struct flow flow)
@@ -364,13 +363,13 @@ static bool is_taken_over(const struct sweeper *sweeper, const struct ip *addres
     return item != NULL && item->is_taken_over && !atomic_load(&item->is_outdated);
 }
 
-/* After a takeover, old flows have stale sequence numbers: other holders carried their packets. */
+/* True: stop checking FLOW's sequence numbers, which are stale after another node has served it. */
 static bool loosens_flow(void *data, const struct flow *flow)
 {
     return flow->is_translated && flow->is_open && is_taken_over(data, &flow->address);
 }
 
-/* In the worker thread. Never judges a flow of newer rules: their load first outdates the item. */
+/* False: the sweep deletes FLOW. Runs in the worker thread. New rules outdate the item first. */
 static bool keeps_flow(void *data, const struct flow *flow)
 {
     struct sweeper *sweeper = data;
@@ -378,7 +377,7 @@ static bool keeps_flow(void *data, const struct flow *flow)
                                 sizeof(*sweeper->items), ip_compare_leading);
 
     if (item == NULL && !flow->is_translated && is_taken_over(sweeper, &flow->client)) {
-        /* The flow holds replies of a backend on this node, and would be stale at the next move. */
+        /* A flow from the VIP tracks a local backend's replies, and would be stale after a move. */
         return false;
     }
     if (item == NULL || atomic_load(&item->is_outdated)) {
@@ -420,7 +419,7 @@ static void report_diverted(struct sweeper *sweeper)
     buffer_close(&sweeper->diverted);
 }
 
-/* In the worker thread. A retry wouldn't find the deleted flows, so a failure is only logged. */
+/* Resets or probes the ENDED connections. A retry couldn't find them, so a failure is logged. */
 static void reset_ended(struct buffer *ended)
 {
     struct error error;
@@ -435,7 +434,7 @@ static void reset_ended(struct buffer *ended)
     buffer_close(ended);
 }
 
-/* Runs in the worker thread. Judges only the flows that the rules have listed as unanswered. */
+/* In the worker thread, sweeps only the flows whose SYNs the rules have listed as unanswered. */
 static int sweep_unanswered(struct sweeper *sweeper)
 {
     struct buffer listed = {0};
@@ -464,7 +463,7 @@ static uint32_t read_probe_period(void)
     return period_s > 0 ? (uint32_t)MIN(period_s, DRAIN_PROBES_PERIOD_S) : DRAIN_PROBES_PERIOD_S;
 }
 
-/* Runs in the worker thread. A takeover dumps all flows, to find those *from* the address, too. */
+/* Sweeps ITEMS in the worker thread. After a takeover it dumps all flows, also those from a VIP. */
 static int sweep_addresses(struct sweeper *sweeper)
 {
     struct flows_scope scope = {0};
@@ -487,7 +486,7 @@ static int sweep_addresses(struct sweeper *sweeper)
     return code;
 }
 
-/* In the worker thread. Reads affinity entries before flows, so that each entry's flow is seen. */
+/* Sweeps the affinity table, too. Reads its entries first, so that each entry's flow is seen. */
 static int sweep_with_affinity(struct sweeper *sweeper)
 {
     struct affinity_sweep *sweep = &sweeper->affinity;
@@ -647,7 +646,7 @@ static bool make_items(struct sweeper *sweeper)
     return true;
 }
 
-/* All addresses share the affinity table, so if one with entries is due, all with entries are. */
+/* Decides whether this sweep covers the affinity table. If so, all addresses in it become due. */
 static void plan_affinity(struct sweeper *sweeper)
 {
     sweeper->has_affinity = uv_now(sweeper->options.loop) >= sweeper->affinity_ms;

@@ -17,7 +17,7 @@ static int compare_pairs(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct backend_count));
 }
 
-/* Several listen ports may lead to one target, whose count must be added only once. */
+/* Adds each count to its backend's tally only once, though several ports may lead to a target. */
 static void add_counts(struct tally *tallies, struct backend_count *pairs, size_t n_pairs,
                        const struct counts *counts)
 {

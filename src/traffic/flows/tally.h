@@ -1,5 +1,4 @@
-/* tally.h - sums up the health and the connections of each backend from its targets. On the
- * loop. */
+/* tally.h - sums up each backend's health and connections from its targets. Runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_TALLY_H
 #define LBSTATE_TRAFFIC_TALLY_H
 
@@ -9,14 +8,13 @@
 struct tally {
     bool is_checked;
     bool has_status[CHECK_OFFLINE + 1]; /* By enum check_status: some target has that status. */
-    bool is_diverted;                   /* Some target of the backend is diverted. */
+    bool is_diverted; /* Some target is *diverted*: skipped, though not offline. */
     uint64_t n_open;
     uint64_t n_total;
 };
 
-/* Returns an array with a tally for each backend of RECORD; the caller frees it. NULL: no memory.
- * RECORD must be VIP's, and have a service. Backends that share a target each get its full
- * count. */
+/* Returns a tally for each backend of RECORD, in an array to free; NULL: no memory. RECORD must be
+ * VIP's, and have a service. Backends that share a target each get its full count. */
 struct tally *tally_backends(const struct vip *vip, const struct catalog_record *record,
                              const struct counts *counts);
 

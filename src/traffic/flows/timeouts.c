@@ -14,8 +14,8 @@
  * it refuses most SYNs from that source port, so the flow must keep the port from other clients. */
 #define TIME_WAIT_S 63
 
-/* The timeout of DNS flows. Resolvers wait 5 s for an answer. The kernel uses the timeout `replied`
- * only for a flow with packets after two seconds, so DNS_S replaces `unreplied`, too. */
+/* The timeout of DNS flows, as resolvers wait 5 s for an answer. It applies to the state
+ * `unreplied` too, because the kernel uses `replied` only for a flow with packets after 2 s. */
 #define DNS_S 6
 
 enum state {

@@ -29,7 +29,7 @@ struct timeouts {
  * TIMEOUTS has changed. */
 bool timeouts_read_host(struct timeouts *timeouts);
 
-/* Requests objects for IDLE_S, which SET_IDLE_TIMEOUTS can then use. True: they are new. Pure. */
+/* Makes timeouts_define() declare objects for the idle timeout IDLE_S. True: it is new. Pure. */
 bool timeouts_add_idle(struct timeouts *timeouts, uint32_t idle_s);
 
 /* Adds the placeholders of timeouts.nft to VALUES (rule_text.h). EXISTING, which may be NULL, has

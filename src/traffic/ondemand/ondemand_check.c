@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-/* The kernel needs 3 s to give up on a host that doesn't answer ARP. */
+/* The time limit of a probe. The kernel needs 3 s to give up on a host that doesn't answer ARP. */
 #define PROBE_MS 3400
 
 #define TICK_MS 50
@@ -25,17 +25,17 @@ struct ondemand_check {
     struct lookup lookup;
     struct visit visit;
     uv_timer_t timer; /* Polls until the address' findings are up to date. */
-    int64_t revision; /* Of the record at the start. */
+    int64_t revision; /* The record's revision when the check began. */
     uint64_t started_us;
     bool is_looked_up;
-    bool has_asked; /* The last part, the question about real clients, has begun. */
+    bool has_asked; /* The holder was asked whether real clients are served, if needed. */
     bool was_ready;
     bool announced; /* The node offered the address through BGP at the start. */
     bool stood_in;
     bool is_floating;
-    bool is_bgp;      /* Behind BGP each member balances, so a visit includes a check. */
-    bool is_visitor;  /* The RPC was a visit. */
-    size_t n_pending; /* Running parts: probes, the visit, the lookup and the timer. */
+    bool is_bgp;      /* The VIP is behind BGP, where a visitor also probes the targets. */
+    bool is_visitor;  /* This node tests the VIP as a client (visit.h). */
+    size_t n_pending; /* Unfinished parts: probes, the visit, the ARP lookup, the timer. */
     size_t n_attempts;
     struct attempt attempts[ONDEMAND_PROBES_MAX];
 };
@@ -157,7 +157,8 @@ static void on_visited(void *data)
     release(e);
 }
 
-/* The link needs about a second to tell whether a machine that has answered is only a proxy. */
+/* True: VIP's findings reflect this check. If another machine has answered the ARP lookup, conflict
+ * detection needs about a second to tell whether it is only a proxy. */
 static bool are_findings_current(const struct ondemand_check *e, const struct vip *vip)
 {
     return host_path_catch_up(vip, e->started_us) && e->is_looked_up &&
@@ -211,7 +212,7 @@ static int start_attempt(struct ondemand_check *e, struct ondemand_probe *probe,
     return probe_once_start(e->options.vips->prober, &options, &attempt->once, error);
 }
 
-/* Only a node that serves the address probes its targets. Other results say nothing about clients. */
+/* Probes the targets if this node serves the address; other nodes' results don't affect clients. */
 static int probe_targets(struct ondemand_check *e, const struct vip *vip,
                          const struct catalog_record *record, struct error *error)
 {
@@ -238,7 +239,7 @@ static int probe_targets(struct ondemand_check *e, const struct vip *vip,
     return rv;
 }
 
-/* Only the holder can probe a socket that is bound to the floating address alone. */
+/* Probes this node's own service. A socket bound to the floating address needs the holder. */
 static int probe_floating(struct ondemand_check *e, const struct vip *vip,
                           const struct catalog_record *record, struct error *error)
 {

@@ -1,15 +1,15 @@
-/* ondemand_check.h - this node's part of one `lbctl lb check`. It asks the link who has the listen
- * address, probes the targets or connects as a client, and writes the RPC's answer. On the loop.
+/* ondemand_check.h - this node's part of one `lbctl lb check`: asks by ARP who has the VIP, and
+ * probes the targets (a *check*) or connects as a client (a *visit*). Runs on the loop.
  *
- * Beside the members of client_evidence_write(), the answer has:
- *     steps            the results (steps.h)
- *     revision, ready  of a check: the record's revision, and whether the node served it at the start
- *     reached          of a visit: a test connection was answered. Behind BGP: the node offers the address.
- *     stands_in        of a visit: the node is a stand-in, so lbctl asks it if the holder isn't ready
- *     holder_fails     of a visit: the holder says on the link that clients of one of its addresses fail
- *     sessions         behind BGP, as in struct lease_offer_route
- *     self_test_fails  the node's self-test fails, so lbctl doesn't turn failed steps into warnings
- *     judges_excuses   always true. Without it, the lbctl of 0.5.0 would excuse failed steps itself. */
+ * Beside the JSON members of client_evidence_write(), the RPC's answer has:
+ *   steps            the results (steps.h)
+ *   revision, ready  check: the record's revision, and whether the node served it at the start
+ *   reached          visit: a test connection was answered. Behind BGP: the node offers the VIP
+ *   stands_in        visit: the node is a stand-in, so lbctl asks it if the holder isn't ready
+ *   holder_fails     visit: the holder says on the link that clients of one of its VIPs fail
+ *   sessions         behind BGP, as in struct lease_offer_route
+ *   self_test_fails  the node's self-test fails, so lbctl doesn't turn failed steps into warnings
+ *   judges_excuses   always true, or the lbctl of 0.5.0 would itself turn them into warnings */
 #ifndef LBSTATE_TRAFFIC_ONDEMAND_CHECK_H
 #define LBSTATE_TRAFFIC_ONDEMAND_CHECK_H
 

@@ -52,7 +52,7 @@ static void add_probe(struct ondemand_probes *probes, const struct ondemand_prob
     }
 }
 
-/* PORT has only the targets that are in use. */
+/* Lists the probes for TARGET. PORT is the result of plan_port_in_use(). */
 static void add_target(struct ondemand_probes *probes, const struct plan *plan,
                        const struct service_port *port, const struct target *target,
                        const struct catalog_backend *backends)
@@ -77,7 +77,7 @@ static void add_target(struct ondemand_probes *probes, const struct plan *plan,
     }
     if (check != NULL) {
         probe.port = check->first;
-        /* A check of another port may pass while the clients' port is closed. */
+        /* Also probe the clients' port: it may be closed while the checked port works. */
         if (check->is_elsewhere && target_is_usable(plan->conditions, target)) {
             add_probe(probes, &probe);
         }

@@ -1,4 +1,4 @@
-/* ondemand_probes.h - the list of the probes of one `lbctl lb check`, with their results. No I/O. */
+/* ondemand_probes.h - lists the probes of one `lbctl lb check`, with their results. No I/O. */
 #ifndef LBSTATE_TRAFFIC_ONDEMAND_PROBES_H
 #define LBSTATE_TRAFFIC_ONDEMAND_PROBES_H
 
@@ -21,7 +21,7 @@ struct ondemand_probe {
     enum target_state state;
     bool is_offline;
     bool is_backup;
-    bool is_waiting; /* The target is a backup or isn't chosen, so its ports use others. */
+    bool is_waiting; /* The target gets no clients now: it is a backup, or another is chosen. */
     bool is_single;  /* Its port has the balancing method `single`. */
     bool is_checked;
     bool is_default; /* A default target gets all ports, so PORT is only an example. */
@@ -49,13 +49,13 @@ struct ondemand_probes {
     bool is_direct;
     size_t n_closed_ports;           /* Listen ports without a usable target. */
     struct service_port closed_port; /* The first such port, without its targets. */
-    bool lacks_role;                 /* An active target of that port has another role. */
+    bool lacks_role; /* An active target of that port fails the role check, e.g. as a replica. */
 };
 
 void ondemand_probes_close(struct ondemand_probes *probes);
 
-/* Lists a probe for each target of PLAN; of a port range, for the first port. A target whose
- * health check uses another port gets two. BACKENDS are the record's, or NULL. ERROR_NO_MEMORY. */
+/* Lists a probe for each target of PLAN, at the first port of a range. A target whose health check
+ * uses another port gets two. BACKENDS are the record's, or NULL. ERROR_NO_MEMORY. */
 MUST_CHECK int ondemand_probes_prepare_targets(struct ondemand_probes *probes,
                                                const struct plan *plan,
                                                const struct catalog_backend *backends,

@@ -14,7 +14,7 @@
 #define FAILED  "failed"
 #define UNKNOWN "unknown"
 
-/* A firewall's rejection has the same error as a host that doesn't answer ARP, but comes at once. */
+/* "Unreachable" sooner than this is a firewall's rejection; later, a host that ignores ARP. */
 #define REJECTION_MS 2500
 
 #define SUBJECT_SIZE 240
@@ -48,7 +48,7 @@ __attribute__((format(printf, 4, 5))) static void say(const struct step *step, c
     json_write_object_end(step->w);
 }
 
-/* Writes FINDING as a step. Returns false if it is NULL. */
+/* Writes FINDING as a step. Returns false, and writes nothing, if FINDING is NULL. */
 static bool say_finding(const struct step *step, const struct finding *finding)
 {
     if (finding != NULL) {
@@ -103,7 +103,7 @@ static void write_offer(const struct step *step, const struct vip *vip)
     say_topic(step, vip, FINDING_OFFER);
 }
 
-/* FAULT says why the address' interface is unusable, or is NULL. */
+/* Writes the holder's step `link`. FAULT says why the VIP's interface is unusable, or is NULL. */
 static void write_link(struct json_writer *w, const struct vip *vip, const struct lookup *lookup,
                        const char *fault)
 {
@@ -156,7 +156,8 @@ static void write_rules(struct json_writer *w, const struct vip *vip, bool has_i
     say_topic(&step, vip, FINDING_RECORD);
 }
 
-/* A small MTU is no finding, because backends may advertise a small MSS. False: no step. */
+/* Warns if a backend's interface has a smaller MTU than the clients' one, and then returns true.
+ * This is no finding, because backends may advertise a small MSS. */
 static bool say_small_mtu(const struct step *step, const struct vip *vip, const char *front_name)
 {
     const struct link *link = vip->vips->link;
@@ -199,7 +200,8 @@ static void write_forwarding(struct json_writer *w, const struct vip *vip,
     }
 }
 
-/* NULL: the node doesn't hold ADDRESS, and a step says so. An interface's fault is kept in ERROR. */
+/* Returns the VIP of ADDRESS. If the node doesn't hold it, writes a failed step and returns NULL.
+ * *RET_FAULT says why its interface is unusable, or is NULL; it may point into ERROR. */
 static const struct vip *find_held(struct json_writer *w, const struct vips *vips,
                                    const struct ip *address, const char **ret_fault,
                                    struct error *error)
@@ -281,7 +283,7 @@ static void write_failure(const struct step *step, const struct ondemand_probe *
     }
 }
 
-/* A default target needn't listen on the probed port, so even a refusal shows that it is reached. */
+/* Writes the step for a forward's default target. Even a refusal shows that the host is reached. */
 static void write_default(const struct step *step, const struct ondemand_probe *probe)
 {
     if (probe->outcome == PROBE_ANSWERED || probe->cause == CAUSE_REFUSED) {
@@ -385,8 +387,8 @@ void steps_write_targets(struct json_writer *w, const struct ondemand_probes *pr
 
 /* -- A visit --------------------------------------------------------------- */
 
-/* The self-test has seen more than one visit can, so its finding decides if there is one. TALLY
- * is NULL for the step `link`. */
+/* Returns why failed test connections may not affect real clients. A finding of the self-test
+ * overrules that, as it rests on more trials. TALLY is NULL for the step `link`. */
 static enum trial_excuse find_excuse(const struct vips *vips, const struct ip *address,
                                      const struct real_clients *real,
                                      const struct trial_tally *tally)
@@ -430,8 +432,8 @@ void steps_write_heard(struct json_writer *w, const struct vips *vips, const str
     }
 }
 
-/* SERVICE is NULL for a floating address, whose checked port needn't be open to clients. Failed
- * connections are only a warning with an EXCUSE, or if this member IS_UNUSUAL as a client. */
+/* Writes the step for one visited port. SERVICE is NULL for a floating address. Failures are only a
+ * warning if there is an EXCUSE, or if this member IS_UNUSUAL: unlike real clients. */
 static void write_connection(const struct step *step, const struct visited_port *visited,
                              const struct service *service, enum trial_excuse excuse,
                              bool is_unusual)
@@ -472,7 +474,7 @@ static void write_connection(const struct step *step, const struct visited_port 
     }
 }
 
-/* Writes why this member can't be a client. Returns false if it can. */
+/* Writes a step that says why this member can't test the VIP as a client. False: it can. */
 static bool say_obstacle(const struct step *step, const struct visit *visit)
 {
     if (!visit->has_begun || visit->obstacle == TRIAL_NO_LINK) {
@@ -499,7 +501,7 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
     const struct vip *vip = vips_find(vips, address);
     const struct finding *finding =
         vip == NULL ? NULL : findings_get(vip->findings, FINDING_SELF_TEST);
-    /* A self-test that is switched off or only warns shows that this member is no ordinary client. */
+    /* If the self-test is off or only warns, real clients may succeed where this member fails. */
     bool is_unusual = (record != NULL && !record->has_self_test) ||
                       (finding != NULL && finding->severity == FINDING_WARNING);
     char prefix[IP_TEXT_SIZE] = "";

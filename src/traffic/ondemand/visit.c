@@ -6,7 +6,7 @@
 
 #include <sys/param.h>
 
-/* With so many connections per target, at most 1 of 100 visits misses one of a few equal targets. */
+/* Test connections per target, so that at most 1% of visits miss one of a few equal targets. */
 #define TRIALS_PER_TARGET 4
 
 static void on_part_done(void *data)
@@ -32,13 +32,13 @@ static size_t count_trials(const struct plan *plan, const struct service_port *p
     return MIN(MAX(n * TRIALS_PER_TARGET, n_least), TRIAL_SERIES_MAX);
 }
 
-/* A port that the self-test trials, too, is judged by the same rules. */
+/* Starts N_TRIALS test connections to PORT, with the self-test's settings if PLAN has the port. */
 static void add_port(struct visit *visit, struct trials *trials, const struct vip *vip,
                      const struct trial_plan *plan, struct trial_port port, size_t n_trials)
 {
     const struct trial_port *planned = trial_plan_find(plan, port.protocol, port.number);
     struct visited_port *visited = &visit->ports[visit->n_ports++];
-    /* Each visit takes other source ports. */
+    /* TURN selects the source ports, so that each visit uses different ones. */
     unsigned turn = (unsigned)clock_monotonic_us();
 
     visited->port = planned != NULL ? *planned : port;
@@ -116,7 +116,7 @@ bool visit_ask_about_clients(struct visit *visit, struct client_evidence *client
     struct client_evidence_question question = {.address = *address, .member_id = member_id};
 
     visit->client_evidence = client_evidence;
-    visit->n_open++; /* Keeps DONE from being called if an answer comes at once. */
+    visit->n_open++; /* Keeps DONE from being called if the member answers at once. */
     if (is_unheard) {
         ask(visit, &visit->at_any_port, question);
     }

@@ -6,11 +6,11 @@
 #include "traffic/selftest/trial_series.h"
 #include "traffic/selftest/client_evidence.h"
 
-/* The holder's answer on whether real clients are served. Zeroed unless the visit has failed. */
+/* Whether the holder serves real clients. It is asked only after a failed visit; else zeroed. */
 struct real_clients {
     enum clients clients;
     struct client_evidence_question question;
-    struct visit *visit; /* Private. NULL: the question isn't open. */
+    struct visit *visit; /* Private. NULL: no answer of the holder is awaited. */
 };
 
 struct visited_port {
@@ -33,19 +33,19 @@ struct visit {
     struct ip source; /* With TRIAL_DENIED: this node's address, which traffic.allow lacks. */
     struct visited_port ports[TRIAL_PLAN_PORTS_MAX];
     size_t n_ports;
-    bool has_more; /* Further ports aren't tried. */
+    bool has_more; /* The record has more ports than PORTS can hold. */
     struct real_clients at_any_port;
     size_t n_open;
     struct client_evidence *client_evidence;
 };
 
-/* Connects to each port of RECORD, which is VIP's, that has a usable target. True: DONE is called
+/* Connects to each port of RECORD, VIP's record, that has a usable target. True: DONE is called
  * within TRIAL_LIMIT_MS. False: the visit has ended already. */
 bool visit_start(struct visit *visit, struct trials *trials, const struct vip *vip,
                  const struct catalog_record *record);
 
-/* After the test connections: asks MEMBER_ID whether real clients are served at each failed port;
- * if ADDRESS IS_UNHEARD on the link, also at any port. True: DONE is called once more. */
+/* Asks MEMBER_ID whether real clients are served at each port that failed the visit; if nobody
+ * answered ARP for ADDRESS (IS_UNHEARD), also at any port. True: DONE is called again. */
 bool visit_ask_about_clients(struct visit *visit, struct client_evidence *client_evidence,
                              const struct ip *address, uint64_t member_id, bool is_unheard);
 

@@ -55,7 +55,7 @@ static void add_backend(struct listing *listing, const struct catalog_record *re
     }
 }
 
-/* False: out of memory. */
+/* Lists the backends of the listen address IP, if this node holds it. False: out of memory. */
 static bool add_address(struct listing *listing, const struct vips *vips, const struct ip *ip,
                         const struct counts *counts)
 {

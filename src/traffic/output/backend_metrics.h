@@ -5,7 +5,7 @@
 #include "traffic/core/vips.h"
 #include "traffic/flows/counters.h"
 
-/* The limit of listed backends. The loop writes their text, about 700 bytes for each. */
+/* The most backends in the metrics. Each takes about 700 bytes, which the loop must write. */
 #define BACKEND_METRICS_MAX 10000
 
 /* Appends the metrics to OUT. Above the limit, the lowest addresses win. False: out of memory. */

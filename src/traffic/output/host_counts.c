@@ -2,10 +2,10 @@
 
 #include <string.h>
 
-/* Far below the 1 MiB that lbstated accepts, because a page has all hosts of its last address. */
+/* Far below the 1 MiB that lbstated accepts, as a page ends only between listen addresses. */
 #define PAGE_SIZE_MAX (256 * 1024)
 
-/* COUNTS are in the order of their bytes: by listen address, and then by target. */
+/* Compares addresses by their bytes, which is how struct counts is sorted. */
 static int compare(const struct ip *a, const struct ip *b)
 {
     return memcmp(a, b, sizeof *a);

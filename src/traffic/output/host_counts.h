@@ -6,7 +6,7 @@
  *
  * A row has a listen address that this node answers for or offers, a host, and the open and total
  * connections. Rows with two zeros are left out. "read_ms" is when the counters were read, on the
- * monotonic clock. The first page begins at 0.0.0.0, and each further one at the previous "next". */
+ * monotonic clock. The first page begins at 0.0.0.0, each further one at the previous "next". */
 #ifndef LBSTATE_TRAFFIC_HOST_COUNTS_H
 #define LBSTATE_TRAFFIC_HOST_COUNTS_H
 

@@ -43,7 +43,7 @@ static void write_counter(struct buffer *out, const struct catalog *catalog,
     }
 }
 
-/* Two series, because the kernel's counter survives a restart of the daemon, and its own doesn't. */
+/* One series for each cause, as only the kernel's count of refusals survives a restart. */
 static void write_second_tries(struct buffer *out, const struct vips *vips,
                                const struct counts *counts)
 {
@@ -89,7 +89,7 @@ static void write_source_ports(struct buffer *out, const struct counts *counts)
     }
 }
 
-/* A setting that can't be read has no sample. */
+/* Writes a gauge for a sysctl. A negative VALUE means an unreadable sysctl, and gets no sample. */
 static void write_setting(struct buffer *out, const char *name, const char *help, long value)
 {
     prometheus_family(out, name, PROMETHEUS_GAUGE, help);
@@ -98,7 +98,7 @@ static void write_setting(struct buffer *out, const char *name, const char *help
     }
 }
 
-/* If the counters can't be read, the gauges are still served, because they show the cause. */
+/* Answers a scrape. If the counters can't be read, it still serves the gauges, which show why. */
 static void on_counted(void *data, const struct counts *counts, const char *failure)
 {
     static const struct http_header header = {"Content-Type",

@@ -21,12 +21,12 @@ struct metrics {
     struct error error;
 };
 
-/* Returns a socket that listens on ADDRESS, or -1 with an error of listen_open(). Blocks while it resolves a
- * name. */
+/* Returns a socket that listens on ADDRESS, or -1 with an error of listen_open(). Blocks while it
+ * resolves a name. */
 int metrics_listen(const char *address, struct error *error);
 
-/* Takes FD, the result of metrics_listen() for ADDRESS. The other arguments are borrowed. Without a
- * socket, it sets a finding, and tries to listen again each second. */
+/* Serves the metrics on FD, from metrics_listen(ADDRESS), and owns FD; the rest is borrowed. If FD
+ * is -1, it sets a finding, and tries to listen again each second. */
 void metrics_start(struct metrics *metrics, uv_loop_t *loop, const char *address, int fd,
                    const struct vips *vips, const struct session *session,
                    struct counters *counters);

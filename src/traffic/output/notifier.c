@@ -10,13 +10,13 @@
 
 #define SECOND_US UINT64_C(1000000)
 
-/* How long `held` waits for unverified addresses, which takes seconds with thousands. After a start its
- * list would lack them, and after a pause it would have those that have moved. A repeated `held` waits
- * less, because the program may take its absence for the daemon's death. */
+/* How long the event `held`, which lists all addresses, waits until the node has verified that it
+ * still has them. That takes seconds with thousands. A repeated `held` waits less, because the
+ * program may take its absence for the daemon's death. */
 #define FIRST_VERIFICATION_US (5 * SECOND_US)
 #define LATER_VERIFICATION_US SECOND_US
 
-/* At a stop, the time limit of the last call. The calls before it share as much again. */
+/* At a stop, the time limit for the event `stopping`, and for all calls before it together. */
 #define STOP_US SECOND_US
 
 #define WARNING_GAP_US (10 * SECOND_US)
@@ -26,7 +26,7 @@ _Static_assert(2 * STOP_US < FAILOVER_STOPPING_MS * UINT64_C(1000) / 2,
 
 static const char held_event[] = "held";
 
-/* One address. It is in the queue GAINED while only HAS is set, and in LOST while only IS_TOLD is. */
+/* An address that the node HAS, or that the program IS_TOLD of. If they differ, it is queued. */
 struct notice {
     struct hash_entry entry;
     struct ip address;
@@ -115,7 +115,7 @@ static void tell_changes(struct notifier *notifier, const char *event, struct qu
     call(notifier, event, &addresses);
 }
 
-/* Calls the program with all addresses that it knows of. The first call has all the node's. */
+/* Calls the program with all addresses that it knows of; at the first call, all of this node's. */
 static void tell_all(struct notifier *notifier, const char *event)
 {
     struct buffer addresses = {0};
@@ -145,7 +145,7 @@ static bool is_held_due(struct notifier *notifier, bool is_unverified, uint64_t 
     return !is_unverified || now_us >= notifier->wait_end_us;
 }
 
-/* The interval begins when a call ends, so that a slow program gets the other events, too. */
+/* Schedules the next event `held`, again when one ends: a slow program must get other events. */
 static void plan_held(struct notifier *notifier, uint64_t now_us)
 {
     unsigned repeat_s = notifier->options.repeat_s;
@@ -169,7 +169,7 @@ void notifier_advance(struct notifier *notifier, bool is_unverified, uint64_t no
         now_us < notifier->next_call_us) {
         return;
     }
-    /* Losses come first, because another node is about to start what this one has to stop. */
+    /* Lost addresses come first, as their new holder is about to start the same services. */
     if (!queue_empty(&notifier->lost)) {
         tell_changes(notifier, "lost", &notifier->lost);
     } else if (is_held_due(notifier, is_unverified, now_us)) {
@@ -183,7 +183,7 @@ void notifier_advance(struct notifier *notifier, bool is_unverified, uint64_t no
     notifier->next_call_us = now_us + NOTIFIER_GAP_MS * UINT64_C(1000);
 }
 
-/* False: the call is stuck, so no other may follow. */
+/* Waits for the running program, and kills it at DEADLINE_US. False: the process is stuck. */
 static bool finish_call(struct notifier *notifier, uint64_t deadline_us)
 {
     struct error result = ERROR_INIT;
@@ -204,7 +204,7 @@ static void tell_stop(struct notifier *notifier)
     uint64_t deadline_us = clock_monotonic_us() + STOP_US;
     bool may_call = finish_call(notifier, deadline_us);
 
-    /* If no time is left for a call `lost`, the last call includes those addresses. */
+    /* If no time is left for the event `lost`, the event `stopping` includes those addresses. */
     if (may_call && !queue_empty(&notifier->lost) && clock_monotonic_us() < deadline_us) {
         tell_changes(notifier, "lost", &notifier->lost);
         may_call = finish_call(notifier, deadline_us);

@@ -1,9 +1,8 @@
-/* notifier.h - tells the program of --notify which addresses this node has
- * (doc/reference/notify.md).
+/* notifier.h - tells the program of --notify which addresses this node has, as described in
+ * doc/reference/notify.md. A *call* is one run of the program, and calls don't overlap.
  *
- * The notifier keeps the node's addresses and those that the program knows of. Each call, which is one
- * run of the program, reports their difference. So a slow program causes no backlog, and 10,000 addresses
- * need no more calls than one. Calls don't overlap. On the loop; only notifier_close() blocks. */
+ * Each call reports the difference between the node's addresses and those that the program knows
+ * of. So a slow program causes no backlog. Runs on the loop; only notifier_close() blocks. */
 #ifndef LBSTATE_TRAFFIC_NOTIFIER_H
 #define LBSTATE_TRAFFIC_NOTIFIER_H
 
@@ -34,11 +33,11 @@ struct notifier {
     struct queue lost;
 
     struct program *running; /* NULL: no call is running. */
-    const char *event;       /* Of the last call. */
-    bool has_begun;          /* The first call was made. */
+    const char *event;       /* The event argument of the last call. */
+    bool has_begun;          /* The program has got its first list of addresses. */
     uint64_t next_call_us;
     uint64_t held_due_us;
-    uint64_t wait_end_us; /* A due `held` waits for verification until then. 0: none waits. */
+    uint64_t wait_end_us; /* Until then the event `held` waits for unverified VIPs; 0: no wait. */
     uint64_t next_warning_us;
 };
 
@@ -48,8 +47,8 @@ void notifier_init(struct notifier *notifier, struct notifier_options options);
 void notifier_note(struct notifier *notifier, const struct ip *address, bool has);
 
 /* Runs the program if a call is due. Use it ten times a second, once the kernel has the noted
- * addresses. IS_UNVERIFIED: another node may have taken an address during this node's restart or pause.
- * A failed call is logged, and isn't repeated. */
+ * addresses. IS_UNVERIFIED: another node may have taken an address during this node's restart or
+ * pause. A failed call is logged, and isn't repeated. */
 void notifier_advance(struct notifier *notifier, bool is_unverified, uint64_t now_us);
 
 /* Tells the program the remaining lost addresses, and then that the daemon stops. Blocks for about

@@ -31,7 +31,7 @@ struct program {
     struct error result;
 };
 
-/* Returns one allocation with the list and the texts of the addresses. NULL: out of memory. */
+/* Returns the program's argv, with its strings in the same allocation. NULL: out of memory. */
 static char **make_arguments(const struct program *program)
 {
     const struct ip *addresses = (const void *)program->addresses.data;
@@ -50,8 +50,8 @@ static char **make_arguments(const struct program *program)
     return arguments;
 }
 
-/* Unlike fork(), posix_spawn() copies none of the daemon's memory, and stops no other thread. Returns 0,
- * or an errno. */
+/* Starts the program, and returns 0 or an errno. Unlike fork(), posix_spawn() copies none of the
+ * daemon's memory, and stops no other thread. */
 static int spawn(char **arguments, pid_t *ret_pid)
 {
     static char path[] = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -89,7 +89,7 @@ static int await_end(struct program *program, pid_t pid, struct error *error)
     while ((ended = waitpid(pid, &status, WNOHANG)) == 0) {
         if (clock_monotonic_us() >= program->deadline_us) {
             kill(-pid, SIGKILL);
-            kill(pid, SIGKILL); /* It may have left its group. */
+            kill(pid, SIGKILL); /* The process may have left its process group. */
             waitpid(pid, NULL, 0);
             return error_set(error, ERROR_IO, "It took too long, and was killed");
         }

@@ -19,7 +19,7 @@
 /* The limit of concurrent runs of `lb check`. Each takes up to ONDEMAND_PROBES_MAX descriptors. */
 #define ONDEMAND_CHECKS_MAX 8
 
-/* The lists of the RPC `backends` end at these sizes of the whole answer: lbstated accepts 1 MiB. */
+/* The answer to `backends` cuts its three lists at these total sizes, as lbstated accepts 1 MiB. */
 #define BACKENDS_SIZE_MAX (512 * 1024)
 #define CHECKS_SIZE_MAX   (768 * 1024)
 #define TARGETS_SIZE_MAX  (960 * 1024)
@@ -67,7 +67,7 @@ static void send_answers(struct rpcs *rpcs)
     }
 }
 
-/* An answer isn't sent again: lbstated tells lbctl that none has come. */
+/* Sends the next answer. A failed one isn't repeated: lbstated tells lbctl that none has come. */
 static void on_answer_sent(void *data, const json_t *metadata)
 {
     (void)metadata;
@@ -184,7 +184,7 @@ static void write_offer(struct json_writer *w, const struct vip *vip,
     json_write_integer_member(w, "revision", record->revision);
 }
 
-/* A failure here doesn't fail the RPC, whose answer is useful without the targets. */
+/* Writes "targets", or else "targets_unknown" with the reason, so that the RPC doesn't fail. */
 static void write_targets(struct rpc *rpc, const struct vip *vip,
                           const struct catalog_record *record)
 {

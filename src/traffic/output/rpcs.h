@@ -6,8 +6,8 @@
  *
  *     backends     "backends" has the health and the connections of each backend on this node, and
  *                  "checks" the effective settings of each checked port. target_figures.h writes
- *                  "targets", or "targets_unknown" says why it couldn't. The lists may be truncated.
- *                  "connections", "refused" and "second_tries" are the totals of the address. Behind
+ *                  "targets", or "targets_unknown" says why it couldn't. The lists may be cut.
+ *                  "connections", "refused" and "second_tries" are the address' totals. Behind
  *                  BGP there are also "offer", "offer_reason" and the record's "revision".
  *     check, visit ondemand/ondemand_check.h
  *     connections  host_counts.h
@@ -36,7 +36,7 @@ struct rpc_sources {
     struct answered_ports *answered_ports;
 };
 
-/* Private. */
+/* All members are private. */
 struct rpcs {
     struct rpc_sources sources; /* After rpcs_close(), its VIPS is NULL. */
     struct caller poll;
@@ -53,7 +53,7 @@ struct rpcs {
 MUST_CHECK int rpcs_open(struct rpcs *rpcs, uv_loop_t *loop, const char *socket,
                          const struct rpc_sources *sources, struct error *error);
 
-/* Comes before vips_close(). RPCS may be zeroed. It must live until the loop has ended. */
+/* Call it before vips_close(). RPCS may be zeroed, and must live until the loop has ended. */
 void rpcs_close(struct rpcs *rpcs);
 
 #endif

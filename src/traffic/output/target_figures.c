@@ -16,10 +16,10 @@ struct figures {
     const struct catalog_record *record;
     uint64_t asked_ms;
     size_t size_limit;
-    uint64_t *n_resets; /* For each check. */
+    uint64_t *n_resets; /* For each health check: the connections that its target has refused. */
 };
 
-/* Reading a counter blocks the loop, so only those of rows that can fit are read. */
+/* Reads N_RESETS from the kernel. That blocks the loop, so it skips rows that can't fit anyway. */
 static int read_resets(const struct figures *figures, struct error *error)
 {
     const struct service *service = figures->health->service;
@@ -73,7 +73,6 @@ static void write_probes(struct json_writer *w, const struct figures *figures, s
     }
 }
 
-/* Returns 0 if TARGET gets no new connections.  */
 static uint64_t get_weight(const struct plan *plan, const struct service_port *port,
                            const struct target *target)
 {

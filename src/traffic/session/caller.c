@@ -15,9 +15,9 @@
 /* Failures are logged only after this time, because elections and restarts cause shorter ones. */
 #define QUIET_US (2 * 1000 * 1000)
 
-/* A request that times out costs lbstated its connection to the leader. If the next one gave up
- * during the new handshake, too, a slow leader would spend its time on abandoned handshakes. So
- * after a longer failure, requests get at least this time, until a response is fast again. */
+/* The least time limit of a request after QUIET_US of failures, until a response is fast again. A
+ * timeout closes lbstated's connection to the leader. If each retry timed out during the new TLS
+ * handshake, a slow leader would spend its time on abandoned handshakes. */
 #define SLOW_TIMEOUT_MS 1000
 
 static int connect_socket(void *data, uint64_t member_id, int *ret_fd, struct error *error)

@@ -18,12 +18,12 @@ struct caller_options {
     unsigned timeout_ms;
     uint64_t quiet_until_us; /* No failure is logged before this time (monotonic). */
     void *data;
-    /* Called when a request ends. METADATA is the response's, borrowed for the call; NULL: it failed. */
+    /* Called when a request ends. METADATA is the response's, borrowed; NULL after a failure. */
     void (*done)(void *data, const json_t *metadata);
 };
 
 struct caller {
-    struct buffer body; /* The owner writes it while the caller isn't busy. */
+    struct buffer body; /* The next request's body. Write it only while IS_BUSY is false. */
 
     /* Read-only. */
     bool is_busy;
@@ -38,7 +38,7 @@ struct caller {
     char timeout[16];
     uint64_t failing_since_us; /* 0: the last request has succeeded. */
     bool has_logged;
-    bool is_slow; /* Requests get more time, until one takes less than half of the usual limit. */
+    bool is_slow; /* Requests get a longer time limit, until one takes under half the usual. */
 };
 
 /* OPTIONS is copied. ERROR_NO_MEMORY, ERROR_IO. */

@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-/* The limit for one turn of the loop, so that a burst of changes delays no lease or ARP reply. */
+/* The most events in one turn of the loop, so that a burst delays no lease or ARP reply. */
 #define EVENTS_MAX 256
 
 static void on_ready(uv_poll_t *poll, int status, int events)
@@ -44,7 +44,7 @@ int follower_open(struct follower *follower, const struct follower_options *opti
                   struct error *error)
 {
     const struct lbstate_options agent = {.user_agent = "lbtrafficd/" PACKAGE_VERSION};
-    /* All kinds, because an older lbstated would refuse the name of a newer kind. */
+    /* Watch all kinds of records, as an older lbstated would refuse a newer kind's name. */
     const struct lbstate_watch_options watch = {.is_local = options->is_local};
     struct lbstate_client *client;
     struct lbstate_problem problem;

@@ -11,7 +11,7 @@
 struct follower_options {
     uv_loop_t *loop;
     const char *socket;
-    bool is_local; /* Follows this member's own copy, which needs no leader. */
+    bool is_local; /* Watch this member's local replica, which needs no leader. */
     void *data;
 
     /* Called for each event of the watch. It may take ownership of the records in EVENT. */
@@ -29,7 +29,7 @@ struct follower {
     struct error failure;
 };
 
-/* Starts the watch. Close FOLLOWER after an error, too. ERROR_INVALID, ERROR_IO, ERROR_NO_MEMORY. */
+/* Starts the watch. Close FOLLOWER also on errors: ERROR_INVALID, ERROR_IO, ERROR_NO_MEMORY. */
 MUST_CHECK int follower_open(struct follower *follower, const struct follower_options *options,
                              struct error *error);
 

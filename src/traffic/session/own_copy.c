@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 
-/* Longer than an election, and than a member needs to find its leader after a start. */
+/* How long to wait for a leader before reading the local replica; longer than an election. */
 #define LEADER_WAIT_US      UINT64_C(1000000)
 #define IDENTITY_TIMEOUT_MS 1000
 
@@ -35,7 +35,7 @@ static void on_event(void *data, const struct lbstate_watch_event *event)
     catalog_apply(&copy->vips->catalog, event);
 }
 
-/* A loss isn't logged, because the watch of session.c logs what is wrong with lbstated. */
+/* Logs only at debug level, because the watch of session.c warns about lbstated. */
 static void on_loss(void *data, const char *reason)
 {
     (void)data;
@@ -85,7 +85,7 @@ int own_copy_advance(struct own_copy *copy, struct error *error)
     const struct vips *vips = copy->vips;
     int rv = follower_check(&copy->follower, error);
 
-    /* One snapshot is enough: the replica changes only with a leader, and then session.c follows it. */
+    /* One snapshot suffices: the replica changes only under a leader, which session.c follows. */
     if (vips->catalog.is_loaded) {
         follower_close(&copy->follower);
     }

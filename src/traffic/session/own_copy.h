@@ -1,6 +1,6 @@
-/* own_copy.h - lets a node serve after a start without a leader. It reads the member's id and the
- * records from the local replica. That may be old, so the node isn't confirmed, and asks the other
- * daemons whether they have an address before it answers for it. All functions run on the loop. */
+/* own_copy.h - lets a node serve after a start without a leader, from the member id and the records
+ * in the local replica. These may be old, so the node asks the other daemons whether they have an
+ * address before it answers for it. All functions run on the loop. */
 #ifndef LBSTATE_TRAFFIC_OWN_COPY_H
 #define LBSTATE_TRAFFIC_OWN_COPY_H
 
@@ -13,7 +13,7 @@ struct own_copy {
     struct vips *vips;
     struct follower_options options;
     struct caller identity;
-    uint64_t due_us; /* When the next attempt is due. 0: lbstated hasn't refused the last lease. */
+    uint64_t due_us; /* When to read the replica. 0: lbstated hasn't refused the last lease. */
     struct follower follower;
     bool has_followed;
 };
@@ -25,11 +25,11 @@ MUST_CHECK int own_copy_open(struct own_copy *copy, uv_loop_t *loop, const char 
 /* COPY may be zeroed. It must live until the loop has ended. */
 void own_copy_close(struct own_copy *copy);
 
-/* Call it after each lease. IS_REFUSED: lbstated runs, and has answered with an error. */
+/* Call it after each request for a lease. IS_REFUSED: lbstated has answered with an error. */
 void own_copy_note_lease(struct own_copy *copy, bool is_refused);
 
-/* Once leases have been refused for a second, fetches the id and the records if they are missing.
- * Call it whenever the loop is about to wait. The errors are those of follower_open(). */
+/* Once leases have been refused for a second, reads the member id and the records, if missing. Call
+ * it whenever the loop is about to wait. The errors are those of follower_open(). */
 MUST_CHECK int own_copy_advance(struct own_copy *copy, struct error *error);
 
 #endif

@@ -18,7 +18,7 @@ static void write_refusal(struct json_writer *w, const struct vip *vip, enum ref
     json_write_object_end(w);
 }
 
-/* Addresses that are assigned to this node come first, because the leader has to move them. */
+/* Lists the VIPs that this node can't serve; first those assigned to it, which must move. */
 static void write_refused(const struct vips *vips, struct json_writer *w)
 {
     size_t n = 0;
@@ -84,7 +84,7 @@ uint64_t reports_write_lease(const struct vips *vips, const char *phase, struct 
     findings_write(vips->findings, &w);
     advertisement_write(vips, &w);
     json_write_integer_member(&w, "revision", vips->catalog.revision);
-    /* The member keeps its released name. */
+    /* The JSON key keeps the name that earlier releases use. */
     json_write_integer_member(&w, "patience_ms", vips->liveness.extra_failover_ms);
     json_write_object_end(&w);
     return left_ms;

@@ -1,7 +1,7 @@
-/* reports.h - writes the bodies of leases and of health reports (doc/development/traffic-protocol.md).
+/* reports.h - writes the bodies of leases and health reports (doc/development/traffic-protocol.md).
  * No I/O. vips_settle() must have run. A batch of health reports is:
  *
- *     {"reports": [{"project": "default", "network": "lan", "name": "192.0.2.80", "record": {...}}]}
+ *  {"reports": [{"project": "default", "network": "lan", "name": "192.0.2.80", "record": {...}}]}
  *
  * The record replaces the stored health (doc/reference/watch.md). One without targets and drained
  * backends deletes it. The answer to RPC_HEALTH also has "complete". There, a node that isn't the
@@ -23,16 +23,16 @@
 /* The answer to RPC_HEALTH ends with the report that passes this size. */
 #define REPORTS_UNSTORED_SIZE ((size_t)896 * 1024)
 
-/* Writes a lease. Returns the milliseconds of liveness_write(). */
+/* Writes a lease request. Returns the milliseconds until a silent holder reaches its limit. */
 uint64_t reports_write_lease(const struct vips *vips, const char *phase, struct buffer *body);
 
-/* Writes a batch of reports for the first VIPs in DUE, which is vips->reports, and moves them to SENT.
- * One that changes leaves SENT, and returns to vips->reports if its health differs from the stored one. */
+/* Writes health reports for the first VIPs in DUE (vips->reports), and moves them to SENT. A VIP
+ * that changes leaves SENT, and is due again if its health differs from the stored health. */
 void reports_write_health(const struct vips *vips, struct queue *due, struct queue *sent,
                           struct buffer *body);
 
-/* Writes the members of the answer to RPC_HEALTH: a report for each address whose probes on this node
- * differ from the stored health. VIPS needn't be settled. */
+/* Writes the JSON members of the answer to RPC_HEALTH: a report for each address whose probes on
+ * this node differ from the stored health. VIPS needn't be settled. */
 void reports_write_unstored(const struct vips *vips, struct json_writer *w);
 
 #endif

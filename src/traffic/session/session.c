@@ -7,21 +7,21 @@
 
 #include <sys/param.h>
 
-/* Short, so that a new leader gets a fresh lease instead of one that has waited for the old one. */
+/* Short, so that a request that waits for a dead leader is soon repeated to the new one. */
 #define LEASE_TIMEOUT_MS LEASE_INTERVAL_MS
 
 #define HEALTH_TIMEOUT_MS 5000
-#define HEALTH_PAUSE_MS   50 /* Between batches, so that transitions gather. */
+#define HEALTH_PAUSE_MS   50 /* The pause between health reports, so that changes share a batch. */
 #define HEALTH_RETRY_MS   500
 
-/* No warning says that lbstated is away while the machine boots, or while lbstated restarts. */
+/* How long lbstated may be unreachable without a warning: at our start, and after a lost watch. */
 #define START_QUIET_MS 15000
 #define LOSS_QUIET_MS  2000
 
-/* How long a leader that answers may take for the moves. */
+/* How long a leaving node waits for the leader to move its addresses to other members. */
 #define HAND_OVER_MS 5000
 
-/* A stop waits so long for the kernel to drop an address that it balanced after a move. */
+/* How long a stop waits for the removal of rules that still balance an address that has moved. */
 #define LAST_COMMIT_MS 2000
 
 static uint64_t after_ms(uint64_t start_us, uint64_t ms)
@@ -107,7 +107,7 @@ static void on_lease_done(void *data, const json_t *metadata)
                   LOG_TEXT("member", json_string_value(json_object_get(metadata, "member"))));
         vips_set_member(session->vips, member_id);
     }
-    /* A pending confirmation isn't replaced, or a watch that always lags a little would reach none. */
+    /* Keep a lease that still awaits its revision, or a lagging watch would never confirm one. */
     if (session->confirms_until_us <= clock_monotonic_us()) {
         session->confirms_until_us = after_ms(session->lease.sent_us, LEASE_FRESH_MS);
         session->confirms_revision = json_integer_value(json_object_get(metadata, "revision"));
@@ -134,8 +134,8 @@ static int confirm(struct session *session, uint64_t now_us, struct error *error
         !session->vips->catalog.is_loaded || session->revision < session->confirms_revision) {
         return ERROR_NONE;
     }
-    /* A restarted stand-in isn't willing before its first commit. If it were confirmed, the holder
-     * would take it for evacuated, and take its addresses back. */
+    /* A restarted stand-in accepts no addresses until its rules are loaded. With a valid lease,
+     * that would look like an evacuation, and the holder would take its addresses back. */
     if (!session->vips->has_committed && session->vips->states.counts[VIP_STAND_IN] > 0) {
         return ERROR_NONE;
     }
@@ -149,8 +149,8 @@ static bool is_leaving(const struct session *session)
     return session->stop >= SESSION_LEAVE_WANTED;
 }
 
-/* A node is `starting` without the watch or its member's id, because it wouldn't learn of an
- * address that the leader gives it. */
+/* Returns the phase for the lease. A node without the watch or its member id is `starting`, because
+ * it wouldn't learn of an address that the leader gives it. */
 static const char *phase_of(const struct session *session)
 {
     if (session->stop != SESSION_RUNNING) {
@@ -175,15 +175,15 @@ static int renew_lease(struct session *session, uint64_t now_us, struct error *e
     } else if (session->stop == SESSION_LEAVE_WANTED) {
         session->stop = SESSION_LEAVE_SENT;
     }
-    /* The next lease is due earlier if a silent holder reaches its time limit before then. */
+    /* Renew early if another holder's silence reaches its limit, so that the leader hears of it. */
     left_ms = reports_write_lease(session->vips, phase_of(session), &session->lease.body);
     session->vips->has_news = false;
     session->lease_due_us = after_ms(now_us, MIN(left_ms + 1, LEASE_INTERVAL_MS));
     return caller_send(&session->lease, error);
 }
 
-/* The leader deletes the health of the addresses that a leaving node strands. A report would bring it
- * back, and nobody would renew it. */
+/* True: health reports can be sent. A leaving node sends none: the leader deletes the health of
+ * addresses that no other node can take, and a report would restore it with nobody to renew it. */
 static bool has_reports(const struct session *session)
 {
     return !is_leaving(session) && !session->health.is_busy &&
@@ -200,7 +200,7 @@ bool session_lacks_leader(const struct session *session)
     return session->has_lease_failed && !link_is_confirmed(session->vips->link);
 }
 
-/* True: an address is still assigned to this node. A stranded one doesn't count: nobody takes it. */
+/* True: an address is still assigned to this node, other than one that no other node can take. */
 static bool awaits_moves(struct vips *vips)
 {
     HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
@@ -237,7 +237,7 @@ static void on_timer(uv_timer_t *timer)
     (void)timer;
 }
 
-/* A new watch begins with all records. The catalog keeps its own until they arrive. */
+/* Restarts the watch if the catalog needs all records again. It keeps the old ones until then. */
 static int reload(struct session *session, struct error *error)
 {
     struct catalog *catalog = &session->vips->catalog;

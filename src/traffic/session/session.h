@@ -1,5 +1,5 @@
-/* session.h - the exchange with lbstated: it follows the watch, renews the lease and reports health
- * (doc/development/traffic-protocol.md). While lbstated is away, it only keeps trying. */
+/* session.h - the exchange with lbstated: follows the records, renews the lease and reports health
+ * (doc/development/traffic-protocol.md). While lbstated is down, it keeps retrying. */
 #ifndef LBSTATE_TRAFFIC_SESSION_H
 #define LBSTATE_TRAFFIC_SESSION_H
 
@@ -22,7 +22,7 @@ struct session {
     /* Private. */
     struct vips *vips;
     enum session_ending stop;
-    uint64_t leaves_us;    /* When a stop no longer waits for the moves and the kernel. */
+    uint64_t leaves_us;    /* A stop's deadline for the addresses' moves and the last rules. */
     int64_t left_revision; /* From this revision on, the leader gives this node no address. */
     bool has_left;
     uv_timer_t timer; /* Only wakes the loop. */
@@ -37,7 +37,8 @@ struct session {
     uint64_t lease_due_us;
     bool had_lease;
     bool has_lease_failed; /* The last request of a lease has failed. */
-    /* An accepted lease confirms the node until this time (0: none), once the watch has this revision. */
+    /* The accepted lease is valid until CONFIRMS_UNTIL_US (0: none is pending). It takes effect, by
+     * vips_confirm(), once the watch has reached CONFIRMS_REVISION. */
     uint64_t confirms_until_us;
     int64_t confirms_revision;
 
@@ -58,15 +59,15 @@ void session_close(struct session *session);
  * ERROR_NO_MEMORY the session can only be closed. */
 MUST_CHECK int session_advance(struct session *session, struct error *error);
 
-/* Tells the leader that this node stops and will be back. That ends within a second. */
+/* Begins a stop that moves no address: tells the leader that this node will be back, within 1 s. */
 void session_stop(struct session *session);
 
-/* Asks the leader to give this node's addresses to other members, and serves each until it has moved.
- * That ends within about five seconds, and at once without a leader. Of this function and
+/* Asks the leader to give this node's addresses to other members, and serves each until it has
+ * moved. That ends within about five seconds, and at once without a leader. Of this function and
  * session_stop(), only the first call counts. */
 void session_leave(struct session *session);
 
-/* True: the last lease has failed, and the node is no longer confirmed. */
+/* True: the last request for a lease has failed, and the lease before it has expired. */
 bool session_lacks_leader(const struct session *session);
 
 bool session_has_stopped(const struct session *session);

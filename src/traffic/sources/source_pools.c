@@ -27,7 +27,7 @@ struct pool_address {
 
 struct vip_source_pool {
     struct queue addresses;
-    struct source_probes *probes; /* NULL: no address has been held since VERSION began. */
+    struct source_probes *probes; /* NULL: no pool address was held in this record version. */
     int64_t version;
     struct source_pool_use use; /* Valid for this VERSION of the record. */
     bool was_announced;         /* The VIP has been announced since the last update. */
@@ -138,7 +138,7 @@ static struct pool_address *take(struct vip *vip, const struct ip *address)
     return vips_find(vip->vips, address) == NULL ? source : NULL;
 }
 
-/* Fills FINDING unless it is set already: an update reports only its first fault. */
+/* Describes a fault of ADDRESS in FINDING, unless that already has an earlier fault. */
 static void note(struct finding_text *finding, enum finding_code code, const struct ip *address,
                  struct finding_fields fields)
 {
@@ -153,7 +153,8 @@ static void note_ban(struct finding_text *finding, const struct ip *address, con
     note(finding, CODE_SOURCE_ADDRESS_UNUSABLE, address, (struct finding_fields){.reason = reason});
 }
 
-/* Unlike a VIP, a pool address gets conflict detection at each move; no client waits for it. */
+/* Claims SOURCE on the link once conflict detection finds it free. Unlike a VIP, a pool address is
+ * checked at each move, because no client waits for it. */
 static void claim(struct pool_address *source, const struct route *route,
                   struct finding_text *finding)
 {
@@ -201,7 +202,7 @@ static void update_on_link(struct pool_address *source, const struct route *rout
     }
 }
 
-/* Offers SOURCE with the rank of its VIP, so that a holder without the store yields to its
+/* Offers SOURCE to BGP with its VIP's rank, so that a holder cut off from the store yields to its
  * successor. Until the node knows its member id, the previous run's offers stay. */
 static void update_bgp(struct pool_address *source, struct finding_text *finding)
 {
@@ -221,7 +222,7 @@ static void update_bgp(struct pool_address *source, struct finding_text *finding
     }
 }
 
-/* Returns a bit for each address that the node holds now. */
+/* Claims, offers or releases each pool address. Returns a bit for each that the node holds now. */
 static uint16_t update_addresses(struct vip *vip, const struct source_pool_facts *facts,
                                  struct finding_text *finding)
 {
@@ -293,7 +294,7 @@ static struct finding_fields name_target(const struct source_judgement *judgemen
                                    .reason = judgement->gap};
 }
 
-/* Returns a bit for each address that new connections get. An undecided address keeps its bit. */
+/* Returns a bit for each pool address to use for SNAT. Without a verdict, the old bit stays. */
 static uint16_t choose_used(struct vip *vip, struct finding_text *finding)
 {
     const struct service_source_pool *pool = &vip->health->service->source_pool;

@@ -25,7 +25,8 @@ struct source_pool_facts {
  * up to date. Sets the findings `source_pool`. Calls vips_mark() if the plan must change. */
 void source_pools_update(struct vip *vip, const struct source_pool_facts *facts);
 
-/* Returns the last update's result; empty if the record has changed since. Needs VIP->health. */
+/* Returns the pool addresses that VIP holds and uses; none after a change of its record, until the
+ * next update. Needs VIP->health. */
 struct source_pool_use source_pools_get_use(const struct vip *vip);
 
 /* Releases all addresses of VIP's pool. Call it when this node stops answering for VIP. */
@@ -40,7 +41,7 @@ void source_pools_give_up(struct vips *vips, const struct ip *address);
 /* Returns the VIP whose pool has ADDRESS, or NULL. */
 struct vip *source_pools_find_owner(const struct vips *vips, const struct ip *address);
 
-/* Notes at startup that the previous run's rules use ADDRESS as a source for VIP's connections. */
+/* Notes at startup that the previous run's rules use the pool ADDRESS for VIP's SNAT. */
 void source_pools_adopt(struct vip *vip, const struct ip *address);
 
 /* Keeps the previous run's BGP offer of ADDRESS. False: ADDRESS is in no pool of a BGP VIP. */

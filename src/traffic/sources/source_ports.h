@@ -13,10 +13,9 @@
 
 #define SOURCE_PORTS_LISTED_MAX 1000
 
-/* A flow that expires within this time, as after a reset, is left out of n_lasting below. */
 #define SOURCE_PORTS_BRIEF_S 10
 
-/* Compared byte by byte, so the struct must have no padding. */
+/* A source address, target and protocol. Compared byte by byte, so it must have no padding. */
 struct port_key {
     struct ip source;
     struct ip target;
@@ -29,7 +28,7 @@ struct port_use {
     uint32_t target_port; /* Directly after KEY, because both together form a hash key. */
     struct ip address;    /* The lowest listen address among the flows. */
     uint32_t n_used;
-    uint32_t n_lasting; /* The flows of N_USED that have more than SOURCE_PORTS_BRIEF_S left. */
+    uint32_t n_lasting; /* Those of N_USED that expire after more than SOURCE_PORTS_BRIEF_S. */
 };
 
 /* The counts of one dump of the flows. A zeroed struct is empty. All members are private. */

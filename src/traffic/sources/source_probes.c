@@ -5,7 +5,7 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 
-/* Two failures, so that the check from the usual source notices a dead target first. */
+/* A pool address fails after two probes, so that the usual check notices a dead target first. */
 #define N_FAILURES 2
 
 static const struct check_settings only_connects = {.type = CHECK_TCP,
@@ -14,7 +14,6 @@ static const struct check_settings only_connects = {.type = CHECK_TCP,
                                                     .n_successes = 1,
                                                     .n_failures = N_FAILURES};
 
-/* The probes of one target from one source. */
 struct source_probe {
     struct probe_subscriber subscriber; /* Must be first: on_probes_change() casts the pointer. */
     enum check_status status;
@@ -121,7 +120,6 @@ struct source_probes *source_probes_new(const struct service *service, struct pr
     return probes;
 }
 
-/* Stops PROBE, but keeps its results. */
 static void stop(struct source_probes *probes, struct source_probe *probe)
 {
     if (probe->is_running) {
@@ -208,7 +206,7 @@ static enum probe_outcome get_usual_outcome(const struct source_probes *probes,
                : outcome;
 }
 
-/* Results from a time when TARGET was down say nothing about a pool address, and are discarded. */
+/* Starts or stops TARGET's probes from the HELD pool addresses. Drops results while it is down. */
 static void update_target(struct source_probes *probes, const struct health *health, uint16_t held,
                           const struct probed_target *target)
 {
@@ -249,7 +247,7 @@ void source_probes_update(struct source_probes *probes, const struct health *hea
     }
 }
 
-/* True: TARGET answers the usual source promptly, but not PROBE. PROBE's timeout isn't awaited. */
+/* True: TARGET's health check is answered promptly, but PROBE from a pool address is overdue. */
 static bool ignores_source(const struct health *health, const struct probed_target *target,
                            const struct source_probe *probe)
 {

@@ -41,7 +41,7 @@ void source_probes_free(struct source_probes *probes);
  * each change of HELD or HEALTH, and after ON_CHANGED. */
 void source_probes_update(struct source_probes *probes, const struct health *health, uint16_t held);
 
-/* Judges the pool's address number INDEX, which this node must hold. */
+/* Judges whether the targets answer the pool's address INDEX, which this node must hold. */
 struct source_judgement source_probes_judge(const struct source_probes *probes,
                                             const struct health *health, size_t index);
 

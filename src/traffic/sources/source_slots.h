@@ -19,7 +19,7 @@
 /* Appends the elements for the source pool of PLAN, if there is a pool, to OUT. */
 void source_slots_add_elements(const struct plan *plan, struct elements *out);
 
-/* True: AFTER drops a pool address of BEFORE, stops using one, or leaves them to another node. */
+/* True: from BEFORE to AFTER, this node stops using some pool address for SNAT. */
 bool source_slots_lose_address(const struct plan *before, const struct plan *after);
 
 #endif

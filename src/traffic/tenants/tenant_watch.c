@@ -11,7 +11,7 @@
 
 #define TICK_MS 200
 
-/* The pause after a count, as a multiple of its CPU time. A table that fills up ends the pause. */
+/* The pause after counting flows, as a multiple of its CPU time. It ends if the table fills up. */
 #define REST_FACTOR 9
 
 #define TRIMMED_PART 8
@@ -127,7 +127,7 @@ static bool plan_trimming(struct tenant_watch *watch)
     needs_open = watch->n_assured - n_closed > n_usable && n_open > reserve;
     for (size_t i = 0; i < count_addresses(watch); i++) {
         if (all[i].tenant == tenant) {
-            /* Quiet: below half of the mean. Such addresses have under half of the open flows. */
+            /* Spare the open flows of an address that has under half of the tenant's mean. */
             const bool is_quiet = 2 * all[i].n_open * n_in_use < n_open;
 
             all[i].trimming = needs_open && !is_quiet ? TRIM_OPEN : TRIM_CLOSED;

@@ -18,7 +18,7 @@ struct tenant_watch {
     struct tenants *tenants;
     uv_timer_t timer; /* Stopped while flows are counted. */
     uint64_t rested_ms;
-    size_t alarming_flows; /* With this many flows in the table, a count starts before RESTED_MS. */
+    size_t alarming_flows; /* With this many flows in the table, the next count starts at once. */
     bool has_failed;
 
     /* While flows are counted, the worker thread owns the members below. */

@@ -21,15 +21,16 @@ enum tenant_bound {
 
 /* Must be embedded in struct vips. A zeroed struct is empty. */
 struct tenants {
-    struct usage_counts at[TENANT_BOUNDS]; /* Read-only: the tenants at each bound. */
+    /* Read-only: each resource's tenants over quota. */
+    struct usage_counts at[TENANT_BOUNDS];
 };
 
 void tenants_close(struct tenants *tenants);
 
-/* Moves AT, the tenants that have now reached BOUND, into TENANTS. Marks their VIPs for update. */
+/* Sets the tenants over quota for the resource BOUND to AT, which is emptied. Marks their VIPs. */
 void tenants_set(struct tenants *tenants, enum tenant_bound bound, struct usage_counts *at);
 
-/* Calls tenants_set() for a table with N_USED of SIZE entries. COUNTS has each tenant's entries. */
+/* Finds and sets the tenants over quota, by their COUNTS in a table with N_USED of SIZE entries. */
 void tenants_judge(struct tenants *tenants, enum tenant_bound bound,
                    const struct usage_counts *counts, size_t size, size_t n_used);
 

@@ -14,7 +14,7 @@
 
 struct usage_counts_item {
     uint64_t key;
-    size_t n; /* At least 1. */
+    size_t n; /* The count; at least 1. */
 
     struct hash_entry entry;
 };
@@ -24,7 +24,7 @@ struct usage_counts {
     struct hash_table table; /* Read-only: a struct usage_counts_item for each key. */
 };
 
-/* Frees all counts. USAGE_COUNTS is then empty, and can be used again. */
+/* Frees all counts, and leaves USAGE_COUNTS empty and usable. */
 void usage_counts_close(struct usage_counts *usage_counts);
 
 /* Adds N to the count of KEY. Without memory the process ends (base/xalloc.h). */
