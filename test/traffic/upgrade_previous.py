@@ -5,7 +5,7 @@ import pytest
 
 import takeovers
 from cluster import Release, step
-from fixture import CHECKED, FAMILIES, Site, await_text, backend, running_site
+from fixture import CHECKED, Site, await_text, backend, running_site
 from lab import Failure, running_lab, wait_for
 from leases import LEVEL
 from peers import Connections, LateServer

@@ -28,6 +28,7 @@ TEXTS = re.compile(r"(-f|--format) csv| -q\b|lbctl ([\w-]+ )*get\b")
 NAMES = ("listen_address", "name", "server_name")
 FILES = {
     "full.json": json.dumps(RECORD),
+    "haproxy.cfg": "listen web\n mode tcp\n bind 100.65.0.3:80\n server a 10.0.0.4:8080\n",
     "set.yaml": "".join(f"- {{kind: load-balancer, network: lan, listen_address: 203.0.113.{n}}}\n"
                         for n in (40, 41))}
 # What differs between two runs of one lbctl, and the words of errors, which are for people.
