@@ -50,11 +50,10 @@ static bool is_willing(const struct vips *vips)
 
 static enum offer_rank get_usual_rank(const struct vip *vip, const struct catalog_record *record)
 {
-    return offer_usual_rank(
-        (struct offer_facts){.is_holder = vip->is_assigned,
-                             .is_direct = record->service != NULL && record->service->is_direct,
-                             .is_willing = is_willing(vip->vips),
-                             .is_stale = is_stale(vip->vips)});
+    return offer_usual_rank((struct offer_facts){.is_holder = vip->is_assigned,
+                                                 .is_direct = catalog_record_is_direct(record),
+                                                 .is_willing = is_willing(vip->vips),
+                                                 .is_stale = is_stale(vip->vips)});
 }
 
 static bool has_online_target(const struct health *health)

@@ -87,4 +87,10 @@ void catalog_record_read_client_ports(struct catalog_record *record,
 /* Copies HEALTH to RECORD, whose HEALTH must be NULL. The record's owner calls free() on it. */
 void catalog_record_read_health(struct catalog_record *record, const struct lbstate_health *health);
 
+/* True: RECORD, which may be NULL, has direct return. */
+static inline bool catalog_record_is_direct(const struct catalog_record *record)
+{
+    return record != NULL && record->service != NULL && record->service->is_direct;
+}
+
 #endif

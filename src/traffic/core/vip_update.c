@@ -3,15 +3,14 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
-#include "rules/keys/mode.h"
-#include "traffic/balance/methods.h"
-#include "traffic/direct/dsr_backends.h"
-#include "traffic/health/health_report.h"
-#include "traffic/core/record_warnings.h"
-#include "traffic/health/open_ports.h"
-#include "traffic/direct/target_places.h"
-#include "traffic/direct/barriers.h"
 #include "traffic/balance/shares.h"
+#include "traffic/core/record_warnings.h"
+#include "traffic/core/vip_facts.h"
+#include "traffic/direct/barriers.h"
+#include "traffic/direct/dsr_backends.h"
+#include "traffic/direct/target_places.h"
+#include "traffic/health/health_report.h"
+#include "traffic/health/open_ports.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -19,23 +18,6 @@
 
 /* How long a former holder goes on balancing; the next one loads and announces in less time. */
 #define BALANCE_AFTER_MOVE_US UINT64_C(3000000)
-
-/* What one run of vip_update() knows about an address. */
-struct facts {
-    const struct catalog_record *record; /* NULL: no served record has the address. */
-    const struct route *route;
-    bool is_assigned; /* The store names this node as the holder. */
-    /* The address is behind BGP: every node balances it, and no node answers ARP or NDP for it. */
-    bool is_bgp;
-    /* This node is the holder and hasn't yielded the address, or it stands in for the holder. */
-    bool is_mine;
-    bool has_rules;   /* The kernel should have rules for the address. */
-    bool is_floating; /* The address goes on an interface, and gets no balancing rules. */
-    bool is_valid;    /* HAS_RULES or IS_FLOATING is set. */
-    bool has_interface;
-    const char *refusal; /* Why this node can't serve the address, or NULL. */
-    enum refusal_code refusal_code;
-};
 
 /* Puts LINK into QUEUE if IS_WANTED, and otherwise takes it out. A queued LINK keeps its place. */
 static void enqueue(struct queue *queue, struct queue *link, bool is_wanted)
@@ -162,11 +144,6 @@ void vip_follow_link(struct vip *vip, bool is_unverified)
     }
 }
 
-static bool is_direct(const struct catalog_record *record)
-{
-    return record != NULL && record->service != NULL && record->service->is_direct;
-}
-
 /* Counts a VIP in *N if COUNTS; *IS_COUNTED is its flag. A change to or from 0 rechecks routes. */
 static void count(struct vips *vips, size_t *n, bool *is_counted, bool counts)
 {
@@ -181,112 +158,18 @@ static void count_kinds(struct vip *vip, const struct catalog_record *record)
 {
     struct vips *vips = vip->vips;
     bool is_floating = record != NULL && record->is_floating;
-    bool is_nat = record != NULL && !is_floating && !is_direct(record);
+    bool is_nat = record != NULL && !is_floating && !catalog_record_is_direct(record);
 
-    count(vips, &vips->n_direct, &vip->is_direct, is_direct(record));
+    count(vips, &vips->n_direct, &vip->is_direct, catalog_record_is_direct(record));
     count(vips, &vips->n_floating, &vip->counts_as_floating, is_floating);
     count(vips, &vips->n_ipv4_nat, &vip->is_ipv4_nat, is_nat && vip->address.family == 4);
 }
 
-static void count_bgp_nat(struct vip *vip, const struct facts *facts)
+static void count_bgp_nat(struct vip *vip, const struct vip_facts *facts)
 {
     vip->vips->n_bgp_nat -= vip->is_bgp_nat;
     vip->is_bgp_nat = facts->is_bgp && facts->has_rules && !vip->is_direct;
     vip->vips->n_bgp_nat += vip->is_bgp_nat;
-}
-
-/* Returns why ADDRESS is refused, if it belongs to a machine that this node needs; else NULL. */
-static const char *find_owner(const struct vips *vips, const struct ip *address,
-                              const struct catalog_record *record)
-{
-    const struct ip_subnet host = ip_host_subnet(address);
-    const struct uplinks *uplinks = vips->advertisements.uplinks;
-
-    /* With direct return this node may be a backend, and then has the address on its loopback. */
-    if (link_is_own_address(vips->link, address) &&
-        !(is_direct(record) && link_is_on_loopback(vips->link, address))) {
-        return "It is an address of this node";
-    }
-    if (protected_addresses_find_member(vips->protected_addresses, &host) != NULL) {
-        return "It is the address of a member";
-    }
-    /* A floating address is exempt from the rest: it may be the nodes' gateway or BGP peer. */
-    if (record->is_floating) {
-        return NULL;
-    }
-    if (uplinks != NULL && uplinks_find_neighbour(uplinks, &host) != NULL) {
-        return "It is the address of a BGP neighbour";
-    }
-    return protected_addresses_find_gateway(vips->protected_addresses, &host) != NULL
-               ? "It is the address of this node's gateway"
-               : NULL;
-}
-
-/* Returns why a record under traffic.targets is refused, or NULL: a target is a broadcast or
- * anycast address. The API can't check that, because only a node on that subnet can tell. */
-static const char *find_trespass(const struct vips *vips, const struct catalog_record *record)
-{
-    const struct interfaces *interfaces = link_get_interfaces(vips->link);
-    const struct service *service = record->service;
-    bool is_shared;
-
-    if (service == NULL || !record->has_bounded_targets) {
-        return NULL;
-    }
-    is_shared =
-        service->has_default && interfaces_is_broadcast(interfaces, &service->default_target);
-    for (size_t i = 0; i < service->n_ports; i++) {
-        for (size_t k = 0; !is_shared && k < service->ports[i].n_targets; k++) {
-            is_shared = interfaces_is_broadcast(interfaces, &service->ports[i].targets[k].address);
-        }
-    }
-    return is_shared ? "A target is the broadcast or anycast address of a subnet of this node"
-                     : NULL;
-}
-
-static struct facts gather(const struct vips *vips, const struct vip *vip)
-{
-    struct facts facts = {.refusal_code = REFUSAL_RECORD};
-    enum refusal_code fault_code = REFUSAL_ROUTE;
-    const char *fault;
-    const char *ban;
-
-    facts.record = catalog_find(&vips->catalog, &vip->address, &facts.route);
-    if (facts.record == NULL) {
-        return facts;
-    }
-    fault = facts.route == NULL ? NULL : routes_fault(&vips->routes, facts.route);
-    if (facts.route == NULL || (facts.route->is_stray && fault != NULL)) {
-        fault = "It isn't in a route of its network";
-    } else if (routes_lack_network(&vips->routes, facts.route)) {
-        fault_code = REFUSAL_NO_NETWORK;
-    }
-    facts.route = facts.route == NULL ? NULL : routes_resolve(&vips->routes, facts.route);
-    if (fault == NULL && vip_needs_host_forwarding(vip, facts.record)) {
-        fault = link_find_excused_fault(vips->link, &vip->address, facts.route->parent);
-    }
-    facts.is_bgp = facts.record->is_bgp;
-    ban = find_owner(vips, &vip->address, facts.record);
-    ban = ban != NULL ? ban : find_trespass(vips, facts.record);
-    if (ban == NULL && facts.record->service != NULL) {
-        ban = methods_find_refusal(facts.record->service);
-    }
-    facts.is_assigned =
-        vips->member_id == 0 ? vip->is_adopted : facts.record->holder == vips->member_id;
-    facts.has_rules = facts.record->service != NULL && ban == NULL;
-    facts.is_floating =
-        facts.record->is_floating && facts.record->fault == NULL && ban == NULL && !facts.is_bgp;
-    facts.is_valid = facts.has_rules || facts.is_floating;
-    facts.has_interface = fault == NULL;
-    if (facts.record->is_floating && facts.is_bgp) {
-        facts.refusal = ANNOUNCE_NO_FLOATING;
-    } else if (!facts.is_valid) {
-        facts.refusal = ban != NULL ? ban : facts.record->fault;
-    } else {
-        facts.refusal = fault != NULL ? fault : vip->kernel_refusal;
-        facts.refusal_code = fault != NULL ? fault_code : REFUSAL_KERNEL;
-    }
-    return facts;
 }
 
 /* Makes VIP's struct health for a new version of RECORD. Runs the probes only if IS_PROBED. */
@@ -351,7 +234,7 @@ static void remove_rules(struct vip *vip)
 
 /* Runs conflict detection for a BGP address in one of this node's subnets. The detection and its
  * result survive a lost carrier. With bgp-routes, addresses are taken without it. */
-static void update_bgp_conflict_check(struct vip *vip, const struct facts *facts)
+static void update_bgp_conflict_check(struct vip *vip, const struct vip_facts *facts)
 {
     static const struct route by_subnet;
     const struct ip_subnet host = ip_host_subnet(&vip->address);
@@ -369,7 +252,7 @@ static void update_bgp_conflict_check(struct vip *vip, const struct facts *facts
                           vip->findings);
 }
 
-static void update_conflict_check(struct vip *vip, const struct facts *facts)
+static void update_conflict_check(struct vip *vip, const struct vip_facts *facts)
 {
     bool is_wanted = facts->is_mine && facts->is_valid && facts->has_interface;
 
@@ -407,7 +290,7 @@ static bool allows_route(const struct service *service, const struct route *rout
 /* True: this node has just given VIP up, but still balances it. Clients come here until the next
  * holder announces the address, and a node that is also a backend of direct return would reset the
  * other backends' connections meanwhile. So only such a node goes on. */
-static bool update_after_move(struct vip *vip, const struct facts *facts,
+static bool update_after_move(struct vip *vip, const struct vip_facts *facts,
                               const struct node_facts *node, bool is_held)
 {
     if (vip->is_held && !is_held && !facts->is_bgp &&
@@ -420,7 +303,7 @@ static bool update_after_move(struct vip *vip, const struct facts *facts,
     return !queue_empty(&vip->in_after_move);
 }
 
-static struct plan *make_plan(struct vip *vip, const struct facts *facts, bool is_held)
+static struct plan *make_plan(struct vip *vip, const struct vip_facts *facts, bool is_held)
 {
     struct health *health = vip->health;
     const struct service_routes *routes = &vip->reach.service_routes;
@@ -453,7 +336,7 @@ static struct plan *make_plan(struct vip *vip, const struct facts *facts, bool i
 }
 
 /* Makes a new plan for the kernel. A change of the weights alone is left to vip_adapt_weights(). */
-static void update_plan(struct vip *vip, const struct facts *facts, bool is_held)
+static void update_plan(struct vip *vip, const struct vip_facts *facts, bool is_held)
 {
     struct vips *vips = vip->vips;
     struct plan *plan = make_plan(vip, facts, is_held);
@@ -496,7 +379,7 @@ bool vip_adapt_weights(struct vip *vip, uint64_t now_ms)
 /* Updates the rules and the probes of VIP. While its interface is down, the rules stay, so that
  * flows survive. The probes stop then, or they would blame the targets. They also wait until the
  * node answers ARP. */
-static void update_rules(struct vip *vip, const struct facts *facts)
+static void update_rules(struct vip *vip, const struct vip_facts *facts)
 {
     struct vips *vips = vip->vips;
     bool is_held = facts->is_bgp ? facts->route != NULL && !may_be_neighbour(vip)
@@ -526,7 +409,7 @@ static void update_rules(struct vip *vip, const struct facts *facts)
 
 /* Has the kernel trace the clients of a floating address. Call it after remove_rules() and before
  * update_rules(), because a load balancer may replace the floating address, or the reverse. */
-static void update_traced(struct vip *vip, const struct facts *facts)
+static void update_traced(struct vip *vip, const struct vip_facts *facts)
 {
     const struct catalog_record *record = facts->record;
     const bool was_traced = vip->plan != NULL && vip->plan->service->is_floating;
@@ -567,7 +450,7 @@ static void answer(struct vip *vip, const struct route *route)
     enter_answering(vip, link_is_unverified(vips->link, &vip->address));
 }
 
-static bool is_ready(const struct vip *vip, const struct facts *facts)
+static bool is_ready(const struct vip *vip, const struct vip_facts *facts)
 {
     if (facts->is_floating) {
         return vip->conflict_check.usage == USAGE_SERVED && floats_is_ready(vip);
@@ -576,7 +459,7 @@ static bool is_ready(const struct vip *vip, const struct facts *facts)
 }
 
 /* Chooses the state of a VIP that this node should have: fault, probing, or an answering state. */
-static void update_wanted(struct vip *vip, const struct facts *facts)
+static void update_wanted(struct vip *vip, const struct vip_facts *facts)
 {
     const char *failure = vip->vips->failure;
 
@@ -593,7 +476,7 @@ static void update_wanted(struct vip *vip, const struct facts *facts)
     }
 }
 
-static void update_refusal(struct vip *vip, const struct facts *facts)
+static void update_refusal(struct vip *vip, const struct vip_facts *facts)
 {
     struct vips *vips = vip->vips;
 
@@ -612,7 +495,7 @@ static void update_refusal(struct vip *vip, const struct facts *facts)
     enqueue(&vips->refused, &vip->in_refused, vip->refusal != NULL);
 }
 
-static void update_failover(struct vip *vip, struct facts *facts)
+static void update_failover(struct vip *vip, struct vip_facts *facts)
 {
     struct vips *vips = vip->vips;
     bool can_serve = facts->is_valid && facts->refusal == NULL && vips->failure[0] == '\0';
@@ -626,7 +509,7 @@ static void update_failover(struct vip *vip, struct facts *facts)
     facts->is_mine = facts->is_bgp ? facts->is_assigned : vip_is_wanted(vip);
 }
 
-static void update_reach(struct vip *vip, const struct facts *facts)
+static void update_reach(struct vip *vip, const struct vip_facts *facts)
 {
     struct vips *vips = vip->vips;
     const struct reach_facts known = {
@@ -648,7 +531,7 @@ static void update_reach(struct vip *vip, const struct facts *facts)
     enqueue(&vips->waiting, &vip->in_waiting, vip->reach.is_waiting);
 }
 
-static void update_record_warnings(struct vip *vip, const struct facts *facts)
+static void update_record_warnings(struct vip *vip, const struct vip_facts *facts)
 {
     const struct record_facts known = {
         .service = vip->is_held && facts->is_mine ? vip->health->service : NULL,
@@ -661,7 +544,7 @@ static void update_record_warnings(struct vip *vip, const struct facts *facts)
     record_warnings_check(vip->findings, &known);
 }
 
-static void update_floating(struct vip *vip, struct facts *facts)
+static void update_floating(struct vip *vip, struct vip_facts *facts)
 {
     if (!facts->is_floating) {
         floats_forget(vip);
@@ -676,7 +559,7 @@ static void update_floating(struct vip *vip, struct facts *facts)
 }
 
 /* Asks for a hand-over of VIP if it needs one. A lost gateway is one reason, so it comes first. */
-static void update_handover(struct vip *vip, const struct facts *facts)
+static void update_handover(struct vip *vip, const struct vip_facts *facts)
 {
     const struct interface *interface =
         facts->is_valid && facts->has_interface && !facts->is_bgp
@@ -690,7 +573,7 @@ static void update_handover(struct vip *vip, const struct facts *facts)
                   need == NEED_GATEWAY);
 }
 
-static void update_awaited_flows(struct vip *vip, const struct facts *facts)
+static void update_awaited_flows(struct vip *vip, const struct vip_facts *facts)
 {
     bool is_direct = facts->has_rules && facts->record->service->is_direct;
 
@@ -701,13 +584,14 @@ static void update_awaited_flows(struct vip *vip, const struct facts *facts)
     vip->awaits_flows = is_direct && vip->vips->lacks_flows;
 }
 
-static void update_source_pool(struct vip *vip, const struct facts *facts)
+static void update_source_pool(struct vip *vip, const struct vip_facts *facts)
 {
     const struct service *service = vip->health == NULL ? NULL : vip->health->service;
     struct source_pool_facts known = {.route = facts->route};
 
     for (size_t i = 0; service != NULL && i < service->source_pool.n; i++) {
-        known.bans[i] = find_owner(vip->vips, &service->source_pool.addresses[i], facts->record);
+        known.bans[i] =
+            vip_facts_find_owner(vip->vips, &service->source_pool.addresses[i], facts->record);
     }
     source_pools_update(vip, &known);
 }
@@ -715,7 +599,7 @@ static void update_source_pool(struct vip *vip, const struct facts *facts)
 void vip_update(struct vip *vip)
 {
     struct vips *vips = vip->vips;
-    struct facts facts = gather(vips, vip);
+    struct vip_facts facts = vip_facts_gather(vip);
     bool was_answered = vip_is_answered(vip);
     const struct plan *held;
 

@@ -1,4 +1,4 @@
-/* The notes, the sync table, the audit and the removed targets of src/traffic/sync. */
+/* The notes, the sync table, the audit and the removed targets of src/traffic/direct. */
 #include "test/unit/traffic/plan_fixture.h"
 #include "traffic/direct/direct.h"
 #include "traffic/direct/removed_targets.h"

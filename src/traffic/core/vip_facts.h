@@ -1,0 +1,32 @@
+/* vip_facts.h - finds the record and the interface of a listen address, and whether this node may
+ * serve the address. The functions change nothing, and run on the loop. */
+#ifndef LBSTATE_TRAFFIC_VIP_FACTS_H
+#define LBSTATE_TRAFFIC_VIP_FACTS_H
+
+#include "traffic/core/vips.h"
+
+/* What one run of vip_update() knows about an address. */
+struct vip_facts {
+    const struct catalog_record *record; /* NULL: no served record has the address. */
+    const struct route *route;
+    bool is_assigned; /* The store names this node as the holder. */
+    /* The address is behind BGP: every node balances it, and no node answers ARP or NDP for it. */
+    bool is_bgp;
+    /* This node is the holder and hasn't yielded the address, or it stands in for the holder. */
+    bool is_mine;
+    bool has_rules;   /* The kernel should have rules for the address. */
+    bool is_floating; /* The address goes on an interface, and gets no balancing rules. */
+    bool is_valid;    /* HAS_RULES or IS_FLOATING is set. */
+    bool has_interface;
+    const char *refusal; /* Why this node can't serve the address, or NULL. */
+    enum refusal_code refusal_code;
+};
+
+/* The result borrows from the catalog and the routes, until one of them changes. */
+struct vip_facts vip_facts_gather(const struct vip *vip);
+
+/* Returns why ADDRESS is refused, if it belongs to a machine that this node needs; else NULL. */
+const char *vip_facts_find_owner(const struct vips *vips, const struct ip *address,
+                                 const struct catalog_record *record);
+
+#endif
