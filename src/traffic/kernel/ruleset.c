@@ -38,15 +38,6 @@ static const struct {
     [TABLE_FEATURES] = {"inet " RULESET_TABLE "_test", "test", NFPROTO_INET},
 };
 
-/* Commands that delete a set which only earlier releases use; a flush would leave it. The set is
- * added first, because the deletion of a missing one would fail. */
-#define RETIRED(NAME, TYPE)                                                                        \
-    "add set inet " RULESET_TABLE " " NAME " { type " TYPE "; }\n"                                 \
-    "delete set inet " RULESET_TABLE " " NAME "\n"
-
-static const char retired_sets[] =
-    RETIRED("long_dns_ip", "ipv4_addr") RETIRED("long_dns_ip6", "ipv6_addr");
-
 /* The first line of nft's OUTPUT is "LOCATION: Error: REASON". */
 static int set_nft_error(const char *output, struct error *error)
 {
@@ -153,9 +144,6 @@ static int load(const struct ruleset *ruleset, enum table table, const char *rem
 
     if (removal != NULL) {
         buffer_printf(&text, "add table %s\n%s table %s\n", name, removal, name);
-    }
-    if (table == TABLE_INET) {
-        buffer_append_string(&text, retired_sets);
     }
     buffer_printf(&text, "table %s {\n", name);
     code = tables_write(table, variant, &text, error);
