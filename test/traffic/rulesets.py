@@ -186,13 +186,16 @@ def test_ruleset(keep_for_test, name):
 
 
 def test_start_deletes_retired_sets_and_chains(keep_for_test):
-    """One name is the beginning of a declared one, and a set has the name of a declared chain."""
+    """One name is the beginning of a declared one, and a set has the name of a declared chain.
+    Release 0.5.0 has long_dns_ip.
+    """
     site = start_node(keep_for_test, "bgp")
     site.node.traffic.stop()
     for family, hook in ("inet", "input"), ("netdev", "ingress device eth0"):
         site.node.run("nft", "-f", "-", stdin=f"""table {family} lbstate {{
             set held_i {{ type ipv4_addr; elements = {{ 192.0.2.1 }}; }}
             set arrive {{ type ipv4_addr; }}
+            set long_dns_ip {{ type ipv4_addr; }}
             map retired {{ type ipv4_addr : verdict; elements = {{ 192.0.2.1 : jump retired }}; }}
             chain retired {{ ip saddr @held_i counter; }}
             chain retired_hook {{ type filter hook {hook} priority 7; ip saddr vmap @retired; }}
