@@ -7,7 +7,8 @@ static bool begins_with(const char *data, size_t size, const char *prefix)
     return size >= strlen(prefix) && memcmp(data, prefix, strlen(prefix)) == 0;
 }
 
-/* True: LINE is an error that only a Redis replica sends, so it does show the server's role. */
+/* True: LINE is an error that only a Redis replica sends. It shows the server's role, so it doesn't
+ * count as an error reply. */
 static bool is_of_redis_replica(const char *line, size_t size)
 {
     return begins_with(line, size, "-READONLY") || begins_with(line, size, "-MOVED") ||
@@ -15,7 +16,7 @@ static bool is_of_redis_replica(const char *line, size_t size)
 }
 
 /* True: DATA has a Redis error, and otherwise only "+OK" or "+PONG" for the check's other commands.
- * Any further reply may show whether the server is a primary or a replica. */
+ * With any other reply the result is false, because that reply may show the server's role. */
 static bool is_redis_error(const char *data, size_t size)
 {
     bool has_error = false;

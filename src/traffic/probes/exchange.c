@@ -14,7 +14,7 @@
 /* How long a server gets to close after the probe's result. The wait is short, because a server
  * that takes one connection at a time serves no client meanwhile. */
 #define REST_MS      100
-#define HTTP_REST_MS 500 /* For a response that isn't complete. */
+#define HTTP_REST_MS 500 /* Replaces REST_MS while the HTTP response is incomplete. */
 
 /* Advice at the end of a failure's text. It fits even after the longest list of HTTP statuses. */
 #define TLS_HINT "; for a TLS port set healthcheck.type=https"
@@ -45,8 +45,6 @@ bool exchange_needs_response(const struct check_settings *settings)
            settings->texts[CHECK_EXPECT] != NULL;
 }
 
-/* -- Requests -------------------------------------------------------------- */
-
 static bool write_http(const struct exchange *exchange, const struct probe_target *target,
                        struct buffer *out)
 {
@@ -65,7 +63,7 @@ static bool write_http(const struct exchange *exchange, const struct probe_targe
     return strlen(path) <= CHECK_PATH_MAX && (host == NULL || check_host_name(host, name));
 }
 
-/* Appends a DNS query for an A record. An existing name without one still gets NOERROR. */
+/* Appends a DNS query for an A record. An existing name gets NOERROR even if it has no A record. */
 static bool write_dns(const struct exchange *exchange, struct buffer *out)
 {
     static const uint8_t type_and_class[] = {0, 1, 0, 1};
@@ -105,8 +103,6 @@ bool exchange_write_request(const struct exchange *exchange, const struct probe_
         return true;
     }
 }
-
-/* -- Reasons --------------------------------------------------------------- */
 
 /* Writes DATA to OUT in quotes, with the escapes of healthcheck.send. Returns OUT. */
 static const char *quote(const char *data, size_t size, char *out, size_t out_size)
@@ -168,8 +164,6 @@ static struct probe_result miss(enum probe_cause cause, const char *expected, co
                    size == 0 ? "nothing" : quote(data, size, received, sizeof received));
 }
 
-/* -- Responses ------------------------------------------------------------- */
-
 static struct probe_result search(const struct exchange *exchange, const char *data, size_t size,
                                   const char *end)
 {
@@ -192,7 +186,7 @@ static struct probe_result judge_bytes(const struct exchange *exchange, const ch
 
     if (result.decision == PROBE_FAILED && !exchange->is_datagram &&
         error_reply_is_known(data, size)) {
-        /* The text omits END, which varies: each new text causes a write to the store. */
+        /* Omit how the connection ended: that varies, and each new text is a write to the store. */
         result = exchange_refuse("Error reply", data, size);
         result.cause = CAUSE_ERROR;
     }
@@ -263,7 +257,7 @@ static struct probe_result search_body(const struct exchange *exchange, const ch
         return failure(CAUSE_PROTOCOL, "Invalid HTTP response: %s", fault);
     }
     if (result.decision == PROBE_FAILED && body.is_complete) {
-        result.cause = CAUSE_ANSWER; /* Even an empty body is an answer. */
+        result.cause = CAUSE_ANSWER; /* search() gives CAUSE_CLOSED for an empty body. */
     }
     return result;
 }

@@ -15,7 +15,7 @@
 #define TLS_HANDSHAKE 22
 
 struct exchange {
-    const struct check_settings *settings; /* After check_settings_resolve(). */
+    const struct check_settings *settings; /* Must have gone through check_settings_resolve(). */
     bool is_datagram;
     uint16_t id; /* Of a DNS query. */
 };

@@ -18,7 +18,7 @@
 #define NEIGHBOUR_LOOK_MS 400
 #define NEIGHBOUR_WAIT_MS 1200 /* By then the kernel has repeated an unanswered ARP request. */
 
-#define PROBES_PER_LOOKUP 16 /* is_published() looks up a remote target's route this seldom. */
+#define PROBES_PER_LOOKUP 16 /* One in so many probes checks if a remote target is now local. */
 
 _Static_assert(sizeof(struct probe_key) == sizeof(struct probe_target) + sizeof(struct ip) +
                                                sizeof(uint32_t) + sizeof(void *),
@@ -49,7 +49,7 @@ struct probe_attempt {
 
     struct probe_connection *connection; /* The probe's connection, and later the control's. */
     uint64_t connection_started_ms;
-    bool is_overdue; /* Timed out, but the data that the TLS thread is decrypting still counts. */
+    bool is_overdue; /* The time is up, but the result waits for the data in the TLS thread. */
 };
 
 static void set_timer(struct probe_attempt *attempt, uv_timer_cb callback, uint64_t delay_ms)
@@ -99,8 +99,8 @@ static bool is_published(struct probe_subject *subject)
     return false;
 }
 
-/* True: clients would meet the target's detour (detours.h), too. A floating address is probed at
- * the node's own address, and a detour for that address alone doesn't affect clients. */
+/* True: the target's detour (detours.h) applies to clients, too. It needn't for a floating address:
+ * that is probed at the node's own address, and a NAT rule may match only that address. */
 static bool concerns_clients(const struct probe_subject *subject)
 {
     struct error error = ERROR_INIT;
@@ -354,7 +354,7 @@ static void on_connection_timeout(uv_timer_t *timer)
         return;
     }
     end_ms = connection_end_ms(attempt);
-    if (attempt->subject->datagrams != NULL) { /* UDP: silence on the detour passes, too. */
+    if (attempt->subject->datagrams != NULL) { /* A UDP probe of a container; silence passes. */
         end_soon(attempt);
     } else if (now_ms < end_ms) {
         set_timer(attempt, on_connection_timeout, end_ms - now_ms);
@@ -444,7 +444,7 @@ static void start_connection(struct probe_attempt *attempt, const struct probe_s
     attempt->connection_started_ms = uv_now(options.loop);
     attempt->is_overdue = false;
     if (!resumes && !attempt->has_control) {
-        tls_ticket_close(&subject->ticket); /* The interval has outgrown the ticket's lifetime. */
+        tls_ticket_close(&subject->ticket); /* The ticket would expire before the next probe. */
     }
     if (result.decision != PROBE_PENDING) {
         end_connection(attempt, result);
@@ -455,7 +455,7 @@ static void start_connection(struct probe_attempt *attempt, const struct probe_s
     }
 }
 
-/* Returns how long a UDP probe waits before a ping and a control, which wait at least as long. */
+/* Returns how long a UDP probe waits for a reply before the ping and the control are sent, too. */
 static uint32_t head_start_ms(const struct probe_key *key)
 {
     return MIN(probe_timing_silence_ms(key->settings) / 2, CONTROL_MS);
@@ -475,7 +475,7 @@ static void on_silence(uv_timer_t *timer)
 {
     struct probe_attempt *attempt = timer->data;
     const struct probe_subject *subject = attempt->subject;
-    /* Only the control gets the kernel's error for a dead host; the listen address gets none. */
+    /* Only the control can get the ICMP error for a dead host; the listen address gets none. */
     int late_errno = attempt->control.decision == PROBE_PENDING
                          ? udp_probe_take_late_error(subject->datagrams->control)
                          : 0;
@@ -608,7 +608,8 @@ bool probe_key_init(struct probe_key *key, struct probe_tools *tools,
     key->target = *target;
     key->target.port = settings->port != 0 ? settings->port : target->port;
     key->protocol = check_settings_resolve(&resolved, protocol);
-    /* UDP can't test direct return: the answer may come from any address of the backend. */
+    /* With direct return, a UDP probe goes to the target's own address. At the listen address it
+     * would prove nothing, because the answer may come from any address of the backend. */
     key->is_direct = is_direct && key->protocol == IPPROTO_TCP;
     key->listen = listen == NULL || is_direct != key->is_direct ? (struct ip){0} : *listen;
     key->settings = probe_settings_take(&tools->settings, &resolved);

@@ -20,7 +20,7 @@
 struct probe_key {
     struct probe_target target;
     struct ip listen;   /* The probes' source. All zeros: the node's own address. */
-    uint16_t is_direct; /* 1: LISTEN is the destination instead. */
+    uint16_t is_direct; /* 1: direct return; LISTEN is the probes' destination, not their source. */
     uint16_t protocol;
     const struct check_settings *settings; /* Stored in the SETTINGS of struct probe_tools. */
 };
@@ -36,7 +36,9 @@ struct probe_subject {
     /* Set by the owner. DONE gets an attempt's result, and may close the subject or start anew. */
     struct probe_key key;
     void (*done)(struct probe_subject *subject, const struct probe_result *result);
-    bool expects_answer; /* UDP: silence fails unless the host answers a ping. An answer sets it. */
+    /* UDP: a probe without an answer fails unless the host answers a ping. The attempt sets the
+     * flag itself when the target first answers. */
+    bool expects_answer;
 
     /* Read-only. */
     struct connect_time connect_time;

@@ -22,7 +22,7 @@ struct probe_connection {
     int events;              /* The events that POLL waits for. */
     void (*on_ready)(void *data);
     void *data;
-    struct probe_source source; /* Its translator is NULL unless FLOW exists in conntrack. */
+    struct probe_source source; /* SOURCE.TRANSLATOR is NULL unless FLOW is in conntrack. */
     struct probe_flow flow;
 
     struct exchange exchange;
@@ -321,7 +321,7 @@ static struct probe_result receive(struct probe_connection *c, const struct tls_
     return result.decision == PROBE_PENDING ? wait_for(c, UV_READABLE) : result;
 }
 
-/* Sends the request, then reads. A response counts even if the server closed before the request. */
+/* Sends the request, then reads. If the server has closed already, what it sent is still judged. */
 static struct probe_result talk(struct probe_connection *c, struct tls_output *output)
 {
     struct buffer *to_send = output != NULL ? &output->to_send : &c->to_send;

@@ -20,13 +20,14 @@ struct probe_connection_options {
     struct probe_target target;
     uint8_t protocol;
     const struct probe_source *source; /* NULL: the node's own address. */
-    struct streams *streams;           /* Only for direct return. TCP then goes to TARGET's MAC, */
-    struct ip listen;                  /* with this destination address. */
-    const struct check_settings *settings; /* After check_settings_resolve(). */
+    /* For direct return: TCP goes through STREAMS to TARGET's MAC, with the destination LISTEN. */
+    struct streams *streams;
+    struct ip listen;
+    const struct check_settings *settings; /* Must have gone through check_settings_resolve(). */
     struct tls_thread *tls_thread;         /* Only for CHECK_HTTPS. */
     struct tls_trust *trust;               /* The CAs for HTTPS. NULL: any certificate passes. */
     struct tls_ticket *ticket;             /* NULL: the handshake is a full one. */
-    bool takes_detour; /* The node's NAT rules may translate TARGET (detours.h). SOURCE is NULL. */
+    bool takes_detour; /* Let the node's NAT rules translate TARGET (detours.h). SOURCE is NULL. */
 
     void (*on_ready)(void *data); /* The owner should call probe_connection_advance(). */
     void *data;
@@ -62,8 +63,8 @@ uint64_t probe_connection_own_ms(const struct probe_connection *c);
  * ON_READY follows when more arrives. */
 bool probe_connection_drain(struct probe_connection *c);
 
-/* Hands C to a new owner, with ON_READY and DATA, for draining. C then borrows only the loop, the
- * translator and the streams. Returns how long the server gets to finish its response. */
+/* Hands C to a new owner, with ON_READY and DATA, for draining. Of its options, C then needs only
+ * LOOP, STREAMS and SOURCE's translator. Returns the ms that the server gets to finish. */
 uint32_t probe_connection_retire(struct probe_connection *c, void (*on_ready)(void *data),
                                  void *data);
 

@@ -8,8 +8,11 @@
 
 #include "traffic/probes/probe_rules.h"
 
-#define PROBE_GROUP_GAP_MS 10 /* In a large group, the mean gap between probes for one status. */
-#define PROBE_GROUP_QUORUM 32 /* So many equal results in a row apply to all members of a status. */
+/* Together, a group's members with the same status send at most about one probe in this time. */
+#define PROBE_GROUP_GAP_MS 10
+/* In a large group, so many failures in a row of online members take all members offline. So many
+ * passes in a row of offline members have all offline members probed soon. */
+#define PROBE_GROUP_QUORUM 32
 
 /* A zeroed group is empty. */
 struct probe_group {

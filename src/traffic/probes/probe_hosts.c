@@ -79,7 +79,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 {
     (void)events;
     if (status < 0) {
-        uv_poll_start(poll, UV_READABLE, on_readable); /* libuv stops at an error. */
+        uv_poll_start(poll, UV_READABLE, on_readable); /* libuv stops polling after an error. */
     }
     read_replies(poll->data);
 }
@@ -157,7 +157,8 @@ int probe_host_ping(struct probe_host *host, uint64_t since_ms)
     if (errno_value != 0) {
         return errno_value;
     }
-    checksum_put(checksum_add(0, request, sizeof request), request + 2); /* IPv4 only. */
+    /* For ICMPv6 the kernel replaces this checksum by its own. */
+    checksum_put(checksum_add(0, request, sizeof request), request + 2);
     if (sendto(hosts->sockets[is_ipv6]->fd, request, sizeof request, 0, &address.any,
                sizeof address) < 0) {
         return errno;
@@ -197,7 +198,8 @@ void probe_hosts_note_tcp(struct probe_hosts *hosts, const struct probe_target *
         return;
     }
     if (!has_answered) {
-        /* Only the port that last answered counts as silent: a firewall may hide other ports. */
+        /* A silent TCP port suggests a dead host, so a missing echo reply now counts. Not so if
+         * another port answered last: a firewall may just hide this one. */
         if (host->tcp_port == 0 || host->tcp_port == target->port) {
             host->habit = HOST_SHOULD_REPLY;
         }

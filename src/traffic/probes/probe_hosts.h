@@ -23,7 +23,8 @@ void probe_hosts_free(struct probe_hosts *hosts);
 struct probe_host *probe_hosts_take(struct probe_hosts *hosts, const struct ip *address);
 void probe_host_release(struct probe_host *host);
 
-/* Notes whether a TCP probe of TARGET has got any answer, if TARGET's host is in the table. */
+/* Stores for probe_host_is_dead() whether a TCP probe of TARGET has got any answer. Does nothing
+ * unless TARGET's host is in the table. */
 void probe_hosts_note_tcp(struct probe_hosts *hosts, const struct probe_target *target,
                           bool has_answered);
 

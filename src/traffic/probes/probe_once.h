@@ -14,7 +14,7 @@ struct probe_once_options {
     /* The source that the target sees: a listen address that this node holds. NULL: the node's own
      * address. */
     const struct ip *source;
-    const struct ip *destination; /* Instead of a source: the listen address of direct return. */
+    const struct ip *destination; /* Direct return: the listen address to probe. SOURCE is NULL. */
     /* The check, whose times and counts are ignored. NULL: only connect, or send an empty datagram. */
     const struct check_settings *settings;
     uint32_t timeout_ms; /* At least 1. With SOURCE or DESTINATION, a control adds up to 0.5 s. */

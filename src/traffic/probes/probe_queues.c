@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#define TLS_CONNECTIONS_MAX 512 /* The most running probes in QUEUE_TLS, beside the other queues. */
+#define TLS_CONNECTIONS_MAX 512 /* The most running probes of QUEUE_TLS, on top of N_CONNECTIONS. */
 
 /* How far a tenant may get ahead of its rate limit. Probes become due in bursts. */
 #define LEAD_US 32000
@@ -26,8 +26,10 @@ struct quota {
     struct hash_entry entry;
     uint64_t tenant;
     size_t n_checks;
-    size_t load;                 /* The sum of probe_timing_load() over the tenant's checks. */
-    uint64_t paced_us;           /* When the rate limit will have paid off the probes so far. */
+    size_t load; /* The sum of probe_timing_load() over the tenant's checks. */
+    /* Each started probe adds its cost in time. The tenant waits while this is LEAD_US ahead of
+     * now. */
+    uint64_t paced_us;
     struct usage_counts sources; /* Counts the probes from each listen address, by its hash. */
     struct line lines[QUEUES];
 };

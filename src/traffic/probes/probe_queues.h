@@ -12,14 +12,15 @@
 #include "traffic/tenants/usage_counts.h"
 
 #define PROBE_QUEUES_TENANT_PER_S 2000 /* Probes that one tenant may start in a second. */
-#define PROBE_QUEUES_HEAVY        5 /* The cost of a probe by TLS, or UDP from a listen address. */
+/* A probe with TLS, or by UDP from a listen address, counts as so many probes in that rate. */
+#define PROBE_QUEUES_HEAVY 5
 
 /* A tenant is *behind* with its probes when one of its queues hasn't been empty for so long. */
 #define PROBE_QUEUES_BEHIND_MS 5000
 
-/* The quick and the slow queue have half of the connections each, so targets that never answer
- * can't hold up the others. Probes with TLS begin in a short queue of their own. If the TLS thread
- * can't keep up, they wait there without a connection, and other probes overtake them. */
+/* Probes of the quick and of the slow queue may each use half of the node's probe connections, so
+ * targets that never answer can't hold up the others. Probes with TLS begin in a queue of their
+ * own. If the TLS thread can't keep up, they wait there unconnected, and others overtake them. */
 enum queue_kind { QUEUE_QUICK, QUEUE_SLOW, QUEUE_TLS, QUEUE_UDP, QUEUES };
 
 /* All members are private. */
@@ -78,7 +79,7 @@ bool probe_queues_have_waiting(const struct probe_queues *queues, uint64_t tenan
 void probe_queues_occupy(struct probe_queues *queues, uint64_t tenant, enum queue_kind kind);
 bool probe_queues_vacate(struct probe_queues *queues, uint64_t tenant, enum queue_kind kind);
 
-/* Adds the tenants that are behind (PROBE_QUEUES_BEHIND_MS) to OUT, except tenant 0. */
+/* Adds to OUT each tenant with a queue that hasn't been empty for PROBE_QUEUES_BEHIND_MS. */
 void probe_queues_find_behind(const struct probe_queues *queues, uint64_t now_ms,
                               struct usage_counts *out);
 

@@ -19,11 +19,11 @@ enum probe_decision {
 
 /* What a probe says of its target. */
 enum probe_outcome {
-    PROBE_UNKNOWN, /* Nothing, as after PROBE_VOID. */
+    PROBE_UNKNOWN, /* There is no result yet, or the probe was void. */
     PROBE_ANSWERED,
     PROBE_SILENT,      /* A UDP probe got neither an answer nor an error, and passes. */
     PROBE_DOWN,        /* The probe has failed. */
-    PROBE_NO_WAY_BACK, /* The probe has failed only because of the listen address. */
+    PROBE_NO_WAY_BACK, /* The probe has failed, but its control has reached the target. */
 };
 
 /* Why a target is offline. doc/reference/watch.md has the codes. */
@@ -77,7 +77,7 @@ struct probe_count {
 struct probe_streak {
     uint32_t text_hash;     /* Of the last reason. */
     uint16_t n_same_text;   /* Failures in a row with that reason. */
-    uint16_t n_other_cause; /* Failures in a row with another cause than the kept reason's. */
+    uint16_t n_other_cause; /* Failures in a row whose cause differs from the reported one. */
 };
 
 struct probe_reason {
@@ -121,8 +121,9 @@ static inline bool probe_cause_is_role(enum probe_cause cause,
 
 /* Counts a further failure, with the reason LATEST, of a target that is offline for the reason
  * HELD. True: LATEST replaces HELD. That is a write to the store, so LATEST must first recur for
- * n_failures probes in a row, and at least two. Only a change in the blame on the listen address or
- * link counts at once. While HELD is "another role" (probe_cause_is_role()), its text stays. */
+ * n_failures probes in a row, and at least two. A change to or from CAUSE_LINK, or a later cause in
+ * the enum, counts at once. If HELD is another role (probe_cause_is_role()), only a recurring new
+ * cause replaces it, and no new text. */
 bool probe_reason_yields(struct probe_streak *streak, struct probe_reason held,
                          struct probe_reason latest, const struct check_settings *settings);
 
@@ -136,9 +137,9 @@ bool probe_count(struct probe_count *count, bool has_passed, const struct check_
  * number SERIAL. Turns are INTERVAL_MS apart, and consecutive numbers spread over the interval. */
 uint64_t probe_turn_ms(uint32_t serial, uint32_t interval_ms, uint64_t earliest_ms);
 
-/* Returns when the next probe is due after one that began at STARTED_MS: half an interval to a whole one
- * later. After a probe out of turn, two more bring the target back to its turns. While COUNT has results
- * against its status, the gap is a whole interval, so that a change takes as long as configured. */
+/* Returns when the next probe is due after one that began at STARTED_MS. The gap is half an
+ * interval to a whole one, so as to return to the times of probe_turn_ms() within two probes. While
+ * COUNT has results against its status, it is a whole interval, so no change comes early. */
 uint64_t probe_next_ms(uint32_t serial, uint32_t interval_ms, uint64_t started_ms,
                        const struct probe_count *count);
 

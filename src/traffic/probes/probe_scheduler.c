@@ -21,7 +21,7 @@
 #define LEARNING_MS 3500
 #define REPEAT_MS   100
 
-#define CONNECTIONS_MAX 4096 /* Of running probes; also at most half of the descriptors. */
+#define CONNECTIONS_MAX 4096 /* The most probe connections, unless half of RLIMIT_NOFILE is less. */
 #define QUICK_MS        500  /* A connection that takes longer belongs in the slow queue. */
 #define VOID_RETRY_MS   1000
 #define WARNING_GAP_MS  60000
@@ -141,8 +141,8 @@ static bool is_learning(const struct probe *probe)
     return has_source(probe) && probe_subject_source_age_ms(&probe->subject) < LEARNING_MS;
 }
 
-/* True: the offline target may have recovered between a failed probe and its passed control. That
- * would only look like a missing route to the listen address. */
+/* True: a passed control may only mean that the offline target has recovered just after its probe
+ * failed. The probe is then repeated before the listen address is reported as the cause. */
 static bool may_have_recovered(const struct probe *probe)
 {
     return probe->state.count.status == CHECK_OFFLINE && probe->state.outcome == PROBE_DOWN &&
@@ -401,7 +401,7 @@ static void on_not_quick(struct alarm *alarm)
     }
 }
 
-/* True: a control follows if this probe fails. It is skipped while a failure changes no status. */
+/* True: a control follows if this probe fails. False if the target would stay online anyway. */
 static bool needs_explanation(const struct probe *probe)
 {
     return probe->state.count.status != CHECK_ONLINE || is_learning(probe) ||
@@ -409,7 +409,7 @@ static bool needs_explanation(const struct probe *probe)
            probe->state.count.n_against + 1 >= probe->subject.key.settings->n_failures;
 }
 
-/* Starts an attempt. Returns how much it counts towards BURST. */
+/* Starts an attempt. Returns as how many probes it counts in the limit BURST. */
 static unsigned start(struct probe *probe)
 {
     const bool is_source_datagram = probe->queue == QUEUE_UDP && has_source(probe);

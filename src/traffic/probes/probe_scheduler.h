@@ -54,7 +54,8 @@ void probe_scheduler_init(struct probe_scheduler *scheduler, uv_loop_t *loop);
 void probe_scheduler_close(struct probe_scheduler *scheduler,
                            void (*closed)(struct probe_scheduler *scheduler));
 
-/* Begins to probe a target with STATUS, at once if that is CHECK_UNKNOWN. Takes KEY's settings. */
+/* Begins to probe a target whose status so far is STATUS, at once if that is CHECK_UNKNOWN. The
+ * probe takes over the caller's reference to KEY's settings. */
 struct probe *probe_new(struct probe_scheduler *scheduler, const struct probe_key *key,
                         enum check_status status);
 void probe_free(struct probe *probe);

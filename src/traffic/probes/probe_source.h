@@ -38,9 +38,9 @@ struct probe_result probe_source_begin(const struct probe_source *source, int fd
 /* Deletes FLOW, so that the next socket with the same port isn't translated. */
 void probe_source_end(const struct probe_source *source, const struct probe_flow *flow);
 
-/* Deletes the flow from the UDP socket FD to TARGET, if TARGET is on this node. That flow may be
- * older than lbstate's rules, and take a detour (detours.h) that clients can't take. Each probe
- * would keep it alive. A failure is logged; the next probe tries again. */
+/* Deletes the conntrack flow from the UDP socket FD to TARGET, if TARGET is on this node. A flow
+ * that is older than lbstate's rules may have another table's NAT (detours.h), which clients don't
+ * get, and each probe would keep it alive. A failure is logged; the next probe tries again. */
 void probe_source_forget_own(struct probe_translator *translator, int fd,
                              const struct probe_target *target);
 

@@ -14,17 +14,17 @@ struct probe;
  * functions below rely on the order of the values. */
 enum probe_responsiveness {
     PROBE_PROMPT,
-    PROBE_LATE,         /* It answers late, but has always done so, or is offline anyway. */
-    PROBE_SLOW,         /* It has begun to miss the timeout. Its status may still be unknown. */
-    PROBE_UNRESPONSIVE, /* It answered in time, and has stopped answering. */
+    PROBE_LATE,         /* The target answers late, and has always done so or is offline. */
+    PROBE_SLOW,         /* The target isn't offline, but has begun to miss the timeout. */
+    PROBE_UNRESPONSIVE, /* The target used to answer in time, and has stopped answering. */
     PROBE_GIVEN_UP,     /* Unresponsive, and offline for one subscriber; see prober_give_up(). */
 };
 
 /* Whether a subscriber's outcome is up to date. */
 enum probe_freshness {
     PROBE_CURRENT,
-    PROBE_AWAITED, /* The outcome is older than the last prober_renew(). */
-    PROBE_BLOCKED, /* This node can't send probes. prober_renew() waits for a result again. */
+    PROBE_AWAITED, /* The result of the probe that prober_renew() asked for is still to come. */
+    PROBE_BLOCKED, /* The last probes were void. prober_renew() resets this to PROBE_AWAITED. */
 };
 
 /* One user of a target's probes. Its owner sets the members up to EXPECTS_ANSWER; the rest is 0. */
@@ -37,7 +37,7 @@ struct probe_subscriber {
 
     /* The probes' source: a listen address that this node answers for. NULL: its own address. */
     const struct ip *source;
-    /* Instead of a source: the listen address of direct return, which any node can probe. */
+    /* Direct return: the listen address to which the probes go. SOURCE is then NULL. */
     const struct ip *destination;
     bool rechecks_status; /* The known status is ignored: the first probe, sent at once, decides. */
     bool was_quick;       /* The stored health says that the target answers in time. */

@@ -85,7 +85,9 @@ bool probe_timing_count(struct probe_timing *timing, const struct probe_result *
         count_miss(timing, settings);
     }
     if (has_hung && is_spared) {
-        return false; /* A hanging server may still be busy with earlier side probes. */
+        /* Don't take the target offline early: its server may still be busy with old side
+         * probes. */
+        return false;
     }
     timing->answer_ms = is_answer ? (uint16_t)MIN(result->waited_ms, UINT16_MAX) : 0;
     if (timing->state == PROBE_TIMING_UNRESPONSIVE && result->decision == PROBE_PASSED &&
@@ -120,8 +122,8 @@ bool probe_timing_is_overdue(const struct probe_timing *timing, uint64_t waited_
             waited_ms >= probe_timing_alone_ms(timing, settings->prompt_ms));
 }
 
-/* With the short defaults, a recovering target is probed at half the interval. If it came back just
- * after a side probe began, whole intervals would leave it without clients for 7 s. */
+/* With a lan network's default times, a target that has begun to pass again is probed at half the
+ * interval. With whole intervals, it could get no clients for up to 7 s after its recovery. */
 uint32_t probe_timing_gap_ms(const struct probe_timing *timing, const struct probe_count *count,
                              uint32_t interval_ms, const struct check_settings *settings)
 {
@@ -190,7 +192,7 @@ struct probe_limits probe_timing_limits(const struct check_settings *settings, u
     if (settings->prompt_ms == 0 || limits.timeout_ms <= settings->prompt_ms) {
         return limits;
     }
-    /* The waiting probe counts as one of the n_failures misses, and side probes as the rest. */
+    /* A silent target is unresponsive after n_failures timeouts: one probe's, then side probes'. */
     missed_ms = series_ms(MAX(settings->n_failures, 2) - 1, interval_ms, settings->prompt_ms);
     limits.offline_ms =
         MIN(limits.offline_ms, interval_ms + roundup(missed_ms, (uint64_t)settings->timeout_ms));

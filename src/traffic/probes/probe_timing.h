@@ -18,7 +18,7 @@
 
 #include "traffic/probes/probe_rules.h"
 
-/* The longest wait of a UDP probe for an ICMP error. That for failed ARP comes last, at 3 s. */
+/* The longest wait of a UDP probe for an ICMP error. The error for failed ARP takes 3 s. */
 #define PROBE_SILENCE_MAX_MS 5000
 
 enum probe_timing_state { PROBE_TIMING_PROMPT, PROBE_TIMING_UNRESPONSIVE, PROBE_TIMING_SLOW };
@@ -26,14 +26,14 @@ enum probe_timing_state { PROBE_TIMING_PROMPT, PROBE_TIMING_UNRESPONSIVE, PROBE_
 /* Whether a target has ever passed a probe within PROMPT_MS. */
 enum probe_quickness {
     QUICK_NEVER,
-    QUICK_BEFORE, /* Only the stored health says so, from an earlier holder or process. */
+    QUICK_BEFORE, /* The stored health says that it has, but this process hasn't seen it. */
     QUICK_HERE,
 };
 
 /* How quickly one target answers. A zeroed one is that of a new target. */
 struct probe_timing {
     enum probe_timing_state state : 4;
-    enum probe_quickness quickness : 4; /* The owner may begin with QUICK_BEFORE. */
+    enum probe_quickness quickness : 4; /* The owner may set QUICK_BEFORE at the start. */
 
     /* Private. */
     bool has_missed;    /* The running probe has been counted as missing PROMPT_MS. */
@@ -49,7 +49,7 @@ bool probe_timing_has_sides(const struct probe_timing *timing,
 /* Returns how long a probe waits before its first side probe. INTERVAL_MS is the interval in effect. */
 uint32_t probe_timing_alone_ms(const struct probe_timing *timing, uint32_t interval_ms);
 
-/* Counts a failed side probe, beside a probe that has waited for WAITED_MS. */
+/* Counts a failed side probe. WAITED_MS is how long the regular probe has been waiting by now. */
 void probe_timing_count_side(struct probe_timing *timing, uint64_t waited_ms,
                              const struct check_settings *settings);
 
@@ -65,14 +65,15 @@ bool probe_timing_count(struct probe_timing *timing, const struct probe_result *
 bool probe_timing_was_late(const struct probe_timing *timing,
                            const struct check_settings *settings);
 
-/* True: the target answers later than PROMPT_MS; the stored health tells that to the next holder.
- * To save writes, answers that vary around PROMPT_MS change the value only along with STATE. */
+/* True: the target answers later than PROMPT_MS. The result is stored for the next holder. To save
+ * writes, a target that has ever answered in time counts as late only in PROBE_TIMING_SLOW. */
 bool probe_timing_is_late(const struct probe_timing *timing, const struct check_settings *settings);
 
-/* True: the target misses the provisional timeout, and not because it has always answered late. */
+/* True: the target's probes exceed PROMPT_MS. False for a target that has always answered late. */
 bool probe_timing_is_slow(const struct probe_timing *timing, const struct check_settings *settings);
 
-/* True: the target is unresponsive, or a probe that has waited for WAITED_MS should have its answer. */
+/* True: the target is unresponsive, or its probe's wait of WAITED_MS has reached both PROMPT_MS and
+ * 1.5 times the duration of the last answer. */
 bool probe_timing_is_overdue(const struct probe_timing *timing, uint64_t waited_ms,
                              const struct check_settings *settings);
 
@@ -97,7 +98,7 @@ struct probe_limits {
     uint32_t timeout_ms; /* The longest wait of one probe. */
     uint64_t
         offline_ms; /* A target that falls silent is offline within this time. 0: silence passes. */
-    uint64_t give_up_ms; /* OFFLINE_MS if prober_give_up() is used. 0: that is no sooner. */
+    uint64_t give_up_ms; /* The shorter time with prober_give_up(). 0: it isn't shorter. */
 };
 
 /* SETTINGS and PROTOCOL come from check_settings_resolve(). INTERVAL_MS is the interval in effect. */

@@ -29,7 +29,8 @@ struct probe_tools {
     struct response_drain response_drain;
 };
 
-/* A listen address as a source of probes. It has its own UDP sockets, because a flow has one source. */
+/* A listen address as a source of probes. It has its own UDP sockets, because conntrack can give a
+ * socket's datagrams to one target only one source address. */
 struct probe_sender {
     struct hash_entry entry;
     struct probe_source source;

@@ -13,7 +13,7 @@
 #define ERROR_PAUSE_MS  1100
 #define DATAGRAM_GAP_MS 1 /* Between two datagrams to one host. */
 #define LATE_ERRORS_MAX 4
-#define REFUSAL_MS      3000 /* Silence fails so long after clients got an ICMP error. */
+#define REFUSAL_MS      3000 /* For so long after a client's ICMP error, a silent probe fails. */
 #define READS_MAX       256  /* The most answers, and the most errors, read in one callback. */
 
 struct udp_socket {
@@ -224,7 +224,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 
     (void)events;
     if (status < 0) {
-        uv_poll_start(poll, UV_READABLE, on_readable); /* libuv stops at an error. */
+        uv_poll_start(poll, UV_READABLE, on_readable); /* libuv stops polling after an error. */
     }
     read_errors(socket);
     while (n < READS_MAX && read_answer(socket)) {

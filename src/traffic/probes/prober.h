@@ -33,11 +33,12 @@ void prober_find_behind(const struct prober *prober, struct usage_counts *out);
  * routes to the targets may have changed. */
 void prober_hurry(struct prober *prober);
 
-/* Notes that clients with the node's address as their source have got ICMP errors and no answer
- * from this UDP target. The target's rate limit may then drop the errors for its probes. */
+/* Tells the prober that this UDP target has sent ICMP errors, and no answer, to clients with the
+ * node's address as their source. Silence then fails its probes for a few seconds, because the
+ * target's rate limit may drop the errors for them. */
 void prober_note_refusal(struct prober *prober, const struct ip *address, uint16_t port);
 
-/* Returns the interval of SETTINGS, or a longer one if it is the default and their tenant has many targets. */
+/* Returns the interval in effect for SETTINGS; see probe_timing_interval_ms(). */
 uint32_t prober_get_interval_ms(const struct prober *prober, const struct check_settings *settings);
 
 /* Returns what all attempts share, for probe_once.h. */
@@ -52,8 +53,8 @@ void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                 const struct service_check *check, enum check_status known,
                 const struct check_settings *settings);
 
-/* Resets the subscriber's status to offline, so that ON_CHANGE soon tells it again what the probes
- * have found. For a subscriber that has ignored ON_CHANGE and kept the target offline. */
+/* Has ON_CHANGE soon repeat what the probes have found, by resetting the subscriber's status to
+ * offline. For a subscriber that has forced the target offline, and ignored ON_CHANGE meanwhile. */
 void prober_remind(struct probe_subscriber *subscriber);
 
 /* As prober_hurry(), for the subscriber's target. It does nothing after a failed probe, so that

@@ -14,8 +14,8 @@
  * before the kernel repeats the probe's SYN, after a second. */
 #define LONG_TIMEOUT_MS 900
 
-/* The timeout for a silent target without a control. It lets the kernel repeat the SYN after 1 s,
- * as a control would. The result still comes before a waiting client repeats its SYN at 3 s. */
+/* The timeout for a silent target if no control follows. It gives the target a second SYN, which
+ * the kernel sends after 1 s. The result still comes before a waiting client's SYN at 3 s. */
 #define LAST_TIMEOUT_MS 1400
 
 /* A handshake this long has probably repeated its SYN. One such sample alone is ignored. */

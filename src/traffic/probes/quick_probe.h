@@ -46,8 +46,9 @@ bool quick_probe_is_needed(uint32_t waited_ms, uint32_t usual_ms, bool is_direct
 /* Returns the time that the next probe has to connect. HAS_CONTROL: a control follows its failure. */
 uint32_t quick_probe_timeout_ms(enum quick_probe_state state, uint32_t usual_ms, bool has_control);
 
-/* Returns the state after a probe's result. PROBE_UNKNOWN keeps a silent or refusing state, and
- * clears any other. A CAUSE with advice keeps it too: it doesn't tell a timeout from a refusal. */
+/* Returns the state after a probe's result. A silent or refusing state stays after PROBE_UNKNOWN,
+ * and after a CAUSE with probe_cause_has_advice(), which hides whether the probe timed out or was
+ * refused. PROBE_UNKNOWN turns any other state into QUICK_PROBE_CLEARED. */
 enum quick_probe_state quick_probe_next_state(enum quick_probe_state state,
                                               enum probe_outcome outcome, enum probe_cause cause);
 

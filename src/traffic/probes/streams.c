@@ -52,7 +52,7 @@ struct stream {
     int result;
     bool has_ended; /* The backend has sent all its data. */
     bool is_reset;
-    bool owes_ack; /* The handshake's last ACK is unsent. A probe without data resets instead. */
+    bool owes_ack; /* The handshake's last ACK is unsent. It goes with the first data, if any. */
     bool is_reminded;
     bool may_hurry; /* reset_former() may still repeat the SYN once, ahead of the timer. */
     uint64_t opened_ms;
@@ -298,8 +298,8 @@ static void on_segment(void *data, const struct tcp_segment *segment)
     }
 }
 
-/* Chooses a free source port at random. False: all are in use. In rotation, each of 16 targets
- * would always get the same port, and a firewall may take that for the previous connection. */
+/* Chooses a free source port at random. False: all are in use. If the 16 ports took turns, each of
+ * 16 targets would keep one port, and a firewall might mistake a probe for the previous one. */
 static bool choose_port(struct stream *stream)
 {
     for (unsigned i = 0; i < WIRE_PORTS; i++) {

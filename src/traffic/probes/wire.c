@@ -92,8 +92,8 @@ static bool attach_ports(const struct wire *wire, bool is_ipv4)
     return attach(wire->fd, code, sizeof code / sizeof *code);
 }
 
-/* Opens the sockets. False: see errno. The packet socket is bound to all protocols: newer kernels
- * serve one for IP alone after the IP stack, and must then copy each forwarded packet. */
+/* Opens the sockets. False: see errno. The packet socket is bound to all protocols: if it took only
+ * IP, newer kernels would serve it after the IP stack, and so copy each forwarded packet. */
 static bool open_sockets(struct wire *wire, int family)
 {
     const struct sockaddr_ll address = {.sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL)};
@@ -144,7 +144,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 
     (void)events;
     if (status < 0) {
-        uv_poll_start(poll, UV_READABLE, on_readable); /* libuv stops after an error. */
+        uv_poll_start(poll, UV_READABLE, on_readable); /* libuv stops polling after an error. */
     }
     for (unsigned i = 0; i < READS_MAX; i++) {
         struct sockaddr_ll from = {0};
