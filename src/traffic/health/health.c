@@ -15,15 +15,17 @@ struct health_target {
     struct probe_subscriber subscriber;
     int64_t since;
     char *reason;             /* Why the target is offline. NULL stands for "". */
-    uint32_t n_diverted;      /* Clients that have waited for the diverted target. */
-    uint16_t refused_sources; /* A bit for each failing address of the source pool. */
+    uint32_t n_diverted;      /* Waiting clients that were sent to another target instead. */
+    uint16_t refused_sources; /* Bit I: the target fails probes from source pool address I. */
     uint8_t status;           /* An enum check_status. */
-    uint8_t stored;           /* The enum check_status in the store, as last noted. */
+    uint8_t stored;           /* The enum check_status last read from the store. */
     uint8_t cause;            /* The enum probe_cause of REASON. */
     uint8_t bar;              /* The enum probe_cause that forces the target offline, if any. */
-    uint8_t verdict;  /* The enum target_condition by the quick probes; unknown while they pass. */
-    bool is_slow : 1; /* probe_is_slow(). Until a result, as in the last version or the store. */
-    bool is_late : 1; /* probe_is_late(). Until a result, as in the last version or the store. */
+    uint8_t verdict; /* The enum target_condition from failed quick probes, else unknown. */
+    /* Both flags keep the previous version's or the store's value until a probe has a result. They
+     * then follow probe_is_slow() and probe_is_late(). */
+    bool is_slow : 1;
+    bool is_late : 1;
     bool was_quick : 1;  /* The stored health says that the target answers in time. */
     bool is_paused : 1;  /* A backend with this target is drained or off. */
     bool was_paused : 1; /* IS_PAUSED in the previous version of the record. */
@@ -101,7 +103,7 @@ static void inherit_check(struct health *health, size_t index, const struct heal
 }
 
 /* Copies the targets' state from BEFORE for a port that has got its first per-port health check key
- * or lost its last. Such a port's checks have a new identity, so they weren't found there. */
+ * or lost its last. That changes the LISTEN_PORT by which the port's checks are looked up. */
 static void inherit_by_ports(struct health *health, const struct health *before)
 {
     const struct service *service = health->service;
@@ -445,13 +447,13 @@ void health_start_probes(struct health *health, struct prober *prober)
             .rechecks_status = health->trust == HEALTH_RECHECK_ALL ||
                                (health->trust == HEALTH_RECHECK_OFFLINE && is_offline),
             .was_quick = health->targets[i].was_quick,
-            /* Silence passes UDP probes, so a host known as dead would otherwise go online. */
+            /* A dead host must answer to go online, although silence passes other UDP probes. */
             .expects_answer = is_offline && cause == CAUSE_DEAD_HOST,
             .on_change = on_probes_change,
         };
         prober_add(prober, subscriber, &service->checks[i], health->targets[i].status,
                    &service->settings[service->checks[i].settings]);
-        /* A newly enabled backend may have restarted; `host enable --wait` needs a probe. */
+        /* Probe a newly enabled backend at once, because `host enable --wait` waits for that. */
         if (health->targets[i].was_paused && !health->targets[i].is_paused) {
             prober_repeat(subscriber);
         }
@@ -552,7 +554,7 @@ void health_give_up_unresponsive(struct health *health)
     }
 }
 
-/* A target that the prober has given up is about to go offline, so it isn't reported as slow. */
+/* A target after prober_give_up() is about to go offline, so IS_TOO_SLOW isn't set for it. */
 bool health_follow_plan(struct health *health, const struct plan *plan)
 {
     const struct service *service = health->service;
@@ -628,7 +630,8 @@ bool health_is_stored_as_drained(const struct catalog_record *record, size_t bac
     return false;
 }
 
-/* A drained backend gets no connection until the record changes, so an old report stays true. */
+/* A drained backend gets no new connections until the record changes. So a stored report that its
+ * drain has ended stays true for that revision, however old the report is. */
 bool health_is_drained(const struct health *health, const struct catalog_record *record,
                        size_t backend, bool trusts_store)
 {

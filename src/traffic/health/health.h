@@ -29,7 +29,9 @@ struct health {
     /* Private. */
     struct health_target *targets; /* One for each check. */
     bool *is_drained;              /* For each backend of the record: the drain has ended. */
-    bool *is_swept; /* For each backend: conntrack has no flows to it. Direct return has others. */
+    /* For each backend: the sweep of flows has found no conntrack flow to it. With direct return
+     * that doesn't end the drain, because direct/conn_sync.c may still know of connections. */
+    bool *is_swept;
     size_t n_backends;
     /* Whether the first probe overrides a known status, once the probes start. */
     enum { HEALTH_TRUSTED, HEALTH_RECHECK_OFFLINE, HEALTH_RECHECK_ALL } trust;
@@ -60,14 +62,14 @@ void health_repeat_failed(struct health *health);
 /* Stops the probes. When they start again, the first result sets the status of each target. */
 void health_recheck_all(struct health *health);
 
-/* Returns a check that has STATUS on this node but not in the store, or NULL. An online check
- * counts only if it is stored as offline, because a report may omit the other targets. */
+/* Returns a check that has STATUS on this node while the store says the opposite, or NULL. A check
+ * that the store lacks counts as stored online, because a report may omit online targets. */
 const struct service_check *health_find_dissent(const struct health *health,
                                                 const struct catalog_record *record,
                                                 enum check_status status);
 
-/* Starts probing from the source address of the service's traffic, or the node's address for
- * SOURCE_CLIENT. So this node must answer for the listen address, except with direct return. */
+/* Starts probing the targets. With SOURCE_LISTEN the probes come from the listen address, so this
+ * node must answer for that address. Otherwise they come from the node's own address. */
 void health_start_probes(struct health *health, struct prober *prober);
 void health_stop_probes(struct health *health);
 
@@ -83,7 +85,8 @@ struct probe_subscriber *health_get_subscriber(const struct health *health, size
 /* True: HEALTH is probing, and some target has no result yet. */
 bool health_awaits_probes(const struct health *health);
 
-/* True: the target is offline only because it doesn't answer probes with the listen address. */
+/* True: the target is offline, but only because it fails probes whose source is the listen address.
+ * With direct return, the listen address is the destination of the failing probes. */
 bool health_lacks_way_back(const struct health *health, size_t check);
 
 /* True: the target is online, but answers late (probe_timing_is_late()). */
@@ -100,12 +103,12 @@ int64_t health_get_since_s(const struct health *health, size_t check);
  * CAUSE_NONE ends that, and so does stopping the probes. HEALTH must be probing. */
 void health_bar(struct health *health, size_t check, enum probe_cause bar);
 
-/* Sets the VERDICT of the quick probes on a target (second_try.h). BLAMES_LISTEN: the target fails
- * only probes with the listen address. */
+/* Sets the target's condition by VERDICT, the state of its quick probes (second_try.h).
+ * BLAMES_LISTEN: the target fails probes that use the listen address, but passes others. */
 void health_set_verdict(struct health *health, size_t check, enum quick_probe_state verdict,
                         bool blames_listen);
 
-/* Notes whether the target fails only the probes from the source pool's address with INDEX. */
+/* Stores whether the target fails only the probes from the source pool's address with INDEX. */
 void health_set_source_refused(struct health *health, size_t check, size_t index, bool is_refused);
 bool health_is_source_refused(const struct health *health, size_t check, size_t index);
 
@@ -123,14 +126,14 @@ uint32_t health_get_connect_ms(const struct health *health, size_t check);
 /* Returns prober_get_history() for a target, or all zeros unless HEALTH is probing. */
 struct probe_history health_get_history(const struct health *health, size_t check);
 
-/* Counts a client that has waited for a diverted target. Does nothing for SERVICE_NO_CHECK. */
+/* Counts a waiting client that was sent elsewhere. Does nothing for SERVICE_NO_CHECK. */
 void health_count_diverted(struct health *health, uint32_t check);
 uint32_t health_get_n_diverted(const struct health *health, size_t check);
 
 void health_set_drained(struct health *health, size_t backend);
 
-/* True: this node has found no connection to the inactive BACKEND. With NAT a node sees only its
- * own connections. With TRUSTS_STORE, the stored report of a holder counts, too. */
+/* True: BACKEND's drain has ended, as this node has found no connection to it. With NAT a node sees
+ * only its own connections, so with TRUSTS_STORE a holder's stored report also suffices. */
 bool health_is_drained(const struct health *health, const struct catalog_record *record,
                        size_t backend, bool trusts_store);
 

@@ -5,9 +5,9 @@
 /* How much a target's condition affects clients, from least to most. */
 enum weight { WEIGHT_NONE, WEIGHT_SLOW, WEIGHT_DIVERTED, WEIGHT_DELAYING, WEIGHT_FAILING };
 
-/* Returns how much TARGET harms clients; none if it is shown as offline. Without
- * service_trusts_checks(), a target may fail its probes and still serve clients. IS_SPARED: a
- * client's repeated SYN avoids the silent targets. */
+/* Returns how much TARGET harms clients. WEIGHT_NONE also if the target is shown as offline, or if
+ * its failed probes don't prove that clients fail (service_trusts_checks()). IS_SPARED: a client's
+ * repeated SYN avoids the silent targets, so they only delay the client. */
 static enum weight weigh(const struct plan *plan, const bool *is_too_slow,
                          const struct target *target, bool is_spared)
 {

@@ -119,7 +119,7 @@ static const struct ip *find_single_host(const struct plan *plan, const struct s
     return chosen != NULL && target_is_usable(plan->conditions, chosen) ? &chosen->address : NULL;
 }
 
-/* Warns of two ports with single_ports_belong_together() but different hosts. False: none are. */
+/* Sets a warning if two single ports should lead to the same host, but don't. True: it was set. */
 static bool warn_of_hosts(struct findings *findings, const struct plan *plan)
 {
     const struct service_port *const end = plan->service->ports + plan->service->n_ports;

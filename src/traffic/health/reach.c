@@ -19,12 +19,13 @@
 
 #define NAME_SIZE 32
 
-/* Counts the active targets of one port by their state. Each address is the first such target. */
+/* Counts the active targets of one port by their state. CUT, WITHOUT_WAY_BACK and UNPROVEN point to
+ * the address of the first target with that fault, for the text of a finding. */
 struct port_state {
     const struct service_port *port; /* NULL: the default target of a forward. */
     size_t n_active;
     size_t n_cut;         /* Targets to which the kernel has no working route. */
-    size_t n_down;        /* Offline here, unless they fail only with the listen address. */
+    size_t n_down;        /* Targets offline on this node, except for lack of a way back. */
     size_t n_holder_down; /* Like N_DOWN, but in the stored health of another holder. */
     size_t n_stored_down; /* Targets that are offline in the store, and not online here. */
     size_t n_stored_up;   /* Targets that aren't offline in the store. */
@@ -37,12 +38,14 @@ struct port_state {
     enum way cut_way;
     const struct ip *without_way_back;
     const char *reason;        /* Why the target WITHOUT_WAY_BACK is offline. */
-    const struct ip *unproven; /* A target on another link with an untested way back. */
+    const struct ip *unproven; /* A target on another link, whose way back no probe has tested. */
 };
 
 /* The first port with each kind of fault. N_ACTIVE is 0 if no port has that fault. */
 struct summary {
-    struct port_state cut;         /* A port with no route to any target, or to an unchecked one. */
+    /* A port with no route to any target. Without a health check, one target with no route
+     * suffices. */
+    struct port_state cut;
     struct port_state down;        /* A port whose targets are all down. */
     struct port_state failing;     /* A port whose targets are all failing. */
     struct port_state stored_down; /* A port whose targets are all down in the store. */
@@ -71,8 +74,8 @@ static void add_way(struct port_state *state, const struct ip *target, enum way 
     }
 }
 
-/* Counts a TARGET with a health check in STATE. A node that isn't the holder also counts the
- * holder's stored failures, even behind BGP, where each node probes for itself. */
+/* Counts a TARGET with a health check in STATE. On a node that isn't the holder, the target also
+ * counts as offline if the store says so, even if this node probes too, as behind BGP. */
 static void add_checked(struct port_state *state, const struct reach *reach,
                         const struct health *health, const struct target *target, enum way way)
 {
@@ -114,7 +117,8 @@ static void note(struct port_state *first, const struct port_state *state, bool 
 
 static void add_port(struct summary *summary, const struct port_state *state, bool is_checked)
 {
-    /* If all targets answer with another role or an error, another node wouldn't do better. */
+    /* A port isn't down if all its targets answer, though with another role or an error: moving the
+     * address to another node wouldn't help. */
     bool has_fault = state->n_answering < state->n_active;
     bool is_down = has_fault && MAX(state->n_down, state->n_holder_down) == state->n_active;
 
@@ -238,7 +242,7 @@ static void say_setup(struct finding_text *finding, const struct port_state *sta
     }
 }
 
-/* True: more ports are down than when UNFIT_US was set, and the store has this holder's report. */
+/* True: more ports are down than when the wait for UNFIT_US began, and the store is up to date. */
 static bool has_stored_news(const struct reach *reach, const struct reach_facts *facts,
                             const struct summary *summary)
 {
@@ -251,7 +255,8 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
                          const struct summary *summary, struct finding_text *finding)
 {
     bool is_cut = summary->cut.n_active > 0;
-    /* Not while a down port may still pass a probe here: other nodes would wrongly seem better. */
+    /* The node doesn't count as failing while a target of a down port may still pass its probe.
+     * Other nodes might see that recovery first, and would wrongly seem better. */
     bool is_failing = summary->failing.n_active > 0 && !summary->has_hope;
     bool is_unfit;
 
@@ -262,13 +267,15 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
     } else if (is_cut ? reach->unfit_us == 0 : has_stored_news(reach, facts, summary)) {
         reach->unfit_us = facts->now_us + NOTICE_US;
         reach->n_down_ports = summary->n_down_ports;
-        /* The other nodes start standby probes now. The holder must see a recovery first. */
+        /* Probe again now: the other nodes start standby probes, and if they saw a target's
+         * recovery before the holder does, the address would move needlessly. */
         health_repeat_failed(facts->health);
     }
     reach->n_down_ports = MIN(reach->n_down_ports, summary->n_down_ports);
     is_unfit = reach->unfit_us != 0 && facts->now_us >= reach->unfit_us;
     reach->is_waiting = reach->unfit_us != 0 && !is_unfit;
-    /* HAS_FAILED stays while a further down port renews the wait: the address may be moving. */
+    /* If a further port goes down, the wait begins anew. HAS_FAILED stays set meanwhile, because
+     * the earlier finding may already be moving the address. */
     reach->has_failed = !is_cut && (is_unfit || (reach->has_failed && reach->is_waiting));
     if (is_cut) {
         say_cut(finding, &summary->cut, is_unfit ? FINDING_UNFIT : FINDING_UNSERVED);
@@ -403,7 +410,9 @@ void reach_update(struct reach *reach, const struct reach_facts *facts, struct f
     reach->lacks_port = false;
     reach->reaches_all = reach->was_asked && !reach->is_cut && !summary.has_unreached_port;
     if (is_taken && summary.down.n_active > 0) {
-        health_recheck_offline(facts->health); /* The fault may have been the last holder's. */
+        /* This node has just taken the address, and the fault may have been the last holder's. So
+         * one passed probe suffices to bring an offline target online. */
+        health_recheck_offline(facts->health);
     }
     (facts->is_held ? judge_holder : judge_other)(reach, facts, &summary, &finding);
     if (!needs_standby_probe(reach, facts, &summary)) {

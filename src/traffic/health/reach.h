@@ -10,8 +10,8 @@
 #include "traffic/health/standby_probe.h"
 #include "traffic/health/target_routes.h"
 
-/* Whether this node reaches the backends of one address. Its owner zeroes it and sets ON_CHANGED in
- * SERVICE_ROUTES, which the standby probe calls, too, and which should cause reach_update(). */
+/* Whether this node reaches the backends of one address. The owner zeroes it, and sets
+ * SERVICE_ROUTES.ON_CHANGED, which must lead to reach_update(). Standby probes call it, too. */
 struct reach {
     struct service_routes service_routes;
 
@@ -22,8 +22,8 @@ struct reach {
     bool is_waiting;      /* The finding will change when a deadline passes. */
     bool is_cut;          /* The kernel has no working route to the backends of some port. */
     bool is_cut_from_all; /* The kernel has no working route to any target. */
-    /* The node has the address, and reaches no backend of some port. This flag is set at once,
-     * whereas the finding waits until the health is stored. */
+    /* The node has the address, and reaches no backend of some port. The flag is set at once,
+     * before the node reports itself as unfit. */
     bool lacks_port;
     bool reaches_all; /* The holder asks for a hand-over, and this node reaches each port. */
     /* Failed probes have made this node unfit or cost it the address, and haven't passed since. */
@@ -32,14 +32,14 @@ struct reach {
     /* Private. */
     bool was_held;
     bool was_asked;
-    bool were_ports_up; /* No port was down. Like the two flags above, as of the last update. */
+    bool were_ports_up; /* At the last reach_update(), no port was down. */
     int64_t version;    /* The version of the record for SERVICE_ROUTES and STANDBY_PROBE. */
     struct standby_probe *standby_probe;
     uint64_t unfit_us;   /* When a port that is down makes this holder unfit. 0: no port is down. */
     size_t n_down_ports; /* The ports that were down when UNFIT_US was set, and still are. */
     /* How often HAS_FAILED has cost the node the address since the node last served all ports. */
     unsigned n_losses;
-    uint64_t barred_us; /* After repeated losses, the node stays unfit until this time. */
+    uint64_t barred_us; /* The node stays unfit until then, as it lost the address repeatedly. */
 };
 
 struct reach_facts {
@@ -49,7 +49,7 @@ struct reach_facts {
     const char *parent;
     bool is_held;
     bool is_confirmed; /* The store confirms that RECORD is up to date. */
-    bool stands_in;    /* The node is a stand-in. Implies IS_HELD. */
+    bool stands_in;    /* This node serves the address in place of its holder. Implies IS_HELD. */
     enum handover_state handover;
     uint64_t now_us; /* On the monotonic clock. */
 

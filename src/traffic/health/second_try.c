@@ -26,21 +26,21 @@
 #define JUDGED_STARTS_MAX 16
 #define RUNNING_MAX       160
 
-/* The quota of targets with quick probes for each address or tenant. Targets beyond the quota are
- * probed last, and leave this many of the running probes to other addresses. */
+/* Each tenant, or else each address, has a quota of this many targets with quick probes. Its
+ * further targets are probed last, and only while this many of RUNNING_MAX remain free. */
 #define SHARE 16
 
 /* When a target fails its quick probes, up to this many other targets of the port are probed. A
  * lone client's next SYN then meets no further dead target, or gets a reset if all are dead. */
 #define SIBLINGS_MAX 8
 
-/* A control probe (probe_attempt.h) shows whether a target fails only with the listen address, but
- * takes time. So it runs only after a verdict, and only with one in this many probes, unless the
- * last control has blamed the listen address. */
+/* A control is a second probe without the listen address, which shows whether that address causes
+ * the failure. Controls take time. So a target gets them only after its verdict, and only with one
+ * in this many quick probes, unless its last control has passed. */
 #define PROBES_PER_CONTROL 8
 
-/* This many controls in a row must blame the listen address. A single one would also do so if the
- * target recovered between the probe and its control. */
+/* The listen address counts as the cause after this many failed probes in a row whose controls have
+ * passed. One isn't enough: the target may have recovered between probe and control. */
 #define BLAMING_CONTROLS 2
 
 /* The targets that wait for a quick probe, either all with a verdict or all without one. */
@@ -61,10 +61,10 @@ struct suspected_target {
     struct ip source;     /* An address of the source pool, or zeros for the usual source. */
     uint64_t tenant;
     bool is_surplus;
-    bool was_spared; /* Its verdict was delayed once, as its port had no other target left. */
+    bool was_spared; /* The verdict was put off once, as no other target of the port worked. */
 
     unsigned n_judged_probes;    /* The probes that have ended since the verdict. */
-    unsigned n_blaming_controls; /* Controls in a row that blame the listen address. */
+    unsigned n_blaming_controls; /* Probes in a row that failed only with the listen address. */
 
     enum quick_probe_state state;
     struct probe_once *probe; /* The running probe. NULL: the target is in one of the queues. */
@@ -328,8 +328,8 @@ static void judge_target(struct suspected_target *suspected, enum probe_outcome 
     const enum target_condition before = quick_probe_condition(suspected->state);
     const enum target_condition after = quick_probe_condition(next);
 
-    /* A verdict on a port's last target lets all resets through to the clients. But in a rolling
-     * restart, another target may be back by now. So the other targets are probed again first. */
+    /* Put off the verdict on a port's last working target once, and probe the others again: in a
+     * rolling restart one may be back. After that verdict, all resets would reach the clients. */
     if (before == CONDITION_UNKNOWN && after != CONDITION_UNKNOWN && !suspected->was_spared &&
         is_last(suspected)) {
         suspected->was_spared = true;
@@ -345,7 +345,8 @@ static void judge_target(struct suspected_target *suspected, enum probe_outcome 
     if (before == CONDITION_UNKNOWN && after != CONDITION_UNKNOWN) {
         suspect_siblings(suspected);
     } else if (condition_is_silent(before) && after == CONDITION_UNKNOWN) {
-        health_hurry(health, suspected->check); /* It may only be slower now: measure that. */
+        /* The target answers again, but may have become slow. A regular probe measures that now. */
+        health_hurry(health, suspected->check);
     }
     plan_probe(suspected);
 }

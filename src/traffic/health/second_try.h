@@ -28,8 +28,8 @@ MUST_CHECK int second_try_open(struct vips *vips, struct second_try **ret_second
  * afterwards, to free the memory. */
 void second_try_close(struct second_try *second_try);
 
-/* Applies the verdicts to VIP's health, which must not be NULL, after each of its updates. A
- * verdict outlives an edit of the record, and ends when the target is offline or probing stops. */
+/* Copies the verdicts into VIP's health, which must not be NULL. Call it after each update of VIP.
+ * A verdict outlives an edit of the record; it ends when the target is offline or probes stop. */
 void second_try_follow(struct vip *vip);
 
 /* Ends the quick probes of VIP. Call it before the health of VIP is freed for good. */

@@ -6,14 +6,15 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The timeout to connect. It allows no repeated SYN, which might reach a just recovered target. */
+/* The timeout to connect. It ends before the kernel repeats the SYN: a repeated SYN might reach a
+ * target that has just recovered, and this node would wrongly seem better than the holder. */
 #define CONNECT_MS 1000
 
-/* The timeout to connect during a hand-over. Addresses may share a probe, whose result must be
- * renewed before the holder's next request. */
+/* The timeout to connect during a hand-over. Several addresses may share a probe, so the probe must
+ * end before the holder asks to hand over the next address. */
 #define ASKED_CONNECT_MS (FAILOVER_HANDOVER_GAP_MS * 4 / 5)
 
-/* The most by which the holder may see a recovery late: the gap between its probe's SYNs. */
+/* The holder may notice a target's recovery this late: the longest gap between its probe's SYNs. */
 #define HOLDER_DELAY_MS 4000
 
 struct standby_target {
@@ -37,8 +38,8 @@ static void on_probes_change(struct probe_subscriber *subscriber, const char *re
     standby_probe->on_changed(standby_probe->data);
 }
 
-/* Returns CHECK's settings for a standby probe. It needs several passes, so that the holder sees a
- * recovery first, even if the holder has stretched a default interval to its maximum. */
+/* Returns CHECK's settings for a standby probe. A target must pass several times, which takes
+ * longer than the holder needs to see a recovery, even at the longest default interval. */
 static struct check_settings settings_of(const struct service *service,
                                          const struct service_check *check, bool is_asked)
 {
@@ -50,7 +51,7 @@ static struct check_settings settings_of(const struct service *service,
     }
     settings.n_successes = 3 + (MIN(connect_ms, HOLDER_DELAY_MS) - 1) / settings.interval_ms;
     settings.n_failures = 1;
-    settings.prompt_ms = 0; /* Side probes (probe_timing.h) would make the passes come sooner. */
+    settings.prompt_ms = 0; /* No side probes, with which a target would pass sooner. */
     settings.connect_ms = MIN(connect_ms, is_asked ? ASKED_CONNECT_MS : CONNECT_MS);
     return settings;
 }

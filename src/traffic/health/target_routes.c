@@ -27,7 +27,7 @@ struct memo {
     uint32_t interface; /* The outgoing interface. 0: unknown, or the address is local. */
     bool is_checked;    /* IS_CUT_OFF is valid: link_check_backends() has been asked. */
     bool is_cut_off;
-    struct ip lent_source; /* The route's source if INTERFACE has no global IPv6 address. */
+    struct ip lent_source; /* The route's source address; set only if is_unnumbered(). */
 };
 
 struct target_routes {
@@ -40,7 +40,7 @@ struct target_routes {
 
     struct queue due;
     struct queue done;
-    bool is_outdated; /* The routes have changed: DONE is looked up again once DUE is empty. */
+    bool is_outdated; /* Routes have changed: repeat the lookups of DONE once DUE is empty. */
 
     struct memo memos[MEMO_SIZE]; /* A cache: many ports and services have the same targets. */
     unsigned n_lookups;           /* The lookups in the current run of the timer. */
@@ -110,8 +110,9 @@ void target_routes_expect_gateway(struct target_routes *target_routes, int famil
     }
 }
 
-/* Sets *RET_WAY to the enum way to TARGET. False: out of memory. If TARGET IS_CHECKED, the route of
- * the node's own packets counts, as the probes use it; they also find a dead link. */
+/* Sets *RET_WAY to the enum way to TARGET. False: out of memory. IS_CHECKED: TARGET has a health
+ * check. Then the route of the probes is looked up instead of that of forwarded packets, and the
+ * link isn't tested, because the probes notice a dead link. */
 static bool find_way(struct target_routes *target_routes, const struct service *service,
                      const struct ip *target, bool is_checked, uint32_t listen_interface,
                      uint8_t *ret_way)
@@ -228,7 +229,7 @@ static bool find_ways(struct target_routes *target_routes, struct service_routes
         has_memory &= find_way(target_routes, service, &service->default_target, false, interface,
                                &ways[n - 1]);
     }
-    /* The link expects answers from only so many neighbours. Added last, the gateway is kept. */
+    /* Add the gateway last: link/ tests a link by asking only the last few added neighbours. */
     target_routes_expect_gateway(target_routes, service->address.family, interface);
     if (!has_memory) {
         free(ways);
@@ -328,7 +329,8 @@ void target_routes_set(struct target_routes *target_routes, struct service_route
         want_slice(target_routes);
         return;
     }
-    /* A way was unusual. Look up at once, or its finding would briefly vanish for the leader. */
+    /* A way wasn't WAY_USUAL, and may have a finding. Look the ways up at once, or the finding
+     * would be missing from the leases until the timer's lookup. */
     queue_push(&target_routes->done, &service_routes->link);
     if (!find_ways(target_routes, service_routes, &has_changed)) {
         xalloc_die();

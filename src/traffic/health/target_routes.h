@@ -16,7 +16,7 @@ enum way {
     WAY_ROUTED, /* Direct return only: the target is behind a router, or in no local subnet. */
     WAY_NO_ROUTE,
     WAY_NO_CARRIER,
-    WAY_CUT_OFF, /* Through another interface with a dead link. Only for unchecked targets. */
+    WAY_CUT_OFF, /* Through another interface, whose link is dead. Only without a health check. */
 };
 
 struct link;
@@ -50,22 +50,22 @@ struct service_routes {
     struct queue link;
 };
 
-/* Borrows LINK and PROBER. The module tells LINK which neighbours should answer, and hurries PROBER
- * when a routing rule or setting has changed. ERROR_IO, ERROR_NO_MEMORY. */
+/* Borrows LINK, which learns the targets' next hops, and PROBER, which probes at once when a
+ * routing rule or setting has changed. ERROR_IO: a netlink socket fails. ERROR_NO_MEMORY. */
 MUST_CHECK int target_routes_open(uv_loop_t *loop, struct link *link, struct prober *prober,
                                   struct target_routes **ret_target_routes, struct error *error);
 
 /* Frees TARGET_ROUTES, which may be NULL, through the loop. All services must have been removed. */
 void target_routes_close(struct target_routes *target_routes);
 
-/* Follows the routes of SERVICE, which is borrowed, in place of an earlier service. PARENT is the
- * interface of the service's route. If an earlier way was unusual, the ways are looked up at once,
- * and otherwise soon. LENT_SOURCE is always set at once: a wrong source would get no answer. */
+/* Follows the routes to the targets of SERVICE, which is borrowed, and replaces an earlier service.
+ * PARENT is the interface of the listen address. WAYS is set soon, or at once if it had a way other
+ * than WAY_USUAL. LENT_SOURCE is always set at once: a wrong source would get no answer. */
 void target_routes_set(struct target_routes *target_routes, struct service_routes *service_routes,
                        const struct service *service, const char *parent);
 
-/* Tells the link to expect answers from the default gateway of FAMILY, if the gateway is behind the
- * interface with INDEX. Not needed for a service that was given to target_routes_set(). */
+/* Adds FAMILY's default gateway to the neighbours by which link/ tests the interface with INDEX, if
+ * the gateway is behind that interface. target_routes_set() does that by itself. */
 void target_routes_expect_gateway(struct target_routes *target_routes, int family, uint32_t index);
 
 /* Schedules a new lookup of all ways. Call it when interfaces or their faults have changed. */
