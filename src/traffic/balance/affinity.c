@@ -190,8 +190,8 @@ static void give_to_winners(struct table *table)
     }
 }
 
-/* Brings TARGET up to its least number of slots. The target walks through the cells in its own
- * pseudo-random order, and takes slots that are free or that their owners can spare. */
+/* Gives TARGET further slots until it has its minimum. It visits the slots in a pseudo-random order
+ * of its own, and takes those that are free or whose owners have more than their minimum. */
 static void top_up(struct table *table, uint32_t target)
 {
     const struct share *share = &table->shares[target];

@@ -9,7 +9,8 @@
 
 #define INTERVAL_SIZE 256
 
-/* The number of hash values for a target's 24-bit id. The ids above are room for collisions. */
+/* A target's id is a hash below this value. After a collision it is the next free number, so the
+ * range leaves room for all targets within 24 bits. */
 #define N_HASHES ((1U << AFFINITY_GROUP_SHIFT) - SERVICE_TARGETS_MAX)
 
 uint32_t affinity_translation_size(const struct service_port *port, const struct target *target,
@@ -137,8 +138,8 @@ void affinity_groups_close(struct affinity_groups *groups)
 }
 
 /* True: the server of TARGET is gone, so its remembered clients may move. A slow or briefly silent
- * target may only be pausing. For a port range, a refused probe of another port doesn't count,
- * because FTP sessions outlive their listener. */
+ * target may only be pausing. False also if a port range is checked at another port, which refuses:
+ * an FTP server may have closed its control port, and still serve its sessions' data ports. */
 static bool has_stopped(const struct plan *plan, const struct service_port *port,
                         const struct target *target)
 {
@@ -166,8 +167,8 @@ bool affinity_groups_keep_clients(const struct affinity_groups *groups, const st
         return false;
     }
     if (target->state == TARGET_DRAIN || has_error) {
-        /* Keep the clients, unless the target is active in another port of the group. New clients
-         * would get entries for it there, and the drain would never end. */
+        /* Remembered clients stay with the target, but not if it is active in another port of the
+         * group. New clients would get entries for it there, and the drain would never end. */
         return !of_port[index].is_active;
     }
     return of_port[index].is_active || !plan->service->closes_offline;

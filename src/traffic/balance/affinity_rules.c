@@ -34,8 +34,9 @@ static void add_slot_table(const struct service *service, uint32_t protocol, uin
                slot_table, out);
 }
 
-/* Appends PORT's slot table for new clients. It picks by the client's hash, so another holder
- * mostly agrees, or at random with adapted weights. A repeated SYN's table gets no slots. */
+/* Appends PORT's slot table for new clients. The client's hash picks the slot, so that another
+ * holder would mostly choose the same target; with adapted weights the pick is random. The table
+ * for repeated SYNs is left empty, so such a SYN adds no affinity entry. */
 static void add_slots(const struct plan *plan, const struct service_port *port,
                       const struct affinity_target *targets, struct elements *out)
 {

@@ -17,7 +17,6 @@
 /* A sweep renews an entry in the second half of its timeout; two sweeps fall into that half. */
 #define SWEEPS_PER_TIMEOUT 4
 
-/* A slice of an array of entries. */
 struct entries {
     struct affinity_entry *all;
     size_t n;
@@ -30,7 +29,7 @@ struct address {
     struct affinity_groups groups;
     bool *busy_backends;
     bool is_skipped;
-    struct entries entries; /* The address' entries and, next, flows; set by the decision. */
+    struct entries entries; /* This address' part of the sweep's entries; FLOWS likewise. */
     struct entries flows;
 };
 
@@ -96,8 +95,8 @@ void affinity_sweep_add_address(struct affinity_sweep *sweep, const struct ip *a
     }
 }
 
-/* Returns the target to which FLOW binds its client, or NULL. UDP flows bind only to active
- * targets: they overlap for as long as the client works, so a drain would never end. */
+/* Returns the target whose affinity entry FLOW keeps alive, or NULL. A UDP flow does that only for
+ * an active target: a busy client always has some UDP flow open, so a drain would never end. */
 static const struct affinity_target *find_target(const struct address *address,
                                                  const struct flow *flow)
 {
@@ -117,7 +116,8 @@ static const struct affinity_target *find_target(const struct address *address,
     return NULL;
 }
 
-/* Stores FLOW as the entry that it needs. An unassured flow may be forged, so it adds no entry. */
+/* Stores FLOW in the form of its affinity entry. A flow that conntrack hasn't marked as assured may
+ * be forged, so it can keep an existing entry, but adds none. */
 void affinity_sweep_add_flow(struct affinity_sweep *sweep, size_t number, const struct flow *flow)
 {
     const struct affinity_target *target =

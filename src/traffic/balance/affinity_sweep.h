@@ -33,7 +33,7 @@ struct affinity_entry {
 /* The caller zeroes the struct, and sets TABLE_SIZE. */
 struct affinity_sweep {
     size_t table_size;     /* The most entries of one family. */
-    struct buffer entries; /* The kernel's struct affinity_entry, from the caller; may repeat. */
+    struct buffer entries; /* The caller adds each struct affinity_entry; duplicates are fine. */
     struct buffer full;    /* A result: a struct ip for each address that gets no new entries. */
 
     /* Private. */
@@ -49,8 +49,8 @@ uint32_t affinity_sweep_period_ms(const struct plan *plan);
 
 /* Adds an address; the addresses are numbered from 0. Entries of other addresses aren't changed.
  *
- * PLAN is borrowed; with NULL, or without an affinity timeout, all entries end. The decision marks
- * each drained backend with an entry in BUSY_BACKENDS, so that its drain goes on. */
+ * PLAN is borrowed; with NULL, or without an affinity timeout, all entries end. If a draining
+ * backend still has an entry, affinity_sweep_decide() sets its flag in BUSY_BACKENDS. */
 void affinity_sweep_add_address(struct affinity_sweep *sweep, const struct ip *address,
                                 const struct plan *plan, bool *busy_backends);
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The most entries in one transaction, which delays changes of the rules, and fails as a whole. */
+/* The most entries in one transaction. A large one would delay other loads, and fail as a whole. */
 #define PART_ENTRIES 512
 
 struct writer {

@@ -11,10 +11,11 @@
 #define HORIZON_OPEN_MIN 0.1
 #define HORIZON_OPEN_MAX 4.0
 
-/* Raises the horizon's upper bound per target: a count of few short connections is mostly noise. */
+/* Added to the horizon's upper bound for each target. So corrections can be gentle if few, short
+ * connections are open, whose count is mostly noise. */
 #define HORIZON_MAX_PER_TARGET 250.0
 
-/* The number of a target's connections that come and go by chance. */
+/* A target's count of open connections varies by about this many by chance alone. */
 #define NOISE 2.0
 
 /* The base shares adapt in the time in which the open connections are replaced this many times. One
@@ -64,8 +65,8 @@ static void learn_speeds(struct port_shares *state, const struct turnover *seen)
     }
 }
 
-/* Updates the rate of new connections, and the largest burst. A burst counts only up to the
- * connections already open, whose imbalance it could magnify. */
+/* Updates the rate of new connections, and the largest burst. A burst counts as no larger than the
+ * number of connections open before it, since only their imbalance can misdirect the burst. */
 static void learn_arrivals(struct port_load *load, const struct turnover *seen, double elapsed_ms)
 {
     const double rate = seen->n_opened / elapsed_ms;
@@ -118,7 +119,7 @@ void least_connections_observe(struct port_shares *state, uint64_t time_ms, uint
             target->n_while_empty = 0;
         }
     }
-    /* The arrival rate takes two readings. Without it, a correction could be far too large. */
+    /* Correct only from the second reading on: without the arrival rate, a step may overshoot. */
     if (load->has_reading && time_ms > load->read_ms && seen.n_targets > 0) {
         learn_speeds(state, &seen);
         learn_arrivals(load, &seen, (double)(time_ms - load->read_ms));
@@ -131,10 +132,10 @@ void least_connections_observe(struct port_shares *state, uint64_t time_ms, uint
     load->period_ms = period_ms;
 }
 
-/* Returns over how many new connections an imbalance is corrected. It is capped, because
- * connections much shorter than the period don't add up. Its lower bound keeps a small imbalance
- * from sending a whole burst to one target. A client's connection pool replaces only the
- * connections that it has lost, so N_MISSING limits the expected arrivals. */
+/* Returns the horizon: over how many new connections an imbalance is corrected. That is about the
+ * number expected until the next reading, but at most N_MISSING, because a client's connection pool
+ * replaces only what it has lost. The upper bound is for short connections, which close before they
+ * add up. The lower bound keeps a small imbalance from sending a whole burst to one target. */
 static double get_horizon(const struct port_load *load, double n_open, double n_targets)
 {
     const double n_by_rate =

@@ -18,7 +18,7 @@ struct target_share {
     uint64_t start_ms;            /* When PHASE_RISING began. */
     struct target_count count;    /* The connections at the last reading. */
     struct target_count previous; /* The connections at the reading before the last. */
-    double speed;                 /* The base share (least_connections.h), divided by FAIR. */
+    double speed;                 /* The learnt factor on FAIR: above 1 for a fast target. */
     double n_while_empty; /* New connections during which the target has had hardly any open. */
 
     /* The results of shares_set_weights(). Each sums to 1 over the port, and is 0 for a target that
@@ -36,7 +36,7 @@ struct port_load {
     double arrivals_per_ms;
     double burst;         /* The most new connections between two recent readings. */
     double n_missing;     /* Connections that a long-lived port has lost and not yet regained. */
-    double n_events_left; /* Opened or closed connections until the next reading is due. */
+    double n_events_left; /* After so many more opens and closes, a reading is due at once. */
 };
 
 struct port_shares {

@@ -8,7 +8,7 @@
 /* The CPU time to make and compare the elements of one slot, and to replace some of them. */
 #define SLOT_COST_US 2
 
-/* A burst of connections may bring a reading forward by this much; the next is that much later. */
+/* A burst of connections may start a reading up to this long before NEXT_READING_MS. */
 #define EARLY_MAX_MS 500
 
 static uint64_t get_busy_ms(const struct share_schedule *schedule, uint64_t now_ms)
@@ -43,7 +43,8 @@ uint64_t share_schedule_end_round(struct share_schedule *schedule, size_t n_slot
     return get_rest_ms(schedule, now_ms);
 }
 
-/* A burst may interrupt SHARE_PAUSE_MS, which then begins anew, but only for a bounded time. */
+/* A burst may start a round even during the pause of SHARE_PAUSE_MS, which then begins anew. That
+ * ends once the weights have kept changing for SHARE_BUSY_MS + SHARE_PAUSE_MS. */
 bool share_schedule_allows_burst(const struct share_schedule *schedule, uint64_t now_ms)
 {
     return schedule->load_rest_ms <= SHARE_PERIOD_MS &&

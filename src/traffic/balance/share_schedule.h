@@ -24,9 +24,9 @@ struct share_schedule {
     uint64_t next_reading_ms; /* Read-only. Before this time, only a burst causes a reading. */
 
     /* Private. */
-    uint64_t load_rest_ms;  /* The wait that makes up for the CPU time of the last load. */
-    uint64_t busy_since_ms; /* When the first change after a pause was made. */
-    uint64_t idle_from_ms;  /* SHARE_PAUSE_MS after the last change of weights. */
+    uint64_t load_rest_ms;  /* The least wait after the last load, to limit the CPU use. */
+    uint64_t busy_since_ms; /* When the weights first changed after the last pause. */
+    uint64_t idle_from_ms;  /* The last change of weights plus SHARE_PAUSE_MS. */
 };
 
 /* Notes that a reading took COST_MS of CPU time. Returns the expected ms until the next reading. */

@@ -68,7 +68,7 @@ static void end_round(struct share_watch *watch, const struct shares_reading *re
     await_burst(watch, share_schedule_allows_burst(&watch->schedule, loop_ms));
 }
 
-/* Ends the round with COUNTS. The counters log a FAILURE; the old corrections then stay. */
+/* Ends the round with COUNTS. After a FAILURE, which counters.c logs, the old corrections stay. */
 static void on_counts(void *data, const struct counts *counts, const char *failure)
 {
     struct share_watch *watch = data;
@@ -122,7 +122,7 @@ static void open_listener(struct share_watch *watch)
     watch->has_listened = true;
 }
 
-/* Starts counting the connections. Events during the count wait in the socket for the next one. */
+/* Starts counting the connections. LISTENER isn't read meanwhile, so its events wait. */
 static void begin_reading(struct share_watch *watch)
 {
     if (!watch->has_listened) {
@@ -181,8 +181,8 @@ void share_watch_start(struct share_watch *watch, uv_loop_t *loop, struct vips *
     *watch = (struct share_watch){.vips = vips, .request = {.data = watch, .done = on_counts}};
     counters_init(&watch->counters, loop);
     watch->counters.scope = &watch->scope;
-    watch->counters.skips_half_closed =
-        true; /* A client may close its half only when it next uses the connection. */
+    /* A connection counts as closed once the target closes it; the client may close much later. */
+    watch->counters.skips_half_closed = true;
     uv_timer_init(loop, &watch->timer);
     watch->timer.data = watch;
 }

@@ -18,7 +18,7 @@ struct share_watch {
     struct counters_request request;
     bool has_listened;           /* The watch has tried to open LISTENER. */
     struct mnl_socket *listener; /* For connection_events.h. NULL: POLL is unused, too. */
-    uv_poll_t poll;              /* Active only while a burst may begin a round. */
+    uv_poll_t poll;              /* Polls LISTENER, but only while a round may start early. */
     bool has_burst;
 };
 

@@ -11,8 +11,8 @@
 
 #define ADAPTED_WEIGHT_MAX 1000
 
-/* A slow start begins at this fraction of the weight. So targets that return a moment apart get
- * about the same share. */
+/* A slow start begins at this fraction of the weight. If it began at 0, a target that returns a
+ * moment before the others would get nearly all connections. */
 #define FIRST_PART 0.05
 
 struct shares {

@@ -47,7 +47,8 @@ static int compare_targets(const struct single_target *a, const struct single_ta
     return order != 0 ? order : a->target_port - b->target_port;
 }
 
-/* True: the choice A replaces B. A split link can give equal generations; the lower target wins. */
+/* True: the choice A replaces B, as its generation is newer. Nodes that can't hear each other may
+ * choose with equal generations; the lower target address and port then wins. */
 static bool is_newer(const struct single_target *a, const struct single_target *b)
 {
     if (a->generation == 0 || b->generation == 0) {

@@ -20,13 +20,13 @@ enum single_state {
      * from a time when no target answered. A new probe decides whether the target is replaced. */
     SINGLE_VERIFYING,
     SINGLE_SEARCHING, /* No target is chosen, or the chosen one has failed or is drained. */
-    SINGLE_WAITING,   /* No target answers. The network may be at fault, so all may return. */
+    SINGLE_WAITING,   /* No target answers. The network may be at fault, so the choice is kept. */
     SINGLE_CLOSING,   /* The port refuses clients until the flows of other targets have ended. */
 };
 
 /* The state of one single port. Zeroed at first, except for the protocol and the listen port. */
 struct single_port {
-    struct single_target choice; /* The chosen target. Generation 0: it is only preferred. */
+    struct single_target choice; /* With generation 0, no target is chosen, only preferred. */
     enum single_state state;
 };
 
@@ -46,8 +46,8 @@ struct single_facts {
 
 enum single_action {
     SINGLE_NOTHING,
-    /* Probe the targets again. Earlier passes must count as pending meanwhile: a node that has lost
-     * all backends would otherwise choose the target whose check fails last. */
+    /* Probe the targets again, and treat their earlier passes as pending meanwhile. Otherwise a
+     * node that has lost all backends would choose a target whose failure it hasn't noticed yet. */
     SINGLE_PROBE,
     SINGLE_TELL,   /* Send the choice to the other nodes. */
     SINGLE_SAVE,   /* As SINGLE_TELL, and save the choice, which has a new generation. */
@@ -80,13 +80,13 @@ enum single_action single_port_join(struct single_port *single, const struct sin
 
 bool single_ports_have_same_hosts(const struct service_port *a, const struct service_port *b);
 
-/* True: the single ports A and B should lead to the same host: they have the same hosts, and
- * neither has a role check, with which the servers decide. */
+/* True: the single ports A and B should lead to the same host, because they have the same hosts.
+ * False if either has a role check: the servers' roles then decide each port's host. */
 bool single_ports_belong_together(const struct service *service, const struct service_port *a,
                                   const struct service_port *b);
 
-/* Merges OTHER, the port's choice on another node or in the store. The newer choice wins, unless
- * this node IS_ESTABLISHED as the holder and its target is usable: then the clients stay. */
+/* Merges OTHER, the port's choice on another node or in the store; the newer choice wins. But if
+ * this node IS_ESTABLISHED, having held the address for some seconds, it keeps a usable target. */
 enum single_action single_port_learn(struct single_port *single, const struct single_target *other,
                                      bool is_established);
 

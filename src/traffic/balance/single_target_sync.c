@@ -28,7 +28,7 @@ struct vip_single_ports {
     struct queue in_news;
     int64_t version;             /* The version of the record. */
     int interface;               /* The index of the interface for the frames. 0: none. */
-    uint32_t switch_number;      /* Numbers the change of target that awaits the kernel, or 0. */
+    uint32_t switch_number;      /* The id of the change of target that awaits the kernel, or 0. */
     uint64_t established_us;     /* ESTABLISHED_US after the takeover, or CLOCK_NEVER_US. */
     struct port_choice *choices; /* One for each port of the service; stored behind PORTS. */
     size_t n_ports;
@@ -220,7 +220,8 @@ static void act(struct vip_single_ports *own, const struct chosen_port *port,
     }
 }
 
-/* Merges OTHER, a choice from elsewhere; skips actions below LEAST. True: the choice changed. */
+/* Merges OTHER, a choice from another node or the store. The resulting action is carried out only
+ * if it is LEAST or a later one in the enum. True: this node's choice has changed. */
 static bool learn(struct vip_single_ports *own, const struct single_target *other,
                   enum single_action least)
 {
@@ -263,7 +264,8 @@ void single_target_sync_note_switched(struct vip *vip, uint32_t number)
     }
 }
 
-/* Returns TARGET's last probe result. It isn't pending if the target is slow or can't be probed. */
+/* Returns TARGET's last probe result. So that no choice waits long, a slow target without a result
+ * counts as failed, and a target that this node can't probe is judged by its condition. */
 static enum single_probe get_probe(const void *data, const struct target *target)
 {
     const struct health *health = data;
@@ -281,7 +283,7 @@ static enum single_probe get_probe(const void *data, const struct target *target
                                                                               : SINGLE_PROBE_FAILED;
 }
 
-/* Probes the chosen target again while it is being verified, and otherwise its possible successors.
+/* Probes the chosen target again in SINGLE_VERIFYING, and otherwise its possible successors.
  * Offline targets are left out, because they must pass several probes in any case. */
 static void probe_anew(const struct single_port *single, const struct single_facts *facts)
 {
@@ -414,8 +416,8 @@ static void note_choices(struct vip_single_ports *own, const struct chosen_port 
     } while (++port < service->ports + service->n_ports && port->continues);
 }
 
-/* Follows the VIP's interface and state. A new interface or holder sends its choices, so that the
- * other nodes correct outdated ones. */
+/* Follows the VIP's interface and state. When the interface changes or this node becomes the
+ * holder, it sends its choices, so that the other nodes can answer with newer ones. */
 static void follow_address(struct vip_single_ports *own, const char *parent)
 {
     const struct vip *vip = own->vip;
@@ -453,7 +455,9 @@ void single_target_sync_update(struct vip *vip, const struct catalog_record *rec
         learn(own, &record->health->choices[i], SINGLE_SAVE);
     }
     if (is_new && !vip->vips->has_committed) {
-        end_switch(own); /* A daemon's restart is no change of target, so refuse no clients. */
+        /* The daemon has just started. Learning the old choice is no change of target, so the port
+         * must not refuse clients. */
+        end_switch(own);
     }
     for (size_t i = 0; i < own->n_ports; i++) {
         advance(own, &own->ports[i]);

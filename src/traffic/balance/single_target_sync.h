@@ -49,13 +49,11 @@ void single_target_sync_list(const struct single_target_sync *choices, struct bu
 void single_target_sync_update(struct vip *vip, const struct catalog_record *record,
                                const char *parent, struct plan_inputs *inputs);
 
-/* Frees the choices of VIP, if it has any. */
 void single_target_sync_forget(struct vip *vip);
 
-/* Handles another node's FRAME_SINGLE_TARGET about VIP. */
 void single_target_sync_hear(struct vip *vip, const struct frame *frame);
 
-/* Lets the ports accept clients after the change of target with NUMBER. For on_switched(). */
+/* Lets the ports accept clients again: the change of target with NUMBER has ended the old flows. */
 void single_target_sync_note_switched(struct vip *vip, uint32_t number);
 
 /* Sends the frames that are due. Call it after the updates of the VIPs, and ten times a second. */

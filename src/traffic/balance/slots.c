@@ -13,7 +13,8 @@ enum { EXACT_MAX = 32, FIRST_BY_CLIENT = 42 };
  * slot, which is 1/32 or about 3% for a target of average weight. */
 #define SLOTS_PER_TARGET 32
 
-/* The same with adapted weights. Least connections corrects the rounding, and slots cost time. */
+/* The slots wanted per target with adapted weights. Fewer suffice, because least connections
+ * corrects the rounding, and each change of weights loads the slots anew. */
 #define SLOTS_PER_ADAPTED_TARGET 16
 
 /* The most slots of one service, without those for repeated SYNs. Weights get coarser to fit. */
