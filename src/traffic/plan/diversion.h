@@ -9,11 +9,10 @@
 #include "traffic/plan/plan.h"
 
 /* Marks the diverted targets of PORT, as a step of plan_make(). A target is diverted only while a
- * better target accepts connections. Overload makes targets silent or slow, so at most half of the
- * usable targets are diverted for those conditions. */
+ * better target accepts connections. At most half of the usable targets are diverted as silent or
+ * slow: overload may be the cause, and diverting more would overload the rest, too. */
 void diversion_apply(struct plan *plan, const struct service_port *port);
 
-/* True: PLAN diverts at least one target. */
 bool diversion_is_active(const struct plan *plan);
 
 /* True: AFTER diverts a target that BEFORE doesn't. Targets are matched by their positions in the

@@ -14,7 +14,6 @@ struct block {
     struct plan plan;
 };
 
-/* Returns the size in bytes of all arrays of a plan for SERVICE. */
 static size_t get_arrays_size(const struct service *service)
 {
     return service->n_ports * (sizeof(struct plan_port) + sizeof(bool)) +

@@ -32,7 +32,7 @@ struct port_choice {
 struct source_pool_use {
     uint16_t held;     /* Packets for these addresses come to this node. */
     uint16_t used;     /* New connections get these addresses as their source. */
-    bool is_elsewhere; /* This node translates, but another node has the addresses. */
+    bool is_elsewhere; /* Behind BGP: this node also serves, but isn't the assigned holder. */
     bool was_unset;    /* The record has no source pool, but an earlier version had one. */
 };
 
@@ -41,15 +41,19 @@ struct source_pool_use {
 #pragma GCC diagnostic push
 #pragma GCC diagnostic error "-Wpadded"
 struct node_facts {
-    struct ip lent_source;  /* The IPv6 source for unnumbered links (struct service_routes). */
-    uint32_t switch_number; /* Numbers a single port's ongoing change of target; 0: none. */
+    struct ip lent_source;  /* The IPv6 source address if the targets' link has none, or zeros. */
+    uint32_t switch_number; /* The id of a single port's ongoing change of target; 0: none. */
     struct source_pool_use source_pool;
     bool has_own_target; /* One of the targets is this node. */
-    bool is_local;       /* With direct return: this node has the listen address as a backend. */
-    bool allows_route;   /* traffic.allow overlaps the address' subnet (IPv4, bgp-routes). */
-    bool closes_missed;  /* End offline targets' flows (advertisement_closes_missed()). */
-    bool balances_after_move; /* The node has just given the address up, and still balances. */
-    bool is_over_flow_limit;  /* The tenant has exceeded its quota of flows (tenants/tenants.h). */
+    bool is_local;       /* Direct return: the listen address is configured on this node. */
+    /* traffic.allow overlaps the address' IPv4 route, which has bgp-routes. That admits the clients
+     * on the nodes themselves. */
+    bool allows_route;
+    /* Behind BGP: reset connections to backends that only other nodes reach, or they would hang. */
+    bool closes_missed;
+    /* The node has just given the address up, but balances its packets a little longer. */
+    bool balances_after_move;
+    bool is_over_flow_limit; /* The tenant has exceeded its quota of flows (tenants/tenants.h). */
 };
 #pragma GCC diagnostic pop
 
