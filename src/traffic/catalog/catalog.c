@@ -33,10 +33,10 @@ struct network {
     bool is_whole;
     bool withdraws;
     bool has_bounded_targets;
-    uint64_t tenant; /* The network's id for quotas (usage_counts.h); 0: it is no tenant. */
+    uint64_t tenant; /* The network's id for quotas (usage_counts.h); 0: it has no quotas. */
     bool lacks_self_test;
     bool has_gateway_failover;
-    struct buffer uplink; /* The KEY of the uplink of a served OVN network; otherwise empty. */
+    struct buffer uplink; /* A served OVN network: its uplink network's KEY. Otherwise empty. */
     struct buffer routes; /* An array of struct route. */
     char parent[ROUTE_PARENT_SIZE];
     char key[]; /* The project and the network's name, each with a NUL. */
@@ -232,7 +232,6 @@ void catalog_close(struct catalog *catalog)
     catalog->n_tenants = 0;
 }
 
-/* Finds or adds the network of CHANGE. */
 static struct network *get_network(struct catalog *catalog, const struct lbstate_change *change)
 {
     struct network *network;

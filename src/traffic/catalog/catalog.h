@@ -38,7 +38,7 @@ struct catalog {
     bool is_loaded;         /* The watch has delivered all records at least once. */
     bool routes_changed;    /* routes_check() must run again. vips.c clears the flag. */
     int64_t revision;       /* The revision of the last event. */
-    int64_t whole_revision; /* The newest revision of a record with bgp-routes since the load. */
+    int64_t whole_revision; /* The newest revision of any record on a bgp-routes network. */
     uint64_t history;       /* A hash of the database's epoch. 0: the catalog isn't loaded. */
 
     size_t n_tenants; /* The number of networks that are tenants (tenants/usage_counts.h). */
@@ -49,7 +49,7 @@ struct catalog {
     /* True: the cluster's protocol level is unknown. Set at the start; catalog_set_level() clears
      * it. Meanwhile events are dropped if the release has keys that depend on it (switches.h). */
     bool awaits_level;
-    bool lacks_additions; /* The cluster can't store the keys of rules/keys/additions.h yet. */
+    bool lacks_additions; /* Some member is too old to store the config keys of additions.h. */
     /* Events were dropped, or the values of switches.h have changed, so the catalog needs all
      * records again (LBSTATE_WATCH_ALL). The caller that reloads clears the flag. */
     bool must_reload;
@@ -57,9 +57,10 @@ struct catalog {
     /* Private. */
     struct hash_table networks;
     struct hash_table listings;
-    struct usage_counts restricted; /* The projects with restricted=true, by name hash. */
+    struct usage_counts restricted; /* The name hashes of the projects with restricted=true. */
     int64_t last_version;
-    struct catalog_member members[CATALOG_MEMBERS_MAX]; /* A ring of known holders. */
+    /* The holders' names; the oldest is overwritten when the array is full. */
+    struct catalog_member members[CATALOG_MEMBERS_MAX];
     size_t n_named;
 };
 

@@ -86,7 +86,8 @@ int catalog_record_read_own_check(struct catalog_record *record,
     return ERROR_NONE;
 }
 
-/* An invalid list, which only direct SQL can store, is ignored: no packet's route depends on it. */
+/* An invalid list of client ports, which only direct SQL can store, is ignored. The address is
+ * still served, because the list has no effect on where packets go. */
 void catalog_record_read_client_ports(struct catalog_record *record,
                                       const struct lbstate_address *address)
 {
@@ -129,7 +130,7 @@ static struct stored_target read_target(const struct lbstate_health_target *targ
     return stored;
 }
 
-/* Appends the choices of TARGET to the array in HEALTH, and notes their range in STORED. */
+/* Appends to HEALTH the single ports that have chosen TARGET. STORED gets their index and count. */
 static void read_choices(struct stored_health *health, struct stored_target *stored,
                          const struct lbstate_health_target *target)
 {

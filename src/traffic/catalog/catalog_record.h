@@ -42,13 +42,15 @@ struct catalog_record {
     const char *project;
     const char *network;
     int64_t revision;
-    int64_t version; /* Changes whenever SERVICE may change, even if REVISION doesn't. */
+    /* This node's own counter. It changes whenever SERVICE may change, even if the store's REVISION
+     * doesn't. */
+    int64_t version;
 
     const struct service *service; /* NULL: the address is floating, or FAULT is set. */
     char *fault;                   /* Why the record can't be served, or NULL. */
     bool is_floating;
-    bool needs_ports; /* Warn if the record has no ports: it is a lan network's load balancer. */
-    bool has_bounded_targets; /* The record's network has traffic.targets. */
+    bool needs_ports; /* A lan network's load balancer: it gets a warning if it has no ports. */
+    bool has_bounded_targets; /* The network restricts the targets by traffic.targets. */
     bool has_self_test;       /* traffic.self_test is on. A self-test also needs a health check. */
     struct check_settings *own_check;  /* The health check of a floating address, or NULL. */
     struct client_ports *client_ports; /* The service ports of a floating address, or NULL. */
@@ -60,7 +62,7 @@ struct catalog_record {
     bool is_stranded;
     bool is_whole;                /* The network has traffic.announce=bgp-routes. */
     bool is_bgp;                  /* The network has traffic.announce=bgp-routes or bgp. */
-    bool withdraws;               /* A load balancer or its network has traffic.withdraw=true. */
+    bool withdraws;               /* traffic.withdraw: no BGP route while no port has a backend. */
     bool has_gateway_failover;    /* The network lets a lost gateway move the address. */
     uint16_t failover_ms;         /* The network's traffic.failover_ms. */
     struct stored_health *health; /* NULL: the store has no health for the record. */

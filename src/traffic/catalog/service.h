@@ -77,13 +77,13 @@ struct service {
     unsigned *n_references;
     struct ip address;
     enum service_source source;     /* The kind of source address, with the network's default. */
-    struct source_keys source_keys; /* The kind that the record itself asks for. */
+    struct source_keys source_keys; /* What the record's own keys say about SOURCE. */
     bool is_floating;               /* The service comes from service_from_floating(). */
-    bool is_guessed;                /* The port of a floating address is guessed from its check. */
-    bool is_direct; /* Direct return: all ports are TCP and untranslated; SOURCE is the client. */
+    bool is_guessed;                /* Floating: the clients' port is assumed to be the check's. */
+    bool is_direct; /* Direct return. It implies only TCP ports, no NAT, and SOURCE_CLIENT. */
     bool is_bgp;    /* The network announces the address by BGP. The catalog sets the flag. */
-    /* Clients on this node get the listen address as their source, although it isn't local
-     * (export_routes.h). The catalog sets the flag behind BGP, for IPv6 and for bgp-routes. */
+    /* Connections from this node to the listen address get that address as their source, although
+     * it isn't local (export_routes.h). True with bgp-routes, and for an IPv6 address with bgp. */
     bool lends_address;
     bool has_affinity;   /* A client's address alone chooses the target. */
     bool closes_offline; /* The flows to offline targets and to unused backups are ended. */
@@ -106,8 +106,8 @@ struct service {
 };
 
 /* Returns a service, with one reference, for the PORTS of a floating ADDRESS. The only target is
- * ADDRESS itself. The kernel only traces such a service, so it must never be held. IS_GUESSED:
- * PORTS has just the port of the health check, which clients may not use. */
+ * ADDRESS itself. The rules only observe its clients, so it must never be loaded as held.
+ * IS_GUESSED: PORTS has just the port of the health check, which clients might not use. */
 const struct service *service_from_floating(const struct ip *address,
                                             const struct client_ports *ports, bool is_guessed);
 
@@ -126,14 +126,13 @@ const struct ip *service_find_source(const struct service *service, const struct
 const struct service_port *service_find_port(const struct service *service, uint8_t protocol,
                                              uint16_t number);
 
-/* The order of a service's checks, for qsort(). */
 int service_compare_checks(const void *left, const void *right);
 
 /* Returns the check with the address, protocol, ports and listen port of KEY, or NULL. */
 const struct service_check *service_find_check(const struct service *service,
                                                const struct service_check *key);
 
-/* Returns the state of BACKEND. An unknown one counts as drain: it opens and ends no connection. */
+/* Returns the state of BACKEND. An unknown value counts as TARGET_DRAIN, which does least harm. */
 enum target_state service_backend_state(const struct lbstate_backend *backend);
 uint16_t service_backend_weight(const struct lbstate_backend *backend);
 

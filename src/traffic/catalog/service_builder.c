@@ -140,7 +140,8 @@ static unsigned measure_run(const struct destination *destinations, size_t n_des
     return n;
 }
 
-/* Adds the target of D for the ports RUN within the range LISTEN, and advances D past RUN. */
+/* Adds the target to which D sends the listen ports of RUN, a part of the record's range LISTEN.
+ * Then advances D's cursor past those ports. */
 static void add_target(struct builder *b, struct destination *d, const struct service_port *run,
                        const struct port_range *listen)
 {
@@ -397,7 +398,7 @@ static void read_config(struct builder *b, const struct lbstate_load_balancer *r
 }
 
 /* Reads the health check of PORT into the builder's settings: index 0 for the general keys, or else
- * the port's own index. Returns CHECK as the template for its targets; NULL: PORT has no check. */
+ * the port's own index. Fills and returns CHECK, which each target copies. NULL: PORT has none. */
 static const struct service_check *read_check(struct builder *b, const struct check_config *config,
                                               const struct lbstate_load_balancer_port *port,
                                               struct service_check *check)
