@@ -12,7 +12,6 @@ static uint64_t bit(size_t index)
     return UINT64_C(1) << index;
 }
 
-/* Returns the index of the backend with MAC in FAMILY, or ARP_BACKENDS_MAX if there is none. */
 static size_t find(const struct arp_backends *arp_backends, const struct mac *mac, int family)
 {
     for (size_t i = 0; i < ARP_BACKENDS_MAX; i++) {

@@ -14,20 +14,21 @@
 #define CHALLENGE_GAP_US       SECOND
 #define REMINDER_GAP_US        (10 * MS) /* Between two periodic announcements of any addresses. */
 
-/* The least time between two re-announcements of all addresses, which any host can trigger. */
+/* The least time between two re-announcements of all addresses. Any host can request one. */
 #define REFRESH_GAP_US           SECOND
 #define REFRESH_GAP_PER_CLAIM_US (4 * MS)
 
-/* The least time between two rounds, in which each unconfirmed address gets a private challenge. */
+/* The least time between two rounds of challenges, which claims_compare() requests. */
 #define ROUND_GAP_US           (200 * MS)
 #define ROUND_GAP_PER_CLAIM_US (MS / 4)
 
-/* The rate limit lets so many ARP frames pass at once. A reaction gets one more, to go first. */
+/* How many ARP frames the rate limit lets pass at once. A defence, or the challenge of an
+ * unverified claim, has the higher limit, so it is sent even if announcements use up the rate. */
 #define BURST          3
 #define REACTION_BURST 4
 
-/* More first announcements than this in one second are a flood. The rate limit then no longer
- * helps: either the switch doesn't limit ARP, or its limit is exceeded already. */
+/* More first announcements than this in one second are a flood. Their first repetitions then bypass
+ * the rate limit, too: either the switch has no ARP limit, or that is exceeded already. */
 #define FLOOD 15
 
 static const struct {
@@ -205,8 +206,8 @@ void claims_verify_again(struct claims *claims, uint64_t now_us)
     }
 }
 
-/* A ping is always answered, because that attracts no traffic. An answer to an ACD probe keeps the
- * prober from using the address, so a holder that isn't confirmed gives none. */
+/* A ping is always answered, because that attracts no clients. An unconfirmed holder doesn't answer
+ * a probe: the answer would keep the address from the prober, which may be the new holder. */
 bool claims_may_answer(const struct claims *claims, const struct claim *claim,
                        const struct frame *frame, uint64_t now_us)
 {
@@ -251,8 +252,8 @@ void claims_answered(struct claims *claims, struct claim *claim, const struct fr
 {
     if (frame->kind != FRAME_PING && !is_backed(claims, claim, now_us) &&
         now_us >= claim->next_challenge_us) {
-        /* Another daemon with this address doesn't see the unicast answer. It does see a challenge,
-         * and its reaction corrects the cache of the neighbour that has asked. */
+        /* If another daemon has this address too, it doesn't see the unicast answer. So challenge
+         * it: the winner then announces the address, which corrects the asker's cache. */
         challenge(claims, claim, now_us);
     }
 }
@@ -301,7 +302,8 @@ static void defend(struct claims *claims, struct claim *claim, uint64_t now_us)
     claims_repeat(claims, claim, now_us);
 }
 
-/* Tells the loser to yield, and announces the address if neighbours may have cached the loser. */
+/* Sends a private claim, which makes the loser yield. If the loser's claim was verified, neighbours
+ * may have cached its MAC, so the address is also announced again. */
 static void win(struct claims *claims, struct claim *claim, enum claim_priority loser,
                 uint64_t now_us)
 {
@@ -320,10 +322,12 @@ static bool compare_priorities(struct claims *claims, struct claim *claim,
     enum claim_priority own = claims_get_priority(claims, claim, contest->is_isolated, now_us);
 
     if (own == PRIORITY_CONFIRMED && frame->priority == PRIORITY_CONFIRMED) {
-        defend(claims, claim, now_us); /* The store is about to drop one of the two holders. */
+        /* Both keep the address for now: the leader will soon stop confirming one of them. */
+        defend(claims, claim, now_us);
         return true;
     }
-    /* The sender hears nobody, so its clients fail. Once verified, this claim outranks it. */
+    /* Don't yield to a sender that hears nobody, because its clients fail. Once this node's claim
+     * is verified, it has the higher priority. */
     if (claims_is_unverified(claim) && contest->is_deaf &&
         (frame->priority == PRIORITY_ISOLATED_STAND_IN ||
          frame->priority == PRIORITY_ISOLATED_HOLDER)) {
@@ -335,7 +339,8 @@ static bool compare_priorities(struct claims *claims, struct claim *claim,
         return true;
     }
     if (!claims_is_unverified(claim)) {
-        claims->send(claims->data, claim, FRAME_CHALLENGE, true); /* Tell the winner. */
+        /* This node has lost. The challenge shows the winner that, so it announces the address. */
+        claims->send(claims->data, claim, FRAME_CHALLENGE, true);
     }
     return false;
 }
@@ -356,9 +361,9 @@ static bool ask_for_priority(struct claims *claims, struct claim *claim,
     return true;
 }
 
-/* True: this stand-in ignores FRAME, because its sender may not have seen the new announcement yet.
- * Such frames are answers to pings, and those of the daemon that has asked for the hand-over. If
- * the sender does keep the address, the repeated announcement starts a new contest. */
+/* True: this new stand-in ignores the private FRAME, whose sender may not have seen the
+ * announcement yet. That holds for answers to pings, and for the daemon that asked for the
+ * hand-over. If the sender keeps the address, the next announcement starts a contest. */
 static bool may_be_outdated(const struct claim *claim, const struct frame *frame)
 {
     return claim->is_stand_in &&
@@ -377,8 +382,8 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
         return may_be_outdated(claim, frame) ||
                compare_priorities(claims, claim, frame, contest, now_us);
     }
-    /* The sender doesn't hear this node, and may hear no client either, so this node keeps the
-     * address. If instead this node's frames get lost, its announcements do no harm. */
+    /* The sender doesn't hear this node, so it may hear no client either: keep the address. If the
+     * real fault is that this node's frames get lost, its announcements get lost too. */
     if (frame->kind == FRAME_CLAIM && contest->is_deaf && !claims_is_unverified(claim)) {
         claims->send(claims->data, claim, FRAME_CLAIM, true);
         schedule(claims, claim, CLAIM_ANNOUNCE, now_us);
@@ -391,7 +396,8 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
     if (frame->kind == FRAME_CLAIM) {
         return ask_for_priority(claims, claim, contest, now_us);
     }
-    /* If two daemons challenge each other, only the lower MAC announces, or both would yield. */
+    /* Answer the challenge with an announcement. But if this node has just challenged too, only the
+     * daemon with the lower MAC announces. Otherwise each would yield to the other. */
     loses_tie =
         now_us < claim->next_challenge_us && memcmp(&frame->sender, &contest->own, MAC_SIZE) < 0;
     if (!claims_is_unverified(claim) && !loses_tie) {
@@ -400,8 +406,8 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
     return true;
 }
 
-/* True: STEP is exempt from the rate limit. That holds for first announcements, which clients wait
- * for; for their repetition after a flood, which may overflow a queue; and for challenge steps. */
+/* True: STEP bypasses the rate limit. Challenges and the first announcement do, since clients wait
+ * for them. So does the first repetition after a FLOOD, in which frames may get lost. */
 static bool is_rushed(const struct claims *claims, size_t step, uint64_t due_us)
 {
     return step <= CLAIM_CHALLENGE ||
@@ -419,7 +425,8 @@ static void count_rush(struct claims *claims, uint64_t now_us)
     }
 }
 
-/* A node that hears nobody must not announce: it may take the clients from another holder. */
+/* True: a challenge replaces CLAIM's periodic announcement, because the node is unconfirmed or a
+ * stand-in, and hears nobody. An announcement could draw the clients away from a working holder. */
 static bool must_stay_quiet(const struct claims *claims, const struct claim *claim, uint64_t now_us)
 {
     return claim->step == CLAIM_REST && !is_backed(claims, claim, now_us) &&

@@ -30,7 +30,7 @@ enum claim_step {
 /* The circumstances under which this node begins to answer for an address. */
 struct claim_terms {
     bool is_stand_in;  /* The store names another node as the holder of the address. */
-    bool is_announced; /* An earlier run of lbtrafficd has announced it, so that isn't urgent. */
+    bool is_announced; /* An earlier run has announced the address, so no client waits. */
     bool is_urgent;    /* The holder has just fallen silent: announce without first challenging. */
     bool is_pulled;    /* Taken only because it is tied to another address; see PRIORITY_PULLED. */
     /* For a stand-in: the daemon that has asked to hand the address over. Zeroed: none. */
@@ -47,7 +47,7 @@ struct claim {
     struct mac predecessor; /* Cleared when the announcement is first repeated. */
     bool is_announced;
     uint64_t due_us;
-    uint64_t next_defence_us; /* The earliest times to defend the address or to challenge again. */
+    uint64_t next_defence_us; /* When the node may next defend the address against a daemon. */
     uint64_t next_foreign_defence_us;
     uint64_t next_challenge_us;
 };
@@ -68,11 +68,11 @@ struct claims {
     size_t n_claims;
     uint64_t confirmed_until_us;
     bool wants_refresh;
-    uint64_t next_refresh_us; /* The earliest times for refresh() and a periodic announcement. */
+    uint64_t next_refresh_us; /* The earliest time to announce all addresses again. */
     uint64_t next_reminder_us;
     struct pace pace;
-    uint64_t rush_start_us; /* The start of the second that N_RUSHED counts. */
-    unsigned n_rushed;      /* First announcements in that second. They bypass the rate limit. */
+    uint64_t rush_start_us; /* The start of the second in which N_RUSHED is counted. */
+    unsigned n_rushed;      /* The first announcements in that second; see FLOOD in claims.c. */
     uint64_t flood_until_us;
     struct queue round; /* The claims for which claims_compare() has yet to send a challenge. */
     bool wants_round;
@@ -105,10 +105,10 @@ enum claim_priority claims_get_priority(const struct claims *claims, const struc
 void claims_compare(struct claims *claims);
 
 /* Schedules a new announcement of all addresses, for neighbours that may remember another holder.
- * An address that the store doesn't confirm gets a challenge a second earlier. */
+ * An unconfirmed address first gets a challenge, and is announced a second later. */
 void claims_refresh(struct claims *claims);
 
-/* Notes that the store confirms this node's addresses until UNTIL_US; see link_confirm(). */
+/* Tells CLAIMS that the leader confirms this node's addresses until UNTIL_US (link_confirm()). */
 void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us);
 
 /* Makes all claims unverified, unless they are confirmed. Call it after the process was frozen. */
@@ -127,7 +127,8 @@ bool claims_is_unverified(const struct claim *claim);
 /* Announces the address of CLAIM again, because a foreign machine has claimed it. */
 void claims_defend(struct claims *claims, struct claim *claim, uint64_t now_us);
 
-/* Ends the 10 s that claims_defend() waits, when a foreign machine turns out to be a daemon. */
+/* Sends soon the announcements that claims_defend() has delayed by 10 s. Call it when the foreign
+ * machine turns out to be a daemon. */
 void claims_hurry_defences(struct claims *claims, uint64_t now_us);
 
 /* Schedules one more announcement of CLAIM. Call it when a foreign machine has given the address

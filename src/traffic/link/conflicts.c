@@ -138,8 +138,8 @@ static bool probe(const struct conflicts *conflicts, const struct acd *acd, bool
     return send_frame(conflicts, acd, place_make_frame(&acd->place, FRAME_PROBE), is_paced);
 }
 
-/* Tests whether the conflicting host is only an ARP proxy: a proxy answers the probes for both
- * decoys, but not the echo request. A router that also owns the address answers the echo. */
+/* Sends the frames that show whether the conflicting host is only an ARP proxy: an echo request,
+ * and probes for two other addresses. A proxy answers both probes, but only an owner the echo. */
 static void test_for_proxy(const struct conflicts *conflicts, const struct acd *acd)
 {
     place_send_echo(&acd->place, &acd->conflict.mac, &conflicts->outlet);
@@ -173,8 +173,8 @@ static void note_arp_backend(struct conflicts *conflicts, struct acd *acd, const
     }
 }
 
-/* True: FRAME is from a direct-return backend of ACD's address. A new sender that runs lbtrafficd
- * may answer as a holder instead, so only keeps_conflict() can later take it for a backend. */
+/* True: FRAME is from a backend with direct return for ACD's address. False at first for a machine
+ * that runs lbtrafficd, as it may answer as a holder; keeps_conflict() decides that later. */
 static bool is_from_arp_backend(struct conflicts *conflicts, struct acd *acd,
                                 const struct frame *frame, bool is_daemon)
 {
@@ -288,7 +288,8 @@ void conflicts_hear(struct conflicts *conflicts, const struct received_frame *re
     if (frame->kind == FRAME_CLAIM && !frame->is_private && !frame->is_by_proxy) {
         note_conflict(conflicts, acd, frame, is_daemon, now_us);
     } else if (frame->kind == FRAME_REQUEST && acd->arp_backends != 0) {
-        /* A backend may answer this request unseen, so the address must be announced again. */
+        /* A backend may answer this neighbour too, by a unicast that this node can't see.
+         * ON_CHANGED makes the link announce the address again, which corrects the cache. */
         conflicts->on_changed(conflicts->outlet.data, acd);
     } else if (frame->kind == FRAME_ECHO_REPLY) {
         acd->conflict.is_owner = true;
@@ -347,8 +348,8 @@ static bool keeps_conflict(struct conflicts *conflicts, struct acd *acd, uint64_
     return true;
 }
 
-/* Frees the address. If the host was only a backend, which may have hidden a real conflict, an
- * address that isn't in use yet is probed from the start instead. */
+/* Ends the conflict, and lets the node use the address. But a host that has turned out to be a
+ * backend may have hidden a real conflict, so an address not yet in use is probed again first. */
 static void end_conflict(struct conflicts *conflicts, struct acd *acd, uint64_t now_us)
 {
     if (acd->has_conflict && acd->conflict.is_arp_backend && !acd->is_free) {
@@ -385,14 +386,14 @@ static bool take_step(struct conflicts *conflicts, struct acd *acd, uint64_t now
         }
         schedule(conflicts, acd, ACD_PROBE_AGAIN, now_us);
     } else if (acd->step == ACD_PROBE_AGAIN) {
-        /* Thousands of second probes would leave no ARP rate for asking the neighbours. */
+        /* Skip the second ARP probe while neighbours are asked: they share the rate limit. */
         if (acd->place.address.family == 6 ||
             !segments_are_asking(conflicts->segments, acd->place.interface->index)) {
             probe(conflicts, acd, true);
         }
         schedule(conflicts, acd, ACD_DECIDE, now_us);
     } else if (acd->has_conflict && keeps_conflict(conflicts, acd, now_us)) {
-        /* If the rate limit stops the probe, the host's silence must not count. */
+        /* If the rate limit stops the probe, pretend an answer, so that no miss is counted. */
         acd->conflict.was_heard = !probe(conflicts, acd, true);
         schedule(conflicts, acd, choose_recheck(conflicts, acd), now_us);
     } else if (!acd->has_conflict && waits_for_link(conflicts, acd)) {
@@ -437,7 +438,7 @@ void conflicts_turn(struct conflicts *conflicts, uint64_t now_us)
     while ((acd = first_due(conflicts, ACD_RECHECK_SOON, now_us)) != NULL ||
            (acd = first_due(conflicts, ACD_RECHECK, now_us)) != NULL) {
         if (!acd->has_conflict) {
-            /* Start again as a new address, whose first probe is exempt from the rate limit. */
+            /* The address only waited for a silent link. Once that works, probe it as a new one. */
             schedule(conflicts, acd, waits_for_link(conflicts, acd) ? ACD_RECHECK : ACD_PROBE,
                      now_us);
         } else if (n++ == RECHECKS_PER_TURN || !probe(conflicts, acd, true)) {
@@ -469,7 +470,8 @@ void conflicts_hurry(struct conflicts *conflicts, const struct ip *address)
     hurry(conflicts, find(conflicts, address));
 }
 
-/* A backend that no longer answers for one address may for others, so those are probed again. */
+/* When a backend stops answering for the one address that is probed, it may still answer for its
+ * other addresses. So each of those gets a probe soon. */
 void conflicts_watch_arp_backends(struct conflicts *conflicts, const struct interfaces *interfaces,
                                   uint64_t now_us)
 {

@@ -33,14 +33,14 @@ struct conflict {
     bool is_named; /* The conflict is certain enough to be reported. */
 
     /* Private. */
-    bool is_daemon;      /* The host runs lbtrafficd, and may just be giving the address up. */
-    bool is_owner;       /* The host has shown that it has the address, so it is no ARP proxy. */
-    bool is_arp_backend; /* The host has turned out to be a backend (arp_backends.h). */
-    unsigned decoys;   /* A bit for each address of test_for_proxy() that the host answered for. */
-    bool was_heard;    /* The host has used the address since the last probe. */
-    bool has_answered; /* The host has answered since the last probe. */
-    unsigned n_answered; /* The probes that the host has answered. */
-    unsigned n_missed;   /* Probes in a row after which the host was silent. */
+    bool is_daemon; /* The host runs lbtrafficd, and may just be giving the address up. */
+    bool is_owner;  /* The host has shown that it has the address, so it is no ARP proxy. */
+    bool is_arp_backend;
+    unsigned decoys;     /* Bit I: the host has answered for decoy I, as an ARP proxy would. */
+    bool was_heard;      /* The host has used the address since the last probe. */
+    bool has_answered;   /* The host has answered since the last probe. */
+    unsigned n_answered; /* How many probes the host has answered. */
+    unsigned n_missed;   /* How many probes in a row the host hasn't answered. */
 };
 
 /* The state of ACD for an address that is assigned to this node. Read-only. */
@@ -88,7 +88,6 @@ void conflicts_add(struct conflicts *conflicts, const struct interfaces *interfa
                    const struct ip *address, const char *parent, bool is_new, uint64_t now_us);
 void conflicts_remove(struct conflicts *conflicts, const struct ip *address);
 
-/* Returns the state of conflict detection for ADDRESS, or NULL if ADDRESS wasn't added. */
 const struct acd *conflicts_find(const struct conflicts *conflicts, const struct ip *address);
 
 /* Finds the interface of each address again. Call it after the interfaces have changed. */
@@ -99,8 +98,8 @@ void conflicts_locate(struct conflicts *conflicts, const struct interfaces *inte
 void conflicts_hear(struct conflicts *conflicts, const struct received_frame *received,
                     bool is_daemon, uint64_t now_us);
 
-/* Sends the due probes for new addresses, or declares them free: at most BURST addresses in each
- * step. First pass the frames that have arrived to conflicts_hear(). */
+/* Sends the due probes for new addresses, or declares them free. Each of the first three ACD steps
+ * handles at most BURST addresses. First pass the frames that have arrived to conflicts_hear(). */
 void conflicts_run(struct conflicts *conflicts, unsigned burst, uint64_t now_us);
 
 /* Returns when conflicts_run() has work, or CLOCK_NEVER_US if there is none. */

@@ -22,7 +22,7 @@ enum frame_kind {
     FRAME_BLOCKED,  /* The address is assigned to the sender, but the sender may not use it. */
     FRAME_HANDOVER, /* The sender's clients fail, so it asks another node to take the address. */
     FRAME_FAILURE_REPORT, /* Tells the holder of a failed self-test, when lbstated can't. */
-    FRAME_ROUTER_REPORT,  /* A holder has seen clients of the address arrive through the router. */
+    FRAME_ROUTER_REPORT,  /* Tells the members that clients reach the address via a router. */
     FRAME_SINGLE_TARGET,  /* The target that a port with traffic.balance=single has chosen. */
     FRAME_HELLO,          /* Asks daemons whether they hear the sender. Has no address. */
     FRAME_HELLO_REPLY,    /* The answer to a hello. Has no address. */
@@ -56,7 +56,8 @@ struct speaker {
     bool is_willing;         /* The sender would stand in for a holder. */
     bool is_stopping;        /* The sender's daemon is stopping, and expects to be back soon. */
     bool is_confirmed;       /* The store confirms the sender's addresses. */
-    bool has_backends; /* The sender offers each checked BGP address, with a usable backend. */
+    /* The sender has a usable backend for each BGP address with health checks. */
+    bool has_backends;
     bool reaches_gateway[2]; /* By family: the sender's gateway answers on this link. */
 };
 

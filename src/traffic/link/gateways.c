@@ -14,8 +14,8 @@
 /* One lost request is no fault: a gateway may lose one, or ignore all unicast requests. */
 #define LOST_MAX 1
 
-/* PEERS_BETTER is kept for so many turns after the last other daemon has lost its gateway, too. The
- * nodes notice that one by one, and the first must not seem better than the others. */
+/* After the other daemons have lost their gateways too, PEERS_BETTER stays for so many turns. The
+ * nodes notice a router's death one by one, and the first must not seem fitter than the others. */
 #define BETTER_LINGERS (500 / PINGS_INTERVAL_MS)
 
 _Static_assert(LOST_MAX + 2 < GATEWAY_MOVE_AFTER,
@@ -120,7 +120,7 @@ static void follow_default_routes(struct gateways *gateways)
     }
 }
 
-/* Restarts the check of GATEWAY if its interface has restarted. A lost carrier isn't its fault. */
+/* Resets GATEWAY's counts if its interface was down: that silence isn't the gateway's fault. */
 static void follow_interface(struct gateway *gateway, const struct interface *interface)
 {
     bool is_asked = (gateway->n_users > 0 || gateway->is_default) && interface != NULL &&
@@ -160,8 +160,8 @@ static bool judge(struct gateway *gateway, const struct gateways_turn *turn)
            gateway->has_clients != before.has_clients;
 }
 
-/* Sends an ARP or ND request to GATEWAY. False: not sent. It carries the node's address, or some
- * routers ignore it. After a lost request it is broadcast, in case another router took over. */
+/* Sends an ARP or ND request to GATEWAY. False: not sent. It has a sender address, as some routers
+ * need one. After a miss it is broadcast, since another router may have taken over. */
 static bool ask(const struct gateway *gateway, const struct interface *interface,
                 const struct gateways_turn *turn)
 {
@@ -177,8 +177,8 @@ static bool ask(const struct gateway *gateway, const struct interface *interface
            turn->outlet->send(turn->outlet->data, interface, &frame, false);
 }
 
-/* Excuses a silent gateway if clients are still served through it: some routers limit their ARP
- * answers. Only clients since a lost request count, so that a dead router isn't excused. */
+/* Sets N_EXCUSED if GATEWAY misses requests but clients are served through it, as with a router
+ * that limits ARP. Only clients since the last request count, so a dead router isn't excused. */
 static void look_for_clients(const struct gateways *gateways, struct gateway *gateway)
 {
     gateway->n_excused -= gateway->n_excused > 0;
@@ -188,8 +188,8 @@ static void look_for_clients(const struct gateways *gateways, struct gateway *ga
     }
 }
 
-/* Counts the last request to GATEWAY if it is unanswered, and sends the next. A missing default
- * route counts only as one more unanswered request, so replacing the route moves no address. */
+/* Counts the last request to GATEWAY as missed if it is unanswered, and sends the next. A missing
+ * default route counts like a missed request, so quickly replacing it moves no address. */
 static void begin_request(struct gateways *gateways, struct gateway *gateway,
                           const struct gateways_turn *turn)
 {

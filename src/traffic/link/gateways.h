@@ -8,12 +8,12 @@
 
 #include "traffic/link/segments.h"
 
-/* Numbers of unanswered requests, one a second. The first makes a gateway silent, and outlasts a
- * VRRP failover. An address moves only at the second, so other nodes can report the same fault. */
+/* A gateway gets a request each second. It is silent after 4 misses in a row, which outlasts a VRRP
+ * failover. An address moves only after 6, so that other nodes can first report the same fault. */
 #define GATEWAY_SILENT_AFTER 4
 #define GATEWAY_MOVE_AFTER   6
 
-/* A client served through a silent gateway shows for so many more requests that it forwards. */
+/* After a client was served through a silent gateway, HAS_CLIENTS lasts for so many requests. */
 #define GATEWAY_CLIENT_COUNTS_FOR 10
 
 enum gateway_state {
@@ -26,7 +26,7 @@ enum gateway_state {
 enum gateway_peers {
     PEERS_NO_BETTER,
     PEERS_BETTER,
-    PEERS_BETTER_FOR_LONG, /* Another daemon has, for the last GATEWAY_MOVE_AFTER requests. */
+    PEERS_BETTER_FOR_LONG, /* PEERS_BETTER has held for GATEWAY_MOVE_AFTER requests in a row. */
 };
 
 struct default_route {
@@ -60,9 +60,9 @@ struct gateway {
     uint64_t epoch;     /* The interface's epoch (interfaces.h), or 0 while no requests are sent. */
     unsigned n_turns;   /* Turns since the last request. */
     unsigned n_missed;  /* Unanswered requests in a row. */
-    unsigned n_worse;   /* The latest of those, during which another daemon reached its gateway. */
+    unsigned n_worse;   /* Misses in a row while another daemon's gateway has answered. */
     unsigned n_excused; /* HAS_CLIENTS stays true for so many more unanswered requests. */
-    unsigned n_lingering; /* Turns left to keep PEERS_BETTER, though no peer is better now. */
+    unsigned n_lingering; /* Turns for which PEERS stays PEERS_BETTER after its cause ended. */
 };
 
 /* All gateways of the node. The owner zeroes the struct, and sets the first three members. */
@@ -70,11 +70,11 @@ struct gateways {
     void *data;
     /* Returns the default route of FAMILY through INTERFACE, or the preferred one for NULL. */
     struct default_route (*find_route)(void *data, const struct interface *interface, int family);
-    /* True: an address that uses GATEWAY has served a routed client within AGE_MS. */
+    /* True: within the last AGE_MS, a VIP that uses GATEWAY has served a client behind a router. */
     bool (*has_served)(void *data, const struct gateway *gateway, unsigned age_ms);
 
     struct gateway *all; /* A linked list, or NULL. Read-only. */
-    bool has_changed;    /* A fault has changed, or a faulty gateway's use. The owner resets it. */
+    bool has_changed;    /* The findings about gateways need an update. The owner clears it. */
 
     /* Private. */
     unsigned n_turns;
@@ -94,8 +94,8 @@ struct gateways_turn {
 /* Frees all gateways, also those that are in use. */
 void gateways_close(struct gateways *gateways);
 
-/* Starts to use the gateway of FAMILY on the interface INDEX, and stops using BEFORE, which may be
- * NULL. Returns that gateway, or NULL if INDEX is 0. It is probed, and valid, while it is used. */
+/* Makes the module check the gateway of FAMILY on the interface INDEX, and releases BEFORE, the
+ * caller's last result or NULL. Returns the gateway, valid until released; NULL for INDEX 0. */
 struct gateway *gateways_use(struct gateways *gateways, struct gateway *before, int index,
                              int family);
 

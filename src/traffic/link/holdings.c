@@ -63,8 +63,8 @@ static bool send_for_claim(void *data, struct claim *claim, enum frame_kind kind
                                  : place_make_frame(&held->place, kind));
 }
 
-/* True: this node is isolated on the link of CLAIM, and its neighbours are silent. The second part
- * needs neighbours to ask: without any, the node wouldn't notice the repair of its link. */
+/* True: nobody on CLAIM's link answers this node, although it has asked neighbours. A node that
+ * knows no neighbour gets false, because it would never notice that its link works again. */
 static bool is_unanswered(void *data, const struct claim *claim)
 {
     const struct segments *segments = ((const struct holdings *)data)->segments;
@@ -190,8 +190,8 @@ static void answer(struct holdings *holdings, struct held *held, const struct fr
     struct claims *claims = claims_of(holdings, held);
     struct frame reply = frame_answer(frame, &held->place.interface->mac);
 
-    /* Skip the ARP or ND ping of a daemon whose private pings arrive, because those are answered.
-     * Many such pings may have queued up while this process was frozen. */
+    /* Ignore an ARP or ND ping from a daemon that answers hellos: its private ping gets the answer.
+     * This saves many answers if pings have queued up while this process was frozen. */
     if (frame->kind == FRAME_PING && !frame->is_private && sender == SENDER_REACHED) {
         return;
     }
@@ -204,14 +204,15 @@ static void answer(struct holdings *holdings, struct held *held, const struct fr
         send_frame(holdings, held, reply);
     }
     claims_answered(claims, &held->claim, frame, now_us);
-    /* A member broadcasts pings when it can't reach this node. Neighbours may have lost it too. */
+    /* A member broadcasts its pings when it can't reach this node. Neighbours may have lost this
+     * node too, so announce all addresses again. */
     if (frame->kind == FRAME_PING && !frame->is_unicast) {
         holdings_refresh(holdings);
     }
 }
 
-/* True: an announcement of HELD is from a daemon. An unknown sender counts as one while this node
- * challenges: release 0.2.0 reacts only by announcing, and a kernel would use unicast. */
+/* True: treat SENDER, which has announced HELD, as a daemon. While this node challenges, an unknown
+ * sender counts as one: release 0.2.0 answers a challenge by announcing, a kernel by unicast. */
 static bool is_from_daemon(const struct held *held, enum sender sender)
 {
     return sender == SENDER_UNKNOWN ? claims_is_unverified(&held->claim) : sender != SENDER_FOREIGN;
@@ -225,13 +226,13 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
     struct held *held = frame_has_asker(frame) ? find(holdings, &frame->asker) : NULL;
 
     holdings->now_us = now_us;
-    /* The machine that has announced a held address is a daemon after all, so defend at once. */
+    /* A daemon, not a foreign machine, has announced a held address: send the delayed defences. */
     if (frame->is_private && mac_equal(&frame->sender, &holdings->stranger)) {
         holdings->stranger = (struct mac){0};
         claims_hurry_defences(&holdings->claims[0], now_us);
         claims_hurry_defences(&holdings->claims[1], now_us);
     }
-    /* A request from a held address makes neighbours cache its sender, so defend the address. */
+    /* Another machine asks with a held address as its source, so neighbours cache its MAC. */
     if (held != NULL && place_is_on(&held->place, received->interface)) {
         claims_defend(claims_of(holdings, held), &held->claim, now_us);
     }

@@ -39,7 +39,6 @@ enum sender {
 void holdings_init(struct holdings *holdings);
 void holdings_close(struct holdings *holdings);
 
-/* Begins to answer for ADDRESS; see link_hold(). */
 void holdings_add(struct holdings *holdings, const struct interfaces *interfaces,
                   const struct ip *address, const char *parent, struct claim_terms terms,
                   uint64_t now_us);
@@ -60,7 +59,7 @@ void holdings_locate(struct holdings *holdings, const struct interfaces *interfa
 bool holdings_hear(struct holdings *holdings, const struct received_frame *received,
                    enum sender sender, uint64_t now_us);
 
-/* holdings_X() applies claims_X() of claims.h to the claim of ADDRESS, or else to all claims. */
+/* Each calls the function of the same name in claims.h, for ADDRESS or else for both families. */
 void holdings_repeat(struct holdings *holdings, const struct ip *address, uint64_t now_us);
 void holdings_compare(struct holdings *holdings);
 void holdings_refresh(struct holdings *holdings);

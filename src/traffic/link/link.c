@@ -46,7 +46,7 @@ struct link {
     bool has_missed[N_FRAME_SOCKETS]; /* In this turn, the socket dropped or left a frame. */
 
     uint64_t last_awake_us;
-    uint64_t next_burst_us; /* The earliest times for the next burst and the next warning. */
+    uint64_t next_burst_us; /* The earliest time for on_burst_due() to send more frames. */
     uint64_t next_warning_us;
 
     uv_poll_t polls[N_PACKET_SOCKETS]; /* The echo sockets are read only by the timers. */
@@ -100,8 +100,8 @@ static bool send_frame(void *data, const struct interface *interface, const stru
     if (code != ERROR_NONE && code != ERROR_UNAVAILABLE) {
         warn(link, "Could not send on the link", LOG_TEXT("error", error.message));
     }
-    /* Hellos and requests test the link. They count as sent if the interface refuses them, so that
-     * it counts as dead. */
+    /* Hellos and requests test the link. If the interface refuses them, they count as sent and stay
+     * unanswered, so the link is found dead. */
     return code == ERROR_NONE || frame->kind == FRAME_HELLO || frame->kind == FRAME_REQUEST;
 }
 
@@ -281,8 +281,8 @@ static void schedule_burst(struct link *link)
     }
 }
 
-/* Returns how many new addresses this burst may probe for conflicts. A late burst gets more, to
- * keep the rate up while the first health checks of other new addresses keep the loop busy. */
+/* Returns how many new addresses on_burst_due() may probe for conflicts now. If the timer has fired
+ * late, it may probe more, so that a busy loop doesn't lower the rate of probes. */
 static unsigned count_probes(const struct link *link, uint64_t now_us)
 {
     uint64_t late_us = now_us - MIN(now_us, link->next_burst_us);
@@ -314,7 +314,7 @@ static void on_frames(uv_poll_t *poll, int status, int events)
 
     (void)events;
     if (status < 0) {
-        uv_poll_start(poll, UV_READABLE, on_frames); /* A read clears the socket's error. */
+        uv_poll_start(poll, UV_READABLE, on_frames); /* libuv stops polling on an error. */
     }
     receive(link, link->fds[poll - link->polls], BATCHES_MAX);
     schedule_burst(link);
@@ -330,7 +330,7 @@ static void ask_gateways(struct link *link, bool has_heard_all)
     }
 }
 
-/* Runs the modules' periodic work. They share one ARP rate limit, so the first has priority. */
+/* Runs the modules' periodic work. They share the ARP rate limit, so the most urgent runs first. */
 static void on_tick(uv_timer_t *timer)
 {
     struct link *link = timer->data;
@@ -364,7 +364,8 @@ static void on_tick(uv_timer_t *timer)
         ask_gateways(link, has_heard_all[SOCKET_ARP] && has_heard_all[SOCKET_ND]);
     }
     if (segments_take_reunion(&link->segments) || have_faults_changed) {
-        holdings_refresh(&link->holdings); /* Neighbours may have cached a stand-in. */
+        /* A stand-in may have had the addresses while the link was down, so announce them again. */
+        holdings_refresh(&link->holdings);
     }
     schedule_burst(link);
     uv_update_time(link->options.loop);
@@ -425,7 +426,7 @@ static void on_notifications(uv_poll_t *poll, int status, int events)
 
     (void)events;
     if (status < 0) {
-        uv_poll_start(poll, UV_READABLE, on_notifications); /* The socket has overflowed. */
+        uv_poll_start(poll, UV_READABLE, on_notifications); /* libuv stops polling on overflow. */
     }
     if (interfaces_read_notifications(link->interfaces)) {
         schedule_reload(link);

@@ -84,12 +84,12 @@ void link_forget_routes(struct link *link);
 /* Sets how much longer than FAILOVER_SILENT_MS this node's leases list a silent daemon as heard. */
 void link_set_extra_failover_ms(struct link *link, unsigned extra_failover_ms);
 
-/* Says for which families link_check_route() accepts an interface that doesn't forward. Not every
- * record needs the host's forwarding. */
+/* Says for which families link_check_route() accepts an interface on which the kernel's IP
+ * forwarding is off. Some records don't need it. */
 void link_excuse_forwarding(struct link *link, bool for_ipv4, bool for_ipv6);
 
-/* Returns why the interface of ADDRESS doesn't forward, if link_excuse_forwarding() has made that
- * acceptable. Otherwise returns NULL. PARENT may be "". */
+/* Returns a message if IP forwarding is off on the interface of ADDRESS, and the node accepts that
+ * (link_excuse_forwarding()). Otherwise returns NULL. PARENT may be "". */
 const char *link_find_excused_fault(const struct link *link, const struct ip *address,
                                     const char *parent);
 
@@ -104,11 +104,11 @@ void link_note_routes(struct link *link);
 /* Returns the node's interfaces. The result is valid until link_close(), and always up to date. */
 const struct interfaces *link_get_interfaces(const struct link *link);
 
-/* Returns the daemons heard on each link, for bgp-routes networks. Valid until link_close(). */
+/* Returns what is known of the other daemons on each link. Valid until link_close(). */
 struct segments *link_get_segments(struct link *link);
 
-/* Says whether the interface with INDEX, which leads to backends, is cut off. The node sends hellos
- * there from now on. False: out of memory. */
+/* Starts hellos on the interface with INDEX, which leads to backends. *RET_IS_CUT_OFF: its link has
+ * the fault SEGMENT_CUT_OFF. Returns false if memory runs out. */
 MUST_CHECK bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off);
 
 /* link_write_segments() writes whom this node hears on each link, as the array "links" of a lease.
@@ -131,7 +131,7 @@ const struct interface *link_locate(const struct link *link, const struct ip_sub
 const struct interface *link_next_interface(const struct link *link,
                                             const struct interface *previous);
 
-/* Notes that a machine with ADDRESS should answer on the interface INDEX; see segments_expect(). */
+/* Adds ADDRESS to the machines that are asked to test the link of INDEX (segments_expect()). */
 void link_expect_neighbour(struct link *link, int index, const struct ip *address);
 
 /* Returns the interface with INDEX, or NULL. The result is valid until the loop goes on. */
@@ -197,8 +197,8 @@ void link_send_router_report(struct link *link, const struct interface *interfac
 void link_send_single_target(struct link *link, const struct ip *address, int index,
                              const struct single_target *choice);
 
-/* The store confirms this node's addresses until UNTIL_US (monotonic). If they weren't confirmed
- * just before, they are announced again, because a neighbour may remember another holder. */
+/* Call it when the leader has confirmed this node's addresses until UNTIL_US (monotonic). After a
+ * gap in the confirmations they are announced again: a neighbour may remember another holder. */
 void link_confirm(struct link *link, uint64_t until_us);
 
 /* Returns until when the store confirms this node's addresses (monotonic), or 0 if it never has. */
@@ -209,7 +209,7 @@ static inline bool link_is_confirmed(const struct link *link)
     return clock_monotonic_us() < link_get_confirmed_until_us(link);
 }
 
-/* Sets what private frames say of this node, except for IS_CONFIRMED and REACHES_GATEWAY. */
+/* Sets the node's state for its private frames. The link adds IS_CONFIRMED and REACHES_GATEWAY. */
 void link_set_speaker(struct link *link, const struct speaker *speaker);
 
 /* Pings ORDER's address regularly, to learn whether its holder is alive. *PINGED is NULL in the

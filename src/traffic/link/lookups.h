@@ -15,8 +15,8 @@ struct lookup {
     bool is_routine;   /* Send only one request, and keep to the ARP rate limit. */
 
     /* The result, which is complete when DONE is called. */
-    char interface[INTERFACE_NAME_SIZE];       /* "": the address has no working interface. */
-    char own_mac[MAC_TEXT_SIZE];               /* The MAC address of INTERFACE. */
+    char interface[INTERFACE_NAME_SIZE]; /* "": the address has no working interface. */
+    char own_mac[MAC_TEXT_SIZE];
     bool is_answered;                          /* This node answers for the address. */
     bool is_cut_off;                           /* INTERFACE is cut off from the other members. */
     char macs[LOOKUP_MACS_MAX][MAC_TEXT_SIZE]; /* The other machines that have answered. */

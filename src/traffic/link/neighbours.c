@@ -71,8 +71,8 @@ static bool ask_neighbour(const struct neighbours *all, const struct interface *
     return outlet->send(outlet->data, interface, &frame, true);
 }
 
-/* Asks for an address that the leader has suggested, or for an expected machine, while no known
- * neighbour answers. A machine that answers becomes a neighbour. True: a request was sent. */
+/* While no known neighbour answers, sends a request for HINT, or else for an address in EXPECTED. A
+ * machine that answers becomes a known neighbour. True: a request was sent. */
 static bool ask_hint(struct neighbours *all, const struct interface *interface,
                      const struct outlet *outlet)
 {

@@ -21,7 +21,7 @@ struct neighbours {
     size_t n_known;
     enum lease_neighbours result; /* The result of the last round. */
 
-    /* A neighbour has answered in this round. The owner sets this and HINT. */
+    /* A neighbour has answered in the running round of requests. segments.c sets this and HINT. */
     bool has_round_answer;
     struct ip hint; /* Another member's neighbour, to ask next. Its family is 0 if there is none. */
 
@@ -39,7 +39,7 @@ struct neighbours {
 void neighbours_add(struct neighbours *all, const struct mac *mac, const struct ip *address);
 void neighbours_remove(struct neighbours *all, const struct mac *mac);
 
-/* Notes that a machine with ADDRESS should answer on the link; see segments_expect(). */
+/* Adds ADDRESS to EXPECTED, the machines to ask if no known neighbour answers. */
 void neighbours_expect(struct neighbours *all, const struct ip *address);
 
 /* True: FRAME is the answer of an expected machine. */
@@ -54,7 +54,7 @@ void neighbours_rest(struct neighbours *all);
 /* True: the neighbours were asked, and none has answered lately. */
 bool neighbours_are_silent(const struct neighbours *all);
 
-/* True: the running test of the link has requests left to send, which need the ARP rate. */
+/* True: the running round has requests left, so other ARP should leave the rate limit to them. */
 bool neighbours_need_pace(const struct neighbours *all);
 
 #endif

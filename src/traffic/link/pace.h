@@ -14,7 +14,7 @@
 
 /* One rate limit. A zeroed struct allows a frame at once. */
 struct pace {
-    uint64_t free_us; /* When the sent frames stop counting. Each frame adds PACE_GAP_US. */
+    uint64_t free_us; /* When a full burst is allowed again. Each frame adds PACE_GAP_US. */
 };
 
 /* Returns the earliest time of the next frame, if BURST frames may be sent at once. */

@@ -13,17 +13,18 @@
 #define KERNEL_RARE_GAP_MS   5000
 
 /* Limits that decide whether the holder's kernel answers echo requests reliably. */
-#define KERNEL_PROOF    8 /* Reliable after so many replies in a row: above a firewall's burst. */
-#define KERNEL_FILTERED 3 /* Filtered after so many lost replies while the daemon answers. */
+#define KERNEL_PROOF    8 /* So many replies in a row are reliable; a rate limit passes fewer. */
+#define KERNEL_FILTERED 3 /* So many misses while the daemon answers mean a firewall. */
 
-#define KERNEL_LACKING 200 /* Report missing echo replies after so many answered quick pings. */
+/* After so many answered quick pings without reliable echo replies, LACKS_KERNEL is set. */
+#define KERNEL_LACKING 200
 
-/* Only so many nodes send echo requests to each holder, because the holder's kernel checks the MAC
- * addresses of all askers by ARP in the same second. */
+/* Only the first so many possible stand-ins send echo requests to a holder. Its kernel verifies
+ * each asker's MAC by ARP, all in the same second, so more askers would cause a burst of ARP. */
 #define KERNEL_ASKERS 2
 
 struct question {
-    unsigned awaited_ms;   /* How long the last request waits for its answer. 0: none is open. */
+    unsigned awaited_ms;   /* The time allowed for the last request's answer. 0: none is due. */
     uint64_t n_unanswered; /* Unanswered requests in a row. */
     uint64_t silent_ms;    /* The sum of the waits of the unanswered requests. */
 };
@@ -46,7 +47,7 @@ struct pinged {
     struct mac mac;
 
     struct question daemon;
-    struct question voice;  /* As DAEMON, the pings, but any private frame counts as an answer. */
+    struct question voice;  /* Counts like DAEMON, but any private frame ends this silence. */
     enum way way;           /* How the daemon has last answered. */
     struct speaker speaker; /* The holder's state in its last answer. */
     bool was_asked_publicly;
@@ -72,7 +73,7 @@ void pings_close(struct pings *pings)
     queue_init(&pings->all);
 }
 
-/* Forgets what the holder has answered, because those answers may be from another machine now. */
+/* Forgets the holder's MAC and echo replies, because another machine may answer from now on. */
 static void forget_answers(struct pinged *pinged)
 {
     pinged->has_mac = false;
@@ -125,8 +126,8 @@ void pings_remove(struct pinged *pinged)
     }
 }
 
-/* Returns this node's position among the possible stand-ins for PINGED's holder. A holder with
- * another history was recovered or restored, so this node's records then count as outdated. */
+/* Returns this node's position among the possible stand-ins for PINGED's holder. If the holder has
+ * another database, as after a restore, this node's records are outdated (IS_BEHIND). */
 static struct line get_line(const struct pings *pings, const struct pinged *pinged)
 {
     int index = pinged->place.interface->index;
@@ -189,8 +190,8 @@ static void hear_kernel(struct pinged *pinged)
     pinged->kernel = (struct question){0};
 }
 
-/* Notes that the holder's daemon has sent FRAME, so it is alive. IS_STOPPING is cleared only by the
- * answer to a ping, because a starting daemon sends other frames first. */
+/* Ends VOICE's silence, because the holder's daemon has sent FRAME. FRAME may set IS_STOPPING, but
+ * only an answered ping clears it: a restarting daemon sends other frames before it serves. */
 static void hear_voice(struct pinged *pinged, const struct frame *frame)
 {
     pinged->voice = (struct question){0};
@@ -250,9 +251,9 @@ void pings_hear(struct pings *pings, const struct received_frame *received, uint
     }
 }
 
-/* Sends the ping FRAME, by unicast while the holder answers. A private ping is broadcast until one
- * is answered, because public answers may be from another machine. A stand-in broadcasts its public
- * pings: only those make a holder without private frames announce that it is back. */
+/* Sends the ping FRAME, by unicast while the holder answers, with two exceptions. A private ping is
+ * broadcast until one is answered, since the known MAC may be another machine's. A stand-in
+ * broadcasts ARP and ND pings, which makes a returned holder announce its addresses. */
 static bool send_ping(const struct pinged *pinged, struct frame frame, bool is_paced,
                       const struct outlet *outlet)
 {
@@ -262,8 +263,8 @@ static bool send_ping(const struct pinged *pinged, struct frame frame, bool is_p
     return outlet->send(outlet->data, pinged->place.interface, &frame, is_paced);
 }
 
-/* Pings by ARP or ND, if private pings go unanswered. While the daemon answers only such pings,
- * they bypass the rate limit: it sends ten a second itself, so the switch allows that rate. */
+/* Pings by ARP or ND, if private pings go unanswered. If the holder answers only those, they bypass
+ * the rate limit: it sends ten such pings a second itself, so the switch allows that rate. */
 static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
 {
     uint64_t silent_ms = pinged->daemon.silent_ms;
@@ -271,8 +272,8 @@ static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
     bool is_due =
         silent_ms >= pinged->next_public_ms &&
         (pinged->way == WAY_UNKNOWN ? pinged->daemon.awaited_ms > 0 : silent_ms >= PUBLIC_AFTER_MS);
-    /* The first public ping isn't paced: silence counts only after it, and requests on a dead link
-     * could use up the rate for ever. */
+    /* The first ARP or ND ping bypasses the rate limit, because a new holder's silence counts only
+     * after it. Requests on a dead link could otherwise use up the rate for ever. */
     bool is_paced = !is_usual && (pinged->was_asked_publicly || pinged->way != WAY_UNKNOWN);
 
     if ((is_usual || is_due) && !(pinged->is_floating && pinged->way == WAY_PRIVATE) &&
@@ -284,7 +285,7 @@ static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
     }
 }
 
-/* Adds the last request to the silence if it is unanswered, with at most the present interval. */
+/* If the last request is unanswered, adds its wait to the silence, but at most INTERVAL_MS. */
 static void count_silence(struct question *question, unsigned interval_ms)
 {
     question->n_unanswered += question->awaited_ms > 0;
@@ -297,7 +298,8 @@ static void ask_daemon(struct pinged *pinged, unsigned interval_ms, const bool *
     enum socket_kind public = pinged->place.address.family == 4 ? SOCKET_ARP : SOCKET_ND;
     bool is_sent;
 
-    /* A holder that was never heard is silent only after both a private and a public ping. */
+    /* Count silence only if no frame was missed. A holder that hasn't answered privately must also
+     * have been pinged by ARP or ND. */
     if (has_heard_all[SOCKET_PRIVATE] &&
         (pinged->way == WAY_PRIVATE || (pinged->was_asked_publicly && has_heard_all[public]))) {
         count_silence(&pinged->daemon, interval_ms);

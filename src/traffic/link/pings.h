@@ -25,19 +25,19 @@ struct ping_order {
     bool is_quick;    /* Ping every PINGS_QUICK_MS, if this node is the first or second stand-in. */
     bool is_taken;    /* This node stands in for some of the member's addresses. */
     bool restarts;    /* The member has just claimed the address, so its silence is over. */
-    bool is_floating; /* The member's kernel answers public pings, even without its daemon. */
+    bool is_floating; /* The address is floating, so the kernel answers ARP without a daemon. */
 };
 
 struct silence {
     uint64_t daemon_ms; /* How long the daemon hasn't answered for the address. */
     uint64_t voice_ms;  /* How long the daemon has sent no private frame at all. */
 
-    /* The holder's kernel has answered reliably, so no firewall explains its silence. */
+    /* KERNEL_MS is valid: the holder's kernel has answered echo requests reliably before. */
     bool asks_kernel;
     uint64_t kernel_ms; /* With ASKS_KERNEL: how long the kernel hasn't answered. */
     bool lacks_kernel;  /* For seconds the daemon has answered, but echoes were unreliable. */
 
-    bool is_private; /* The last answer was private, and came after the last loss of the carrier. */
+    bool is_private;        /* The daemon's last answer was a private frame, so SPEAKER is valid. */
     struct speaker speaker; /* With IS_PRIVATE: what the last answer said of the holder. */
     struct line line;
 

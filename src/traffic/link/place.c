@@ -29,8 +29,8 @@ bool place_has_frame(const struct place *place, const struct received_frame *rec
            ip_compare(&place->address, &received->frame.address) == 0;
 }
 
-/* An ARP request gets the sender address 0.0.0.0, so that it changes no neighbour's cache. In IPv6
- * such a request would look like duplicate address detection. */
+/* An ARP request gets the sender address 0.0.0.0, so that it changes no neighbour's cache. IPv6
+ * uses the interface's address, because the source :: would mean duplicate address detection. */
 struct frame place_make_frame(const struct place *place, enum frame_kind kind)
 {
     return (struct frame){

@@ -17,7 +17,7 @@ struct place {
 struct outlet {
     void *data;
     /* False: the frame wasn't sent. With IS_PACED, ARP is sent only within the rate limit. A hello
-     * or request that the interface refuses counts as sent. */
+     * or request that the interface refuses returns true, so that it counts as unanswered. */
     bool (*send)(void *data, const struct interface *interface, const struct frame *frame,
                  bool is_paced);
 };

@@ -19,12 +19,13 @@
     (((UINT32_C(1) << FAILOVER_ISOLATED_MS / PINGS_INTERVAL_MS) - 1)                               \
      << FAILOVER_ISOLATED_SKIP_MS / PINGS_INTERVAL_MS)
 
-/* Counts of hellos. After so many, a daemon is deaf (it sends frames, but no answers), silent (no
- * answers), quiet (no frames at all) or gone (no answers for long). */
+/* Counts of hellos. After so many, a daemon is deaf (it sends frames, but answers no hello), silent
+ * (no answers), quiet (no frames at all) or gone (no answers for long). */
 #define DEAF_AFTER   2 /* One hello isn't enough: the link may have been repaired just after it. */
 #define SILENT_AFTER (FAILOVER_SILENT_MS / (HELLO_GAP * PINGS_INTERVAL_MS))
-#define QUIET_AFTER  (BROADCAST_GAP / HELLO_GAP + 1) /* A deaf daemon only broadcasts. */
-#define GONE_AFTER   50 /* A gone daemon gets only the broadcast hellos. */
+/* Longer than the gap between broadcast hellos, which may be all that a deaf daemon sends. */
+#define QUIET_AFTER (BROADCAST_GAP / HELLO_GAP + 1)
+#define GONE_AFTER  50 /* A gone daemon gets only the broadcast hellos. */
 
 struct daemon {
     struct mac mac;
@@ -47,17 +48,17 @@ struct segment {
     /* A bit for each turn without an answer. The lowest bit is the present turn. */
     uint32_t unanswered_turns;
 
-    /* NAME is that of the link's lowest route, IPv4 first, so that all members use the same one. */
+    /* With HAS_ROUTE, NAME is the link's lowest route, so all members report the same name. */
     bool has_route;
     char name[LEASE_LINK_NAME_SIZE];
     /* The link's name in leases if it has no route, but leads to backends. "": it never did. */
     char back_name[LEASE_LINK_NAME_SIZE];
-    bool has_address; /* The node holds an address here, or this is an uplink: send hellos. */
+    bool has_address; /* segments_add_address() was called, so the node sends hellos here. */
 
     struct daemon daemons[LEASE_HEARD_MAX];
     size_t n_daemons;
     bool has_lost_daemon;       /* A daemon has fallen silent, and nobody has answered since. */
-    bool has_answer_after_loss; /* Someone has answered since; see segments_take_reunion(). */
+    bool has_answer_after_loss; /* A machine has answered after a daemon fell silent. */
 
     enum split_status verdict;
     unsigned verdict_life; /* Turns until VERDICT lapses. */
@@ -113,7 +114,7 @@ void segments_clear_routes(struct segments *segments)
     }
 }
 
-/* Running out of memory only means that the node sends no hellos here until it has its routes. */
+/* If memory runs out, the node sends no hellos here until segments_add_route() is called. */
 void segments_add_address(struct segments *segments, const struct interface *interface)
 {
     struct segment *segment = find_or_add(segments, interface);
@@ -195,7 +196,6 @@ static bool is_reached(const struct daemon *daemon)
     return daemon->n_unanswered < SILENT_AFTER;
 }
 
-/* Returns the index of the daemon with MAC, or the number of daemons if there is none. */
 static size_t index_of_daemon(const struct segment *segment, const struct mac *mac)
 {
     size_t i = 0;
@@ -224,7 +224,7 @@ static struct daemon *add_daemon(struct segment *segment, const struct mac *mac)
     return daemon;
 }
 
-/* Notes that a daemon or a neighbour has answered, so the link works. */
+/* Marks the present turn as answered, because a daemon or a neighbour has answered. */
 static void note_contact(struct segment *segment)
 {
     segment->unanswered_turns &= ~UINT32_C(1);
@@ -258,7 +258,7 @@ static void hear_neighbour(const struct segments *segments, struct segment *segm
     neighbours_add(&segment->neighbours, &frame->sender, address);
 }
 
-/* Notes a private frame of DAEMON. True: DAEMON answers hellos again. */
+/* Updates DAEMON from its private FRAME. True: DAEMON was silent, and answers hellos again. */
 static bool hear_daemon(struct segment *segment, struct daemon *daemon, const struct frame *frame)
 {
     bool has_returned = frame->kind == FRAME_HELLO_REPLY && !is_reached(daemon);
@@ -281,7 +281,8 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
         daemon->n_ignored = 0;
         note_contact(segment);
     } else {
-        daemon->n_unanswered = MIN(daemon->n_unanswered, SILENT_AFTER); /* Unicast hellos resume. */
+        /* The daemon is alive, so it no longer counts as gone, and gets unicast hellos again. */
+        daemon->n_unanswered = MIN(daemon->n_unanswered, SILENT_AFTER);
     }
     return has_returned;
 }
@@ -317,7 +318,7 @@ bool segments_hear(struct segments *segments, const struct interface *interface,
     if (daemon == NULL || !daemon->is_private) {
         hear_neighbour(segments, segment, frame, outlet);
     } else if (neighbours_is_from_expected(&segment->neighbours, frame)) {
-        note_answer(segment); /* A backend on a node; its lbtrafficd may be stopped. */
+        note_answer(segment); /* An expected backend on a node's machine has answered. */
     }
     return false;
 }
@@ -518,13 +519,13 @@ static bool reaches_a_daemon(const struct segment *segment)
     return false;
 }
 
-/* True: no daemon answers on this link to the clients, so only neighbours can test the link. */
+/* True: clients arrive on this link, but no daemon answers there, so neighbours must test it. */
 static bool is_alone(const struct segment *segment)
 {
     return segment->has_route && !reaches_a_daemon(segment);
 }
 
-/* Returns the link's fault. A cut-off link stays so until a machine answers, verdict or not. */
+/* Returns the link's fault. SEGMENT_CUT_OFF outlasts the verdict, until some machine answers. */
 static enum segment_fault find_fault(const struct segment *segment)
 {
     if (segment->verdict == SPLIT_CUT_OFF ||

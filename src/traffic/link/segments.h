@@ -13,7 +13,7 @@
 enum segment_fault {
     SEGMENT_WORKS,
     SEGMENT_SPLIT, /* A member isn't reached, and it is unknown whose link is at fault. */
-    /* No neighbour answers ARP or ND, and besides the link is split or no daemon answers. */
+    /* No neighbour answers ARP or ND. In addition, no daemon answers, or the link is split. */
     SEGMENT_DESERTED,
     SEGMENT_CUT_OFF, /* The leader has found that another member is better connected. */
 };
@@ -38,26 +38,26 @@ struct segments {
 void segments_init(struct segments *segments);
 void segments_close(struct segments *segments);
 
-/* Forgets the routes and addresses. The node sends hellos only on an interface with a route, an
- * address or backends. */
+/* Undoes all segments_add_route() and segments_add_address(). The hellos on an interface then stop,
+ * unless it leads to backends. */
 void segments_clear_routes(struct segments *segments);
 
-/* Makes the node send hellos on INTERFACE, because it answers for an address there, or the
- * interface is an uplink. A daemon without records knows no route, so it needs this call. */
+/* Makes the node send hellos on INTERFACE, because it answers for an address there or has a BGP
+ * router there. Unlike segments_add_route(), this works while the daemon has no records. */
 void segments_add_address(struct segments *segments, const struct interface *interface);
 
-/* Notes that ROUTE with PARENT, which may be "", is on INTERFACE. False: out of memory. */
+/* Starts hellos on INTERFACE, and names its link by ROUTE and PARENT. False: out of memory. */
 MUST_CHECK bool segments_add_route(struct segments *segments, const struct interface *interface,
                                    const struct ip_subnet *route, const char *parent);
 
-/* Notes that INTERFACE, which is in SUBNET, leads to backends. The note lasts as long as the
+/* Starts hellos on INTERFACE, which is in SUBNET and leads to backends. They last as long as the
  * interface. False: out of memory. */
 MUST_CHECK bool segments_add_backends(struct segments *segments, const struct interface *interface,
                                       const struct ip_subnet *subnet);
 
-/* Notes that a machine with ADDRESS, such as a gateway, should answer on the interface with INDEX.
- * The last four such machines are asked while no other machine answers. An interface without a
- * route is ignored. */
+/* Remembers ADDRESS, such as a gateway, as a machine that should answer on the interface INDEX. If
+ * no other machine answers, the last four are asked to test the link. Needs
+ * segments_add_route(). */
 void segments_expect(struct segments *segments, int index, const struct ip *address);
 
 /* Updates the segments' interfaces. Call it after the interfaces have changed. */
@@ -92,7 +92,7 @@ bool segments_reach_gateway(const struct segments *segments, int interface, int 
 
 /* A summary of the daemons that answer on any link. */
 struct link_survey {
-    uint64_t whole_revision; /* Their newest revision of a record on a bgp-routes network, or 0. */
+    uint64_t whole_revision; /* The highest of the daemons' speaker.whole_revision, or 0. */
     size_t n_daemons;        /* A daemon counts once for each link on which it answers. */
     bool has_confirmed;      /* The store confirms at least one of the daemons. */
     size_t n_isolated;       /* The links to backends on which this node is isolated. */
@@ -103,8 +103,8 @@ struct link_survey {
 /* Summarizes the daemons whose records have HISTORY, which are those of one cluster. */
 struct link_survey segments_survey(const struct segments *segments, uint64_t history);
 
-/* True: nobody has answered on INTERFACE for two seconds. The last half second doesn't count, so
- * after a repair the result still tells whose link was dead. */
+/* True: nobody has answered on INTERFACE for two seconds, up to half a second ago. Later answers
+ * don't count, so just after a repair the result still shows which node was cut off. */
 bool segments_is_isolated(const struct segments *segments, int interface);
 
 /* Broadcasts a hello on each link now, so that all daemons learn this node's state at once. */
@@ -120,8 +120,8 @@ void segments_judge(struct segments *segments, const char *name, enum split_stat
 bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_SOCKETS],
                    const struct outlet *outlet);
 
-/* True: since the last call, a silent daemon has returned, or a first machine has answered after a
- * daemon fell silent. That daemon may have stood in for this node, and may never say so. */
+/* True: the node should announce its addresses again, because a silent daemon may have stood in for
+ * it. Since the last call, such a daemon has answered again, or the link has come back. */
 bool segments_take_reunion(struct segments *segments);
 
 enum segment_fault segments_fault(const struct segments *segments, int interface);
@@ -129,8 +129,8 @@ enum segment_fault segments_fault(const struct segments *segments, int interface
 /* True: the node has asked its neighbours on INTERFACE, and none has answered lately. */
 bool segments_are_silent(const struct segments *segments, int interface);
 
-/* True: other ARP should wait, because requests to neighbours need the rate. Otherwise a working
- * link would be taken for silent, or the silent link of INTERFACE wouldn't be seen to recover. */
+/* True: a test of a link is asking neighbours, so other ARP should leave the rate limit to it. A
+ * link that is already known to be silent counts only if it is that of INTERFACE. */
 bool segments_are_asking(const struct segments *segments, int interface);
 
 /* Writes the array "links" of a lease. */
