@@ -28,8 +28,8 @@ MUST_CHECK int addresses_list(struct buffer *all, struct error *error);
 MUST_CHECK int addresses_add(const struct placed_address *address, unsigned lifetime_s,
                              struct error *error);
 
-/* These extend the lifetime of ADDRESS, or remove it; it may have expired. They would also change
- * an administrator's address, so ADDRESS must come from a recent addresses_list(). ERROR_IO. */
+/* These renew or remove ADDRESS, even if it has expired. They can't tell it from an administrator's
+ * address, so it must come from a recent addresses_list(). ERROR_IO: the kernel refuses. */
 MUST_CHECK int addresses_renew(const struct placed_address *address, unsigned lifetime_s,
                                struct error *error);
 MUST_CHECK int addresses_remove(const struct placed_address *address, struct error *error);

@@ -224,8 +224,9 @@ int export_interface_adopt(struct export_interface *exports, struct buffer *all)
     return errno_value;
 }
 
-/* Begins the request that adds or deletes SHOWN. A single IPv4 address is a point-to-point peer, so
- * it isn't local. FRR never withdraws an IPv6 peer, and BIRD takes a subnet from IFA_LOCAL. */
+/* Begins the request that adds or deletes SHOWN. A single IPv4 address is added as a point-to-point
+ * peer, which keeps it from being local. That doesn't work for IPv6, where FRR never withdraws a
+ * peer, or for a whole route, which BIRD takes from IFA_LOCAL. */
 static void begin_change(const struct export_interface *exports, union rtnetlink_buffer *buffer,
                          uint16_t type, const struct exported_address *shown)
 {

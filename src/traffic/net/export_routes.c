@@ -1,4 +1,4 @@
-/* The routes for single addresses are in the table `local`, which routing daemons ignore. */
+/* The host routes that this file adds are in the table `local`, which routing daemons ignore. */
 #include "traffic/net/export_routes.h"
 
 #include "traffic/net/rtnetlink.h"
@@ -6,10 +6,10 @@
 #include <errno.h>
 #include <string.h>
 
-/* The added routes' metric: above that of a DSR backend's local route, below that of an offer. */
+/* The added routes' metric. They lose to a DSR backend's local route, but beat an offer's own. */
 #define METRIC 27746
 
-/* The life of an added IPv6 route. It outlasts the offered address, also during a restart. */
+/* The lifetime of an added IPv6 route. It is longer than that of any offered address. */
 #define LIFETIME_S 8
 
 const struct ip export_routes_source = {4, {169, 254, 76, 1}};
@@ -25,7 +25,6 @@ static unsigned count_bits(const struct ip *ip)
     return ip->family == 4 ? 32 : 128;
 }
 
-/* Returns the first address of SUBNET, or with IS_LAST the last one. */
 static struct ip get_end(const struct ip_subnet *subnet, bool is_last)
 {
     struct ip end = subnet->address;
@@ -78,8 +77,8 @@ static bool delete_kernel_route(struct request *request, struct ip address)
     return finish(request);
 }
 
-/* Adds a local route for export_routes_source, which lasts until the bridge has no IPv4 address.
- * With such a route, the kernel also checks packets' sources by routes instead of by addresses. */
+/* Makes export_routes_source a local address, by a route that lasts while the bridge has an IPv4
+ * address. The route also makes the kernel decide by routes alone whether a source is local. */
 static bool add_source(struct request *request)
 {
     const struct ip_subnet host = {export_routes_source, 32};
@@ -91,9 +90,9 @@ static bool add_source(struct request *request)
     return finish(request);
 }
 
-/* Begins the request that adds a route to OFFERED, which gives clients on this node the source
- * address SOURCE. A NULL SOURCE deletes the route. IPv6 needs only a host route, because only there
- * would it choose the offered address as the source. That route expires unless it is added again.
+/* Begins a request for the route to OFFERED, which gives clients on this node the source address
+ * SOURCE. A NULL SOURCE deletes the route. For IPv6 it is a host route, because the kernel would
+ * choose the offered address as the source only for that destination. It expires unless renewed.
  *
  * The IPv4 route covers all of OFFERED, and lasts until the bridge has no IPv4 address. It is in
  * the table `main`, because with any `ip rule` the table `local` overrides narrower routes. Routing
@@ -186,8 +185,8 @@ static struct ip choose_source(struct request *request)
 }
 
 /* Replaces the kernel's local route for OFFERED by an ordinary one. True: there was a local route.
- * Adding a route again keeps its source, so one with an outdated source is deleted first. On a
- * backend of direct return the address stays local. */
+ * Adding an existing route doesn't update its source, so a route with an outdated source is
+ * replaced. That is skipped if the address is still local, as on a backend of direct return. */
 static bool disown_ipv6(struct request *request, const struct ip_subnet *offered)
 {
     const struct ip wanted = choose_source(request);

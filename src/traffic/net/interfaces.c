@@ -135,9 +135,9 @@ static const struct interface *find_name(const struct inventory *inventory, cons
     return NULL;
 }
 
-/* Returns the Ethernet interface with the narrowest subnet around SUBNET. Of equals a working one
- * wins, unless the kernel still routes answers into a dead one. The dead one then wins for both
- * families, because the other nodes ping a holder for only one of its addresses. */
+/* Returns the Ethernet interface with the narrowest subnet around SUBNET. Of two such, the working
+ * one wins, unless the kernel still routes replies into the dead one. Then the dead one wins for
+ * both families, so that all addresses fail over: other nodes ping only one of them. */
 static const struct interface *find_subnet(const struct inventory *inventory,
                                            const struct ip_subnet *subnet)
 {

@@ -63,7 +63,6 @@ static const struct nlattr *find_nested(const struct nlattr *nest, uint16_t type
                : find_attribute(mnl_attr_get_payload(nest), mnl_attr_get_payload_len(nest), type);
 }
 
-/* Copies the payload of ATTRIBUTE to OUT. False: ATTRIBUTE is NULL, or its size isn't SIZE. */
 static bool get_value(const struct nlattr *attribute, void *out, size_t size)
 {
     if (attribute == NULL || mnl_attr_get_payload_len(attribute) != size) {
@@ -342,8 +341,8 @@ int inventory_watch_fd(const struct inventory_watch *watch)
     return mnl_socket_get_fd(watch->socket);
 }
 
-/* Notes an interface that went down, because it may be up again before the next dump. Floating and
- * offered addresses are ignored, because each renewal causes a notification. */
+/* Handles a notification. Sets WAS_DOWN for an interface that went down, as it may be up again by
+ * the next dump. Ignores floating and offered addresses, whose renewals cause notifications. */
 static int note_change(const struct nlmsghdr *message, void *data)
 {
     struct inventory_watch *watch = data;

@@ -36,7 +36,7 @@ MUST_CHECK int inventory_watch_open(struct inventory_watch **ret_watch, struct e
 void inventory_watch_close(struct inventory_watch *watch);
 int inventory_watch_fd(const struct inventory_watch *watch);
 
-/* Reads the notifications, and flags INVENTORY's interfaces that went down. True: reread it. */
+/* Reads the notifications, and sets WAS_DOWN in INVENTORY. True: INVENTORY must be read again. */
 bool inventory_watch_read(struct inventory_watch *watch, struct inventory *inventory);
 
 static inline void inventory_close(struct inventory *inventory)

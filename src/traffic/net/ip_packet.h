@@ -12,7 +12,7 @@ struct ip_packet {
     struct ip to; /* In the same family as FROM. */
     uint8_t protocol;
     uint8_t hops;
-    uint16_t mark; /* IPv4's identification, or the low 16 bits of IPv6's flow label. */
+    uint16_t mark; /* Put into IPv4's identification, or the low 16 bits of IPv6's flow label. */
     size_t size;   /* The size of the payload. */
 
     /* Set only by ip_packet_parse(). */
@@ -25,8 +25,8 @@ static inline size_t ip_packet_header_size(int family)
     return family == 4 ? 20 : IP_PACKET_HEADER_MAX;
 }
 
-/* Writes the IP header at OUT, and the TCP or UDP checksum at byte CHECKSUM_AT of the payload. The
- * caller has put the payload after the header's room, then a zero byte. Returns the total size. */
+/* Writes the IP header at OUT, and the TCP or UDP checksum at byte CHECKSUM_AT of the payload. OUT
+ * must hold room for the header, the payload, and one zero byte. Returns the total size. */
 size_t ip_packet_finish(const struct ip_packet *packet, size_t checksum_at, uint8_t *out);
 
 /* Parses an IP packet. False: DATA lacks a whole header, or is a later IPv4 fragment. IPv6

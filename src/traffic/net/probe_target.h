@@ -54,8 +54,8 @@ static inline struct probe_target probe_target_from_socket(const union socket_ad
     return probe_target;
 }
 
-/* Marks FD's packets as probes, which the rules shield from other tables' NAT, as they do clients.
- * EPERM is ignored, because without CAP_NET_ADMIN the daemon has no rules. False: see errno. */
+/* Gives FD's packets the priority RULESET_PROBE, so that no other table's NAT changes them. EPERM
+ * is ignored, because without CAP_NET_ADMIN the daemon has no rules. False: see errno. */
 static inline bool probe_socket_mark(int fd)
 {
     const uint32_t priority = RULESET_PROBE;

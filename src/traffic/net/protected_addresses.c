@@ -24,7 +24,6 @@ struct protected_addresses {
     struct ip_list gateways;
 };
 
-/* Replaces the content of LIST. True: the content has changed. */
 static bool replace(struct ip_list *list, const struct ip *addresses, size_t n)
 {
     bool differs = n != list->n || memcmp(list->all, addresses, n * sizeof *addresses) != 0;

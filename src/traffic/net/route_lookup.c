@@ -163,7 +163,6 @@ static struct hop describe(struct route_lookup *route_lookup, uint32_t index)
     return hop;
 }
 
-/* Reads the IP address that begins OFFSET bytes into the payload of ATTRIBUTE. */
 static struct ip read_address(const struct nlattr *attribute, size_t offset)
 {
     size_t size = mnl_attr_get_payload_len(attribute) - offset;
@@ -259,7 +258,7 @@ struct hop route_lookup_find(struct route_lookup *route_lookup, const struct ip 
     return ask(route_lookup, address, NULL, 0, 0);
 }
 
-/* The lookup needs a source that could arrive on FRONT, so LISTEN stands for the clients. */
+/* The second lookup needs a source address that could arrive on FRONT, and uses LISTEN for that. */
 struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const struct ip *address,
                                        const struct ip *listen, uint32_t front)
 {

@@ -24,16 +24,16 @@ enum hop_kind {
 struct hop {
     enum hop_kind kind;
 
-    /* The rest is zero unless KIND is HOP_INTERFACE. The settings are those for IPv4. */
+    /* The rest is zero unless KIND is HOP_INTERFACE. The sysctls among it are those of IPv4. */
     struct hop_interface interface;
     bool has_carrier;
     bool is_broadcast; /* The destination is a broadcast address. */
-    struct ip gateway; /* The next hop, maybe IPv6 for IPv4. Its family is 0 if there is none. */
+    struct ip gateway; /* The next hop; IPv6 is possible for IPv4. The family is 0 for none. */
     struct ip source;  /* The source address for this host's own packets, or all zeros. */
     bool refuses_forwarding;
     bool host_forwards;     /* net.ipv4.ip_forward. */
     bool has_strict_filter; /* rp_filter is 1, or has that effect. */
-    bool lacks_loose_mode;  /* Even rp_filter=2 is strict here, for lack of an IPv4 address. */
+    bool lacks_loose_mode;  /* Without an IPv4 address, even rp_filter=2 acts like 1 here. */
 };
 
 /* The bits in the result of route_lookup_refresh(). */
@@ -54,14 +54,15 @@ void route_lookup_close(struct route_lookup *route_lookup);
 /* The descriptor is readable, or has an error, when route_lookup_refresh() has work. */
 int route_lookup_get_fd(const struct route_lookup *route_lookup);
 
-/* Returns what has changed since the last call, and empties the cache of interfaces' settings. */
+/* Returns the ROUTE_LOOKUP_CHANGED* bits since the last call, and forgets the cached sysctls. */
 unsigned route_lookup_refresh(struct route_lookup *route_lookup);
 
 /* Finds the route that this host's own packets take to ADDRESS. */
 struct hop route_lookup_find(struct route_lookup *route_lookup, const struct ip *address);
 
-/* Finds the route to the backend ADDRESS. If this host's own is missing or has no carrier, finds
- * that of clients of LISTEN from the interface FRONT (0: none), which a rule or VRF may choose. */
+/* Finds the route to the backend ADDRESS. If the host's own packets have no working route, finds
+ * the one for forwarded clients of LISTEN that arrive on the interface FRONT (0: none). An `ip
+ * rule` or a VRF may give those another route. */
 struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const struct ip *address,
                                        const struct ip *listen, uint32_t front);
 
@@ -72,14 +73,14 @@ struct hop route_lookup_find_default(struct route_lookup *route_lookup, int fami
 struct hop route_lookup_find_default_from(struct route_lookup *route_lookup,
                                           const struct ip *source);
 
-/* Finds a default route through the interface INDEX, even if a better one hides it, or a rule
- * chooses it by SOURCE, an address of that interface. HOP_NONE: there is none with a gateway. */
+/* Finds a default route through the interface INDEX, also one that isn't the best, or that only an
+ * `ip rule` for SOURCE selects. SOURCE is an address of INDEX. HOP_NONE: none has a gateway. */
 struct hop route_lookup_find_default_through(struct route_lookup *route_lookup, uint32_t index,
                                              const struct ip *source);
 
-/* True: packets from SOURCE have a default route, which a rule may choose by that address, by the
- * interface that leads to it, or by a mark. With GUESSES_MARKS, each mark that a rule names is
- * tried; otherwise the packets have no mark. False also if the kernel doesn't answer. */
+/* True: packets from SOURCE have a default route, possibly through an `ip rule` for that address,
+ * its interface or a mark. With GUESSES_MARKS, each mark that an `ip rule` names is tried;
+ * otherwise the packets have no mark. False also if the kernel doesn't answer. */
 bool route_lookup_has_default_from(struct route_lookup *route_lookup, const struct ip *source,
                                    bool guesses_marks);
 

@@ -2,23 +2,23 @@
 #ifndef LBSTATE_TRAFFIC_SOCKET_MARKS_H
 #define LBSTATE_TRAFFIC_SOCKET_MARKS_H
 
-/* The values of SO_PRIORITY by which the rules recognize this process's packets. No other table may
- * translate a health check (RULESET_PROBE), because none translates a client. The next three mark
- * requests of host/detours.h, which the rules note and drop. They add a RULESET_QUESTION's low 16
- * bits to the set of detours if the packet was translated, or is for a held address. */
-#define RULESET_PROBE       0xfffc0000U /* Low bits would choose a slower band of pfifo_fast. */
+/* The values of SO_PRIORITY by which the rules recognize this process's packets. RULESET_PROBE
+ * marks a health check, which the rules shield from other tables' NAT, as they do clients. The next
+ * three mark the packets of host/detours.h, from which detours.nft updates its sets: those of
+ * detours_set_apart(), and of detours_find(), which puts an id into the low 16 bits. */
+#define RULESET_PROBE       0xfffc0000U /* With low bits, pfifo_fast would delay the probes. */
 #define RULESET_SET_APART   0xfffc0002U
 #define RULESET_UNSET_APART 0xfffc0003U
 #define RULESET_QUESTION    0xfffd0000U
 
 #define RULESET_PAUSE 0xfffc0004U /* Makes the rules drop SYNs (failover/syn_pause.h). */
 
-/* The packet is for a backend of direct return on this node, so the table inet lets it pass. */
+/* The netdev table sets this priority on a packet for a direct-return backend on this node. */
 #define RULESET_DIRECT_LOCAL 0xfffb0000U
 
-/* A backend that lacks the listen address may route a probe of direct return back to a node, which
- * must not pass it to another backend. The rules recognize a probe by this initial TTL, which no
- * common system uses, and by this TCP window. Both stay recognizable behind routers. */
+/* A backend that lacks the listen address may route a probe of direct return back to a node, whose
+ * rules must not pass it to another backend. They recognize it by this initial TTL, which no common
+ * system uses, and by this TCP window. Unlike a priority, both survive routers. */
 #define RULESET_PROBE_HOPS   208
 #define RULESET_PROBE_DETOUR 16 /* The rules recognize a probe for so many hops. */
 #define RULESET_PROBE_WINDOW 8191
