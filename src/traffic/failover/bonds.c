@@ -1,6 +1,6 @@
 #include "traffic/failover/bonds.h"
 
-/* Returns the index of the interface that carries the VLAN with INDEX; INDEX for a non-VLAN. */
+/* Returns the index of the interface below the VLAN with INDEX, or INDEX if that is no VLAN. */
 static int find_base(const struct link *link, int index)
 {
     const struct interface *interface;

@@ -17,8 +17,8 @@ enum usage {
 
 /* The conflict check of one address. Embedded in its owner, and zeroed at first. */
 struct conflict_check {
-    /* This node may use the address if USAGE is USAGE_SERVED. While the node doesn't want the
-     * address, the owner stores here what the holder's frames say. */
+    /* On the node that wants the address: the result of ACD, where USAGE_SERVED permits its use. On
+     * other nodes: what the holder's frames say, which core/ stores here. */
     enum usage usage;
     bool has_acd; /* The link runs ACD for the address. Read-only. */
 
@@ -28,12 +28,12 @@ struct conflict_check {
     uint64_t holder_since_us;
 };
 
-/* Notes from RECORD, which may be NULL, which other member holds the address, and since when. */
+/* Stores RECORD's holder, and the time at which that last changed. RECORD may be NULL. */
 void conflict_check_follow(struct conflict_check *conflict_check,
                            const struct catalog_record *record);
 
-/* Makes LINK run ACD for ADDRESS on the link of ROUTE, and sets USAGE and the findings by the
- * result. A NULL ROUTE stops ACD, because the node doesn't want the address. */
+/* Runs ACD for ADDRESS on the link of ROUTE, and sets conflict_check.usage and FINDINGS by the
+ * result. A NULL ROUTE means that the node doesn't want the address, and stops ACD. */
 void conflict_check_update(struct conflict_check *conflict_check, struct link *link,
                            const struct ip *address, const struct route *route,
                            struct findings *findings);

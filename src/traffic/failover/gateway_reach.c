@@ -28,8 +28,8 @@ struct default_route gateway_reach_find_route(void *data, const struct interface
         hop = route_lookup_find_default_through(routes, (uint32_t)interface->index, &own);
         route.exists |= hop.gateway.family != 0;
     }
-    /* A gateway that is a listen address isn't checked: it has its own failover, and its holder
-     * would get no answer. */
+    /* A gateway that is itself a listen address isn't checked. It has its own failover, and the
+     * node that holds it would get no answer to its own request. */
     if (hop.gateway.family != 0 && vips_find(vips, &hop.gateway) == NULL) {
         route.interface = (int)hop.interface.index;
         route.gateway = hop.gateway;
@@ -44,8 +44,8 @@ struct client_search {
     bool is_found;
 };
 
-/* Takes an element (address, protocol, port) of the set served_routed, and notes whether it shows a
- * recent client behind the gateway. Only TCP counts, because UDP includes local clients. */
+/* Sets IS_FOUND if ELEMENT, a listen address, protocol and port from the set served_routed, shows a
+ * recent client behind the gateway. UDP is skipped, as its elements include clients on the link. */
 static void note_port(void *data, const struct raw_element *element)
 {
     struct client_search *search = data;
@@ -86,8 +86,8 @@ void gateway_reach_close(struct vips *vips)
     nfnetlink_close(vips->clients_socket);
 }
 
-/* True: the fault of VIP's gateway may harm nobody. A node that never had a gateway may have only
- * clients on the link. The program of --notify may add the route only along with the address. */
+/* True: the fault of VIP's gateway may harm nobody. A missing default route may be intended if the
+ * node never had a gateway, or if the --notify program adds the route only with the address. */
 static bool may_be_harmless(const struct vip *vip)
 {
     const struct gateway *gateway = vip->gateway;
@@ -98,9 +98,8 @@ static bool may_be_harmless(const struct vip *vip)
     return gateway->is_backup || gateway->has_clients;
 }
 
-/* True: clients probably fail because GATEWAY does. One that has never answered any node may have
- * no clients behind it. With direct return the replies pass no node, so only a gateway that has
- * answered this node counts. */
+/* True: clients probably fail because GATEWAY does. A gateway that has never answered any node may
+ * be unused. With direct return, only one that has answered this node counts. */
 static bool loses_clients(const struct gateway *gateway, bool is_direct)
 {
     if (is_direct) {
@@ -110,8 +109,8 @@ static bool loses_clients(const struct gateway *gateway, bool is_direct)
            (gateway->state == GATEWAY_SILENT && gateway->peers != PEERS_NO_BETTER);
 }
 
-/* Returns the severity of the fault of VIP's gateway. The node that has the address becomes unfit
- * later than the others, so that no node with the same fault takes the address. */
+/* Returns the severity of the fault of VIP's gateway. The holder becomes unfit later than the other
+ * nodes, so those with the same fault are unfit by then, and don't get the address. */
 static enum finding_severity judge(const struct vip *vip, const struct catalog_record *record)
 {
     enum gateway_peers needed = vip_is_wanted(vip) ? PEERS_BETTER_FOR_LONG : PEERS_BETTER;
@@ -125,8 +124,8 @@ static enum finding_severity judge(const struct vip *vip, const struct catalog_r
     return loses_clients(vip->gateway, vip->is_direct) ? FINDING_UNSERVED : FINDING_WARNING;
 }
 
-/* True: GATEWAY deserves a finding. A missing default route does only if another node has one,
- * since an `ip rule` may route the replies. Otherwise host/host_path.h judges by the clients. */
+/* True: GATEWAY gets a finding. A missing default route gets one only if another node's gateway
+ * answers, because an `ip rule` may route the replies. host/host_path.h covers the other cases. */
 static bool has_fault(const struct gateway *gateway, bool is_direct)
 {
     return gateway->state == GATEWAY_SILENT ||

@@ -12,7 +12,7 @@
 #define GAP_PER_ADDRESS_US UINT64_C(1000)
 #define BURST              128
 
-/* How long a received request stays valid. It spans several, so that one may get lost. */
+/* How long a received request stays valid: three gaps between requests, so one may get lost. */
 #define ASKED_US (3 * GAP_US)
 
 _Static_assert(GAP_PER_ADDRESS_US *BURST > PINGS_INTERVAL_MS * UINT64_C(1000),
@@ -105,8 +105,8 @@ static void request(struct vip *vip)
 {
     bool is_sent;
 
-    /* A daemon that has just appeared may have been frozen, and have probed the backends only now.
-     * They may have recovered, so this node repeats its own probes before it asks again. */
+    /* A new daemon may have been frozen, and have probed the backends only after they recovered.
+     * Asking now would move the address for nothing, so this node first probes them again. */
     if (note_daemons(vip) && vip->handover.state == HANDOVER_REQUESTED && vip->health != NULL &&
         vip->reach.lacks_port) {
         health_repeat_failed(vip->health);
@@ -115,7 +115,8 @@ static void request(struct vip *vip)
     }
     is_sent = link_request_handover(vip->vips->link, &vip->address, vip->handover.interface,
                                     vip->handover.needs_gateway);
-    /* The request makes the others probe the backends. Probe too, to see a recovery as early. */
+    /* The request makes the other nodes probe the backends. This node probes them too, so that it
+     * doesn't notice a recovery later than they do. */
     if (is_sent && vip->handover.state == HANDOVER_WANTED && vip->health != NULL) {
         health_repeat_failed(vip->health);
     }

@@ -16,15 +16,15 @@ struct vips;
 
 enum handover_state {
     HANDOVER_NONE,
-    HANDOVER_WANTED,    /* This node's clients fail, but no request was due, or a leader can act. */
+    HANDOVER_WANTED,    /* This node wants a hand-over, but hasn't sent a request (yet). */
     HANDOVER_REQUESTED, /* This node has sent the last request that was due. */
     HANDOVER_ASKED,     /* Another node has the address, and keeps requesting a hand-over. */
 };
 
-/* What kind of successor a node asks for. A higher value is more urgent. */
+/* What kind of node should take an address in a hand-over. A higher value is more urgent. */
 enum handover_need {
     NEED_NONE,
-    NEED_GATEWAY, /* One that reaches its gateway. This node still serves clients on the link. */
+    NEED_GATEWAY, /* A node that reaches its gateway. The asker still serves its own link. */
     NEED_ANY,
 };
 
@@ -54,7 +54,7 @@ void handovers_init(struct handovers *handovers);
  * the interface on which clients fail, or 0. NEEDS_GATEWAY: the need is only NEED_GATEWAY. */
 void handover_want(struct vip *vip, int interface, bool needs_gateway);
 
-/* Notes that the node that has VIP's address has sent REQUEST. Marks VIP for an update. */
+/* Enters HANDOVER_ASKED, because the node that has VIP's address has sent REQUEST. Marks VIP. */
 void handover_note_request(struct vip *vip, const struct frame *request);
 
 /* True: with FRAME, another daemon announces VIP's address because this node has asked for that. */

@@ -95,7 +95,7 @@ static void count(struct liveness_address *entry, struct liveness_group *group)
     group->n_served += entry->facts.is_served;
 }
 
-/* A new address goes last, so the pinged one stays the one that the holder has had longest. */
+/* A new address goes to the end of its group, so the pings stay with the holder's oldest one. */
 void liveness_set(struct liveness *liveness, struct liveness_address *entry,
                   const struct liveness_facts *facts, bool has_spoken)
 {
@@ -106,7 +106,6 @@ void liveness_set(struct liveness *liveness, struct liveness_address *entry,
     } else {
         liveness_remove(liveness, entry);
         group = find_or_add(liveness, facts);
-        /* queue_push() puts the entry before the given link. */
         queue_push(has_spoken ? group->addresses.next : &group->addresses, &entry->in_group);
         group->restarts |= has_spoken;
     }
@@ -148,7 +147,7 @@ static void unite(struct liveness *liveness, struct liveness_group *group)
     }
 }
 
-/* GROUP keeps its first address, because a new one would restart the test of echo replies. */
+/* GROUP keeps its pinged address: with another one, the echo replies must prove reliable anew. */
 void liveness_regroup(struct liveness *liveness, struct liveness_group *group,
                       const struct silence *silence)
 {
@@ -232,7 +231,7 @@ size_t liveness_count_served(const struct liveness *liveness)
     return n;
 }
 
-/* Only a stored holder pings a successor that is no known member, so it has yielded these. */
+/* Counts the groups whose successor has no member id. Only a node that has yielded pings those. */
 size_t liveness_count_yielded(const struct liveness *liveness, const struct link *link)
 {
     size_t n = 0;
@@ -308,7 +307,7 @@ static uint64_t write_heard(const struct liveness *liveness, const struct link *
             write_silence(w, "kernel_silent_ms", silence->kernel_ms, liveness->extra_failover_ms,
                           &left_ms);
         }
-        /* A daemon without records checks no backend, so "failing" is omitted unless it is true. */
+        /* A daemon without records checks no backend, so its "not failing" isn't passed on. */
         if (silence->is_private &&
             (silence->speaker.revision != 0 || silence->speaker.is_failing)) {
             json_write_integer_member(w, "failing", silence->speaker.is_failing);

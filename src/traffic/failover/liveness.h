@@ -22,7 +22,7 @@ struct liveness_key {
     uint64_t holder_id; /* The holder that the store names. */
     uint64_t member_id; /* The pinged machine: the holder, or its successor's liveness_id_of(). */
     int interface;
-    bool is_stranded; /* The holder may not answer for the addresses, although it is alive. */
+    bool is_stranded; /* The holder may be alive but not answer for these, so leases ignore that. */
 };
 
 /* Which addresses a group takes: all, or only those of load balancers, or only floating ones. */
@@ -35,7 +35,7 @@ struct liveness_group {
     struct queue addresses; /* Only the first address is pinged. */
     size_t n_addresses;
     size_t n_taken;  /* The addresses for which this node stands in. */
-    size_t n_served; /* Those of N_TAKEN for which this node answers. */
+    size_t n_served; /* Of those, the addresses for which it already answers on the link. */
     struct pinged *pinged;
     /* The member has just claimed an address, so liveness_settle() will reset its silence. */
     bool restarts;
@@ -74,12 +74,11 @@ void liveness_close(struct liveness *liveness);
 void liveness_set(struct liveness *liveness, struct liveness_address *entry,
                   const struct liveness_facts *facts, bool has_spoken);
 
-/* Removes ENTRY from its group, if it has one. */
 void liveness_remove(struct liveness *liveness, struct liveness_address *entry);
 
-/* Splits GROUP into load balancers and floating addresses while the pinged daemon has no records,
- * and unites them afterwards. Such a daemon may have lost either kind, so each needs its own pings.
- * Call it with each new SILENCE. It may add a group at the list's head, and frees none. */
+/* While the pinged daemon has no records, splits GROUP into load balancers and floating addresses:
+ * that daemon may serve one kind but not the other. Afterwards it unites the two groups again. Call
+ * it with each new SILENCE. It may add a group at the list's head, and frees none. */
 void liveness_regroup(struct liveness *liveness, struct liveness_group *group,
                       const struct silence *silence);
 
@@ -102,8 +101,8 @@ size_t liveness_count_served(const struct liveness *liveness);
  * members. A lease's list "stand_ins" leaves those out. */
 size_t liveness_count_yielded(const struct liveness *liveness, const struct link *link);
 
-/* Writes the members "heard" and "stand_ins" of a lease, for the member OWN_ID. Returns the
- * time until a holder that stays silent is lost, in milliseconds. */
+/* Writes the JSON keys "heard" and "stand_ins" of a lease; OWN_ID is this node's member id. Returns
+ * the milliseconds until the first holder would count as lost, if none answered any more. */
 uint64_t liveness_write(const struct liveness *liveness, const struct link *link, uint64_t own_id,
                         struct json_writer *w);
 

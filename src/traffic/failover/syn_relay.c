@@ -24,8 +24,8 @@
 #define MS UINT64_C(1000)
 
 #define TURN_MS     10
-#define LINGER_MS   150  /* Run so long after the last move, for slow neighbours and NFLOG. */
-#define REPEATED_MS 1000 /* Drop a kept SYN then: its client has repeated it, or given up. */
+#define LINGER_MS   150  /* The relay runs on so long after the last move, for late SYNs. */
+#define REPEATED_MS 1000 /* A SYN is kept so long. By then its client has repeated it. */
 #define BATCHES_MAX 64   /* The most batches of frames that one turn reads from a socket. */
 
 /* A kept SYN is cut to the longest TCP header. A client of TCP Fast Open sends its data again. */
@@ -63,7 +63,8 @@ struct syn_relay {
     struct destination destinations[];
 };
 
-/* Returns IP's entry, if on INTERFACE: relaying from other links would evade the next firewall. */
+/* Returns the destination with the address IP, or NULL if there is none on INTERFACE. A SYN from
+ * another interface isn't relayed, because it would evade the next holder's firewall. */
 static struct destination *find(const struct syn_relay *relay, const struct ip *ip, int interface)
 {
     struct destination *found = hash_table_object(hash_table_find(&relay->table, ip, sizeof *ip),

@@ -16,8 +16,8 @@ struct syn_relay;
 
 struct paused_address {
     struct ip ip;
-    int interface;      /* The index of the interface. */
-    struct mac own_mac; /* The MAC address of INTERFACE. */
+    int interface; /* The index of the interface. */
+    struct mac own_mac;
 };
 
 /* Starts the relay's thread. Call it just before the pause begins. ADDRESSES is copied. The errors

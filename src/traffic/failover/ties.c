@@ -21,8 +21,8 @@ static struct vip_tie *find_root(struct vip_tie *tie)
     return tie;
 }
 
-/* Returns the tie of the address that TIE names. If that has no record, returns the first tie that
- * names it (kept in MISSING), or NULL for the first: such addresses form a group, too. */
+/* Returns the tie whose group TIE joins: that of the address in its traffic.with. If that address
+ * has no record, returns the first tie that named it (kept in MISSING), or NULL for the first. */
 static struct vip_tie *find_partner(struct vips *vips, struct hash_table *missing,
                                     struct vip_tie *tie)
 {

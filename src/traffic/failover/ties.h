@@ -22,7 +22,7 @@ struct tie_facts {
     /* Another machine has the address, or is about to. The address would stay there if the rest of
      * its group were handed over to this node. */
     bool would_stay;
-    /* The need in a received hand-over request that this node can meet. */
+    /* What a received hand-over request asks for, if this node could serve the address. */
     enum handover_need offer;
     bool fails;          /* This node has the address, and its clients fail. */
     bool loses_clients;  /* This node has the address, and LACKS_GATEWAY. */

@@ -10,7 +10,8 @@
 /* A confirmed holder waits this long for the leader to assign a yielded address to its stand-in. */
 #define HAND_OVER_US UINT64_C(3000000)
 
-/* A holder whose link dies has been silent there this long at its first hand-over request. */
+/* A holder that has been silent this long may have lost its link, and be about to lose all its
+ * addresses there. This silence is reached before its first hand-over request. */
 #define FALLING_SILENT_MS (FAILOVER_HANDOVER_GAP_MS - 2 * PINGS_INTERVAL_MS)
 
 enum takeover vip_failover_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit)
@@ -18,7 +19,7 @@ enum takeover vip_failover_judge(const struct silence *silence, unsigned failove
     const struct line *line = &silence->line;
     uint64_t wait_ms =
         FAILOVER_TURN_MS * (uint64_t)(line->n_before + (is_unfit ? line->n_others : 0));
-    /* Only a private answer says whether the daemon stops. Without one, it may be restarting. */
+    /* Wait longer if the daemon may be restarting: it said so, or answered only by ARP or ND. */
     bool may_restart = !silence->is_private || silence->speaker.is_stopping;
     unsigned daemon_ms = may_restart ? FAILOVER_STOPPING_MS : FAILOVER_SILENT_MS;
 
@@ -84,7 +85,8 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
     uint64_t holder = record == NULL ? 0 : record->holder;
     bool stands_in = vip_stands_in(vip) && !is_assigned && holder != 0;
 
-    /* A new holder resets the state. The first known one doesn't, so a yield stays in force. */
+    /* A change of the stored holder resets the failover state. Learning the first holder doesn't,
+     * so that a node which has yielded before it had records doesn't take the address back. */
     if (holder != s->holder && s->holder != 0) {
         if (stands_in) {
             stop_standing_in(vip, "The leader has given it to another member");
@@ -93,14 +95,14 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
         *s = (struct vip_failover){0};
     }
     s->holder = holder;
-    /* The last run may have stood in for an address adopted from its rules, so go on doing that. If
-     * it hasn't, the real holder answers this node's challenges, and wins. */
+    /* An address that was adopted from the last run's rules, but has another holder, may have been
+     * one for which the node stood in. Keep standing in: a live holder wins the contest. */
     if (vip->is_adopted && vip->vips->member_id != 0) {
         vip->is_adopted = false;
         stands_in = vip_is_answered(vip) && !is_assigned && holder != 0;
     }
-    /* Forget a successor that is the holder, unless that is this node (then it is a clone of this
-     * machine). Only the holder keeps a successor without a member id. */
+    /* Forget the successor once the store names it as the holder, unless it has this node's id (a
+     * cloned machine). Only the assigned node remembers a successor whose member id is unknown. */
     if ((s->successor == holder && holder != vip->vips->member_id) ||
         (!is_assigned && !liveness_is_member(s->successor))) {
         s->successor = 0;
@@ -186,12 +188,13 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
     if (vip_is_answered(vip) || s->holder == 0) {
         return false;
     }
-    /* While this node loads the rules to take the address, the old holder still answers pings. */
+    /* Don't yield to the old holder, which still answers pings while this node loads its rules. */
     if ((s->is_pulled || s->is_handed_over) && frame->is_private &&
         frame->priority < PRIORITY_PULLED) {
         return false;
     }
-    /* This node is about to answer. As the stored holder it yields only to a stand-in's answer. */
+    /* This node is about to answer, and yields instead. But the assigned node yields only to a
+     * stand-in, and only before it has begun to translate the address. */
     if (vip_is_wanted(vip)) {
         if (vip->is_assigned && !(is_stand_in && !vip->is_held)) {
             return false;
@@ -227,7 +230,8 @@ static bool fails(const struct vip *vip)
     return vip_is_answered(vip) && vip->reach.lacks_port;
 }
 
-/* A load balancer taken for a tie leaves only with its group, or this node would take it again. */
+/* A load balancer that was pulled is handed over only with its whole tied group. Alone, it would be
+ * pulled back to this node at once. */
 enum handover_need vip_failover_get_need(const struct vip *vip)
 {
     enum handover_need need = vip_is_answered(vip) && !vip->is_assigned && vip->vips->n_tied > 0
@@ -272,7 +276,8 @@ static struct tie_facts describe(const struct vip *vip)
                       link_get_silence(vip->vips->link, group->pinged, &silence) &&
                       silence.daemon_ms >= FAILOVER_PULL_MS && !silence.line.is_isolated;
     } else if (vip->failover.successor != 0) {
-        /* Nobody pulls tied addresses from a stand-in, so it must hand each one over. */
+        /* A successor has the address. Pulls take only from the stored holder, so the address moves
+         * here only if the successor asks for its hand-over. */
         facts.would_stay = !is_asked_and_passes(vip);
         facts.is_apart =
             get_silence(vip->vips, group, &silence) && silence.daemon_ms < FAILOVER_SILENT_MS;
@@ -305,12 +310,12 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
     struct vips *vips = vip->vips;
     struct vip_failover *s = &vip->failover;
 
-    /* Only a node that pings the address, and has records as new as the sender's, may take it. */
+    /* Ignore the request unless this node could stand in, with records as new as the sender's. */
     if (vip->monitored.group == NULL || vip_is_wanted(vip) || !vips_is_willing(vips) ||
         frame->speaker.revision > (uint64_t)vips->catalog.revision) {
         return;
     }
-    /* Only the machine that has the address may ask. A cut-off one may not know it has lost it. */
+    /* Ignore a sender that no longer has the address. If it is cut off, it may not know that. */
     if (liveness_id_of(frame) != vip->monitored.group->key.member_id) {
         return;
     }
@@ -321,16 +326,16 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
     }
 }
 
-/* True: this node grants the hand-over request for VIP, whose tied group has FACTS. It grants all
- * requests for a group at once, or the sender would keep the rest. */
+/* True: this node grants the hand-over request for VIP. FACTS are those of VIP's whole tied group,
+ * so that the node takes all of the group's requested addresses or none. */
 static bool takes_over(const struct vip *vip, struct tie_facts facts)
 {
     if (facts.offer == NEED_NONE || facts.is_refused || !is_asked_and_passes(vip) ||
         (facts.offer == NEED_GATEWAY && facts.lacks_gateway)) {
         return false;
     }
-    /* A floating address whose service fails goes to any node whose service passes. That node then
-     * pulls the tied addresses from the holder. */
+    /* A floating address whose service fails on the holder goes to any node whose service passes;
+     * that node later pulls the tied addresses. Otherwise the whole group must be able to move. */
     return (vip->floating != NULL && vip->failover.successor == 0 && facts.offer == NEED_ANY) ||
            (!facts.is_unfit && !facts.would_stay);
 }
@@ -347,7 +352,7 @@ static const char *explain_grant(const struct vip *vip, struct tie_facts facts)
                                  : "That node reaches no backend of a port";
 }
 
-/* Takes VIP on request. If several nodes do so, their claims' priorities leave one of them. */
+/* Takes VIP, as its holder has asked. If several nodes do so, a contest decides who keeps it. */
 static void grant(struct vip *vip, struct tie_facts facts)
 {
     take_from(vip, vip->monitored.group->key.member_id, explain_grant(vip, facts));
@@ -356,8 +361,8 @@ static void grant(struct vip *vip, struct tie_facts facts)
     vip->conflict_check.usage = USAGE_SERVED;
 }
 
-/* Requests come in bursts, so ties_gather() runs once for a burst. No timer may delay a grant: if
- * nodes take the addresses at the same time, the same node wins each of them. */
+/* Requests come in bursts, and this handles a whole burst with one ties_gather(). It must not wait
+ * for a timer: only if all nodes take the addresses together does one node win all contests. */
 void vip_failover_grant(struct vips *vips)
 {
     if (!vips->failovers.has_offers) {
@@ -391,16 +396,16 @@ void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame)
     yield(vip, frame, reason);
 }
 
-/* True: this node may stand in for VIP. An evacuated node may only if no other can. For a floating
- * address its service must then pass, because that may be stopped for the maintenance. */
+/* True: this node may stand in for VIP. An evacuated node may only if no other node can. For a
+ * floating address, its own service must then pass the check: maintenance may have stopped it. */
 static bool may_stand_in(const struct vip *vip, const struct line *line)
 {
     return vips_is_willing(vip->vips) || (vips_can_stand_in(vip->vips) && line->n_others == 0 &&
                                           (vip->floating == NULL || floats_passes(vip)));
 }
 
-/* Takes each address of GROUP whose holder has been silent long enough. No node stands in on a
- * split link, where both sides live, or with outdated records, which may have a deleted address. */
+/* Takes each address of GROUP whose holder has been silent long enough, with two exceptions. On a
+ * split link the holder may serve the other side. Outdated records may list a deleted address. */
 static void consider(struct vips *vips, const struct liveness_group *group,
                      const struct silence *silence)
 {
@@ -429,8 +434,8 @@ static void consider(struct vips *vips, const struct liveness_group *group,
     }
 }
 
-/* Returns whether this stand-in must hand over a tied group with FACTS, and to whom. A group that
- * two stand-ins have split goes to the lower member id, unless that one can't serve all of it. */
+/* Returns which kind of node should take a tied group with FACTS from this stand-in, or NEED_NONE.
+ * If two stand-ins share a group, the one with the lower member id gets it, if it can serve it. */
 static enum handover_need find_group_need(const struct vips *vips, struct tie_facts facts)
 {
     if (facts.fails ||
@@ -452,8 +457,8 @@ static bool misses_pull(const struct vip *vip, struct tie_facts facts,
            silence->daemon_ms < FALLING_SILENT_MS;
 }
 
-/* Keeps tied addresses together. Takes those of GROUP that are tied to one for which this node
- * stands in, even if their holder answers. If the holder has a leader, that moves them instead. */
+/* Keeps tied addresses together: pulls each address of GROUP that is tied to one for which this
+ * node stands in, even if its holder answers. If that is confirmed, the leader acts instead. */
 static void follow_ties(const struct liveness_group *group, const struct silence *silence)
 {
     bool may_pull = group->key.member_id == group->key.holder_id && silence->is_private &&
@@ -472,7 +477,7 @@ static void follow_ties(const struct liveness_group *group, const struct silence
             s->group_need = need;
             vips_mark(vip);
         }
-        /* The holder takes a failing pulled address back, so pulling it again would loop. */
+        /* If a pulled group fails here, it goes back to the holder. Don't pull it again then. */
         s->was_pulled_in_vain = facts.fails && (s->is_pulled || s->was_pulled_in_vain);
         if (s->is_pulled && !facts.is_taken) {
             stop_standing_in(vip, "The address to which it is tied has left");
@@ -540,7 +545,8 @@ void vip_failover_take(struct vips *vips)
     }
 }
 
-/* The address stays with a working successor: a move back would reset the connections again. */
+/* Prefers a successor that answers, is confirmed and is willing: moving the address back to this
+ * node would reset its connections again. */
 bool vip_failover_hands_over(const struct vip *vip)
 {
     const struct vips *vips = vip->vips;
@@ -575,8 +581,8 @@ static bool is_better_off(const struct vip *vip)
            silence.daemon_ms < FAILOVER_SILENT_MS;
 }
 
-/* A lease can report only a few hundred yielded addresses. So the wait for the leader starts again
- * whenever their number changes. */
+/* The node waits HAND_OVER_US for the leader to reassign the yielded addresses. A lease reports
+ * only a few hundred of them, so the wait starts again whenever their number changes. */
 void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirmed)
 {
     struct vip_failovers *all = &vips->failovers;

@@ -14,26 +14,26 @@ struct vips;
 struct vip_failover {
     /* Read-only. */
     uint64_t successor; /* The machine (liveness_id_of()) that has replaced the holder, or 0. */
-    bool is_urgent;     /* Announce without challenges. This and IS_PULLED go into claim_terms. */
+    bool is_urgent;     /* The link announces the address without sending challenges first. */
     bool is_pulled;
-    bool was_pulled_in_vain; /* The address was taken for a tie, and its group then failed here. */
+    bool was_pulled_in_vain; /* The node pulled the address, and its tied group fails here. */
 
     /* Private. */
-    enum handover_need group_need; /* Why this stand-in gives up its group of tied addresses. */
-    enum handover_need offer;      /* The need in a received request that this node may grant. */
-    bool is_handed_over; /* Taken on request, so the holder is alive but doesn't answer for it. */
-    bool has_spoken;     /* The successor has just claimed the address. */
+    enum handover_need group_need; /* Which kind of node should take this stand-in's tied group. */
+    enum handover_need offer; /* What a received hand-over request asks for, until it is judged. */
+    bool is_handed_over;      /* The holder has asked for the hand-over, so it is still alive. */
+    bool has_spoken;          /* The successor has just claimed the address. */
     uint64_t holder;
 };
 
 /* The failover's state for the whole node. Embedded in struct vips, and zeroed at first. */
 struct vip_failovers {
-    bool has_silence; /* Set by the owner after each round of pings, for vip_failover_take(). */
+    bool has_silence; /* A round of pings has ended, so vip_failover_take() has work. */
 
     /* Private. */
     bool has_offers;
     size_t n_yielded;       /* The number of yielded addresses at the last confirmation. */
-    uint64_t takes_back_us; /* Then this node takes back what the leader hasn't reassigned. */
+    uint64_t takes_back_us; /* When the node stops waiting, and takes yielded addresses back. */
 };
 
 enum takeover {
@@ -68,21 +68,21 @@ enum handover_need vip_failover_get_need(const struct vip *vip);
 /* Handles FRAME, in which another daemon asks for a hand-over of VIP's address. May mark VIP. */
 void vip_failover_on_handover(struct vip *vip, const struct frame *frame);
 
-/* Grants the hand-over requests that this node can serve: takes those addresses, and schedules the
- * updates of their VIPs. No update may be pending. */
+/* Takes the addresses whose hand-over another node has requested, if this node can serve them, and
+ * marks their VIPs. No VIP may be marked before the call. */
 void vip_failover_grant(struct vips *vips);
 
 /* Yields VIP, because FRAME shows that another daemon has granted this node's hand-over request. */
 void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame);
 
-/* Takes the addresses of silent machines, and schedules their updates. None may be pending yet. */
+/* Stands in for the addresses of silent holders, and marks them. No VIP may be marked before. */
 void vip_failover_take(struct vips *vips);
 
 /* True: the leader should assign the yielded VIP to the machine that has it now. */
 bool vip_failover_hands_over(const struct vip *vip);
 
-/* Takes yielded addresses back, because the store confirms this node until UNTIL_US. Call it after
- * link_confirm(). WAS_CONFIRMED: the previous confirmation was still valid. */
+/* Call it after link_confirm(UNTIL_US). Takes back the yielded addresses that the leader doesn't
+ * assign to their successors. WAS_CONFIRMED: the previous confirmation was still valid. */
 void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirmed);
 
 #endif
