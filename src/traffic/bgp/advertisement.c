@@ -9,15 +9,15 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* A node is stale if no leader has confirmed it so long. That outlasts an election or a restart. */
+/* A node is stale after this time without confirmation. It outlasts an election or a restart. */
 #define STALE_AFTER_US UINT64_C(10000000)
 
-/* The holder reports a failure at most a check's interval plus REPORT_MS after another node. */
+/* The holder reports a failed backend at most one check interval plus this after another node. */
 #define REPORT_MS    1000
 #define GRACE_MAX_MS 11000
 
 enum fitness {
-    FITNESS_DOWN, /* This node reaches no backend, although another node or the store does. */
+    FITNESS_DOWN, /* This node reaches no backend, but another node does. */
     FITNESS_NONE,
     FITNESS_PARTIAL, /* Some ports work here, but one is down only on this node. */
     FITNESS_FULL,    /* No node is known to serve the address better. */
@@ -26,8 +26,8 @@ enum fitness {
 /* The reason for an offer's rank. choose_state() takes the first that applies. */
 enum offer_state {
     OFFER_STATE_REFUSED,     /* The node can't serve the address, or its network has no BGP. */
-    OFFER_STATE_PENDING,     /* The first offer waits for the lease, or the rules or flows. */
-    OFFER_STATE_ADOPTED,     /* The offer of the last run stays until the node knows better. */
+    OFFER_STATE_PENDING,     /* The first offer waits for a lease, the rules or the flows. */
+    OFFER_STATE_ADOPTED,     /* The last run's rank stays until the first lease is answered. */
     OFFER_STATE_WITHHELD,    /* Clients would fail here, or the node should get no clients. */
     OFFER_STATE_LAST_RESORT, /* A standby, because another node may serve better. */
     OFFER_STATE_USUAL,
@@ -66,9 +66,9 @@ static bool has_online_target(const struct health *health)
     return false;
 }
 
-/* While a port is down, returns a check that fails only on this node, or NULL. A port that is down
- * everywhere is no reason to turn clients to another node. A confirmed holder gets NULL: it reports
- * its ports, and the leader moves the address if that helps. */
+/* While a port is down here, returns a check that fails here but not in the stored results, or
+ * NULL. If it fails everywhere, no other node would serve better. Returns NULL on a confirmed
+ * holder, because that reports its ports, and the leader moves the address if that helps. */
 static const struct service_check *find_own_failure(const struct vip *vip,
                                                     const struct catalog_record *record)
 {
@@ -94,8 +94,8 @@ static struct vip *get_vip_in_grace_period(const struct queue *link)
     return queue_object(link, struct vip, advertisement.in_grace_periods);
 }
 
-/* Starts or ends the time for which a port that is down only here doesn't lower the rank: the
- * holder may just not have noticed the failure yet. RECORD is NULL unless the node serves it. */
+/* Starts or ends VIP's grace period. During it, a port that is down only here doesn't lower the
+ * rank, since the holder may soon report the same failure. RECORD is NULL unless VIP is served. */
 static void update_grace_period(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *own = &vip->advertisement;
@@ -132,7 +132,7 @@ static bool lacks_port(const struct vip *vip, const struct catalog_record *recor
            queue_empty(&vip->advertisement.in_grace_periods);
 }
 
-/* Returns how much later another node may notice the death of the same backends. */
+/* Returns how much later than this node another node may notice that VIP's backends are dead. */
 static uint64_t get_outage_wait_ms(const struct vip *vip)
 {
     const struct service *service = vip->health->service;
@@ -166,8 +166,8 @@ static void update_outage(struct vip *vip, const struct catalog_record *record)
     }
 }
 
-/* Withholds, after a wait, the offers without a usable backend here if a node without a leader has
- * backends, as only its hellos show. The wait lets that node notice the same failure. */
+/* Withholds the offer of each VIP that has no usable backend here, if the hellos of an unconfirmed
+ * daemon say that it has backends. It first waits, because they may soon fail there, too. */
 static void review_outages(struct vips *vips)
 {
     struct advertisements *all = &vips->advertisements;
@@ -209,13 +209,13 @@ bool advertisement_has_backends(const struct vips *vips)
            all->n_unserved == 0 && all->uplinks != NULL && !uplinks_lack_peering(all->uplinks);
 }
 
-/* Returns how well this node serves VIP. Direct return ignores the node-wide finding about
- * backends, which is a fault of conntrack. */
+/* Returns how well this node serves VIP. A finding about backends for the whole node is a fault of
+ * conntrack, which direct return doesn't need, so it counts only with NAT. */
 static enum fitness judge(const struct vip *vip, const struct catalog_record *record)
 {
     const struct vips *vips = vip->vips;
 
-    /* These get no offer at all: even as a standby, the node would keep some of the clients. */
+    /* FITNESS_DOWN ends the offer. A standby offer would still attract some of the clients. */
     if ((vip->reach.is_cut_from_all && is_stale(vips)) || vip->advertisement.outage.gives_way) {
         return FITNESS_DOWN;
     }
@@ -230,7 +230,7 @@ static enum fitness judge(const struct vip *vip, const struct catalog_record *re
     return has_online_target(vip->health) ? FITNESS_PARTIAL : FITNESS_DOWN;
 }
 
-/* True: lo has the address, too, and FRR prefers that route to the offer, or confuses the two. */
+/* True: FRR can't announce the offer, because the address is also on the loopback interface. */
 static bool is_hidden(const struct vip *vip, const struct catalog_record *record)
 {
     const struct vips *vips = vip->vips;
@@ -241,7 +241,7 @@ static bool is_hidden(const struct vip *vip, const struct catalog_record *record
 }
 
 /* Sets IS_CUT_OFF if the node is stale and a link to VIP's backends is dead. The flag stays until a
- * leader confirms the node, because the evidence ends when the clients leave. */
+ * leader confirms the node: once the clients have left, nothing shows the fault any more. */
 static void update_cut_off(struct vip *vip)
 {
     const struct advertisements *all = &vip->vips->advertisements;
@@ -277,7 +277,7 @@ static enum offer_state choose_state(const struct vip *vip, const struct catalog
         (!vip->is_assigned && (!wants || fitness == FITNESS_NONE))) {
         return OFFER_STATE_WITHHELD;
     }
-    /* Without checks, only a dead link (IS_CUT_OFF) shows a stale holder its lost backends. */
+    /* The last case: without health checks, only a dead link shows that the backends are lost. */
     if (fitness != FITNESS_FULL || (!wants && record->service->is_direct) ||
         (vip->is_assigned && record->service->n_checks == 0 && vip->advertisement.is_cut_off)) {
         return OFFER_STATE_LAST_RESORT;
@@ -285,8 +285,8 @@ static enum offer_state choose_state(const struct vip *vip, const struct catalog
     return OFFER_STATE_USUAL;
 }
 
-/* Updates N_UNSERVED, the addresses with checks that this node can't serve. While it has any, no
- * other node withholds an offer in its favour. RECORD may be NULL. */
+/* Updates N_UNSERVED, the number of VIPs with health checks that this node can't serve. While it is
+ * above 0, the hellos report no backends, so no other node gives way. RECORD may be NULL. */
 static void count_unserved(struct vip *vip, const struct catalog_record *record,
                            enum offer_state state)
 {
@@ -332,8 +332,8 @@ static bool report_missing_backends(struct vip *vip)
     return true;
 }
 
-/* The resets affect no connection through another node. A node in its grace period resets none: its
- * rank is about to fall, and the connections then survive at another node. */
+/* A rank that is shared with NAT can't be lowered, so the node resets the connections instead. In a
+ * grace period it doesn't: the rank is about to fall, and they survive at another node. */
 bool advertisement_closes_missed(const struct vip *vip, const struct catalog_record *record)
 {
     return vip->advertisement.missing_backends.is_behind &&
@@ -350,7 +350,7 @@ static bool report_resets(struct vip *vip, const struct catalog_record *record)
     return true;
 }
 
-/* Warns of a backend that fails only here. The store has only the holder's results. */
+/* Warns of a backend that fails here, but not in the holder's stored results. True: it warned. */
 static bool report_dissent(struct vip *vip, const struct catalog_record *record)
 {
     const struct service_check *check =
@@ -370,12 +370,12 @@ static bool report_dissent(struct vip *vip, const struct catalog_record *record)
 /* Which open connections keep an address without a usable backend from being withdrawn. */
 enum drain {
     DRAIN_NONE,
-    DRAIN_ELSEWHERE, /* On other nodes: leaving a whole route moves their connections, too. */
+    DRAIN_ELSEWHERE, /* Those on other nodes: ending a whole route's offer would move them, too. */
     DRAIN_HERE,
 };
 
-/* Returns where VIP's draining backends may still have connections. A node without an offer has
- * none, and relies on the holder's stored result. Only direct return sees those of other nodes. */
+/* Returns where VIP's draining backends may still have connections. A node without an offer uses
+ * the holder's stored result. With direct return, DRAIN_HERE covers the other nodes too. */
 static enum drain find_drain(const struct vip *vip, const struct catalog_record *record)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
@@ -402,8 +402,8 @@ static enum drain find_drain(const struct vip *vip, const struct catalog_record 
                : DRAIN_NONE;
 }
 
-/* Updates the progress of traffic.withdraw. A finished withdrawal ignores drains, which seem to
- * resume after each edit: an offer would attract another site's clients. RECORD may be NULL. */
+/* Updates the progress of traffic.withdraw. After WITHDRAWAL_DONE, drains are ignored: each edit
+ * seems to restart them, and a new offer would attract clients again. RECORD may be NULL. */
 static void update_withdrawal(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *own = &vip->advertisement;
@@ -472,8 +472,8 @@ static bool report_subnet(struct vip *vip, const struct catalog_record *record)
     return true;
 }
 
-/* Has this node's NAT flows for VIP deleted when another node becomes the holder. That node gets
- * and resets the connections, and the leftover flows would hold up each drain for days. */
+/* When another node becomes the holder, schedules the deletion of this node's NAT flows for VIP.
+ * That node resets their connections, but the flows would delay each drain here for days. */
 static void note_holder(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *advertisement = &vip->advertisement;
@@ -516,7 +516,7 @@ static enum serving judge_serving(const struct vip *vip, const struct catalog_re
     if (rank == OFFER_NONE) {
         return SERVING_NONE;
     }
-    /* lacks_port() is needed besides RANK: with NAT, all but the holder are standbys anyway. */
+    /* The usual rank doesn't prove that all ports work: with NAT, it is standby on most nodes. */
     return is_willing(vip->vips) && rank == get_usual_rank(vip, record) &&
                    !lacks_port(vip, record) &&
                    vip->vips->advertisements.records != RECORDS_OUTDATED &&
@@ -525,8 +525,8 @@ static enum serving judge_serving(const struct vip *vip, const struct catalog_re
                : SERVING_WEAK;
 }
 
-/* Passes VIP's offer to offers.h. In a whole route only the anchor (aggregates.h) is offered, at
- * the route's rank, for which a record that no node can serve doesn't count. */
+/* Passes VIP's offer to offers.h. Of a whole route, only one address (the anchor) is offered, at
+ * the route's rank. A record without a valid service doesn't count for that rank. */
 static void update_offer(struct vip *vip, const struct catalog_record *record,
                          const struct route *route, enum offer_state state)
 {
@@ -610,7 +610,8 @@ void advertisement_forget(struct vip *vip)
     missing_backends_forget(vip);
 }
 
-/* Counts the links on which no neighbour answers. A stale node has no leader to learn that from. */
+/* Returns the number of links to backends on which nobody answers. They count only if another
+ * daemon is confirmed, or if a finding says that this node's clients fail. */
 static size_t count_dead_links(struct vips *vips, const struct link_survey *survey)
 {
     return survey->n_isolated > 0 && (survey->has_confirmed ||

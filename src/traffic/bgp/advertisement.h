@@ -27,11 +27,11 @@ enum records_state {
     RECORDS_OUTDATED,
 };
 
-/* The state of a checked address that has no usable backend at this node. */
+/* A VIP with health checks that has no usable backend on this node. */
 struct outage {
     uint64_t revision;  /* The revision of the address's record. */
-    uint64_t wait_ms;   /* How long after BETTER_US this node gives way. */
-    uint64_t better_us; /* Since when a daemon without a leader has had backends, or 0. */
+    uint64_t wait_ms;   /* How long after BETTER_US this node withholds its offer. */
+    uint64_t better_us; /* Since when an unconfirmed daemon has reported backends, or 0. */
     bool gives_way;     /* This node withholds its offer in favour of that daemon. */
     struct queue link;
 };
@@ -43,7 +43,7 @@ struct advertisement {
     struct missing_backends missing_backends;
 
     /* Private. */
-    uint64_t n_reports; /* The record's N_REPORTS at the last comparison with the holder. */
+    uint64_t n_reports; /* The record's N_REPORTS when the holder's results were last compared. */
     uint64_t holder;
     bool knows_holder;
     /* The node is stale, and has found its link to one of the address's backends dead. */
@@ -52,7 +52,7 @@ struct advertisement {
     enum withdrawal withdrawal;
     struct aggregate_member in_aggregate; /* Only with bgp-routes. */
     struct queue in_exceptions;
-    uint64_t grace_end_us; /* Until then a port that is down only here keeps its rank; 0: unset. */
+    uint64_t grace_end_us; /* The end of the grace period (README.md), or 0 if none has begun. */
     struct queue in_grace_periods;
     struct outage outage;
 };
@@ -64,7 +64,7 @@ struct advertisements {
     uint64_t started_us;     /* When the daemon started. */
     size_t n_offered;
     struct aggregates aggregates;
-    struct queue missing_backends; /* The VIPs whose missed backends other nodes must learn. */
+    struct queue missing_backends; /* The VIPs whose missed targets the node reports to others. */
 
     /* Private. */
     size_t n_logged; /* N_OFFERED at the last log message. */
@@ -72,9 +72,9 @@ struct advertisements {
     size_t n_dead_links;        /* Dead links to backends. 0 unless the node is stale. */
     struct queue exceptions;    /* The VIPs whose ranks aren't the usual ones. */
     struct queue grace_periods; /* The VIPs in a grace period, ordered by GRACE_END_US. */
-    size_t n_unserved;          /* Checked VIPs that the node refuses, withholds or is unfit for. */
+    size_t n_unserved;          /* How many VIPs have IS_UNSERVED. */
     struct queue outages;
-    uint64_t serving_revision; /* The last survey's serving_revision (link/segments.h). */
+    uint64_t serving_revision; /* link_survey.serving_revision at the last review of OUTAGES. */
 };
 
 /* Sets the rank of VIP from its findings, which must be up to date. RECORD is NULL unless its
@@ -91,8 +91,8 @@ void advertisement_forget(struct vip *vip);
  * all VIPs behind BGP must be updated again. */
 bool advertisement_review(struct vips *vips);
 
-/* Replaces advertisement_review() until the catalog is loaded. A node without records for too long,
- * and so without health checks, becomes a standby for the whole routes of its last run. */
+/* Call it instead of advertisement_review() until the catalog is loaded. If the node turns stale
+ * meanwhile, the last run's whole routes are lowered to standby, as no health checks run. */
 void advertisement_review_adopted(struct vips *vips);
 
 /* True: the node offers all its checked addresses, each with a usable backend. Hellos say so. */
@@ -116,7 +116,7 @@ void advertisement_follow_holder(struct vip *vip, const struct catalog_record *r
  * texts are valid until the loop goes on. */
 const char *advertisement_get_obstacle(const struct vip *vip, const char **ret_remedy);
 
-/* Writes the JSON member "sessions", which says how FAMILY lacks a BGP session, if it lacks one. */
+/* Unless FAMILY has its own BGP session, writes the JSON key "sessions" with its state. */
 void advertisement_write_sessions(struct json_writer *w, const struct uplinks *uplinks, int family);
 
 /* Writes the members of a lease that describe the offers. Writes nothing if no network has BGP. */

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-/* A route is kept so long after another node has reported a backend or a connection in it. */
+/* A route counts as needed for this time after another node has reported a use of it. */
 #define NEEDED_US UINT64_C(5000000)
 
 void aggregates_close(struct aggregates *aggregates)
@@ -24,7 +24,7 @@ const struct aggregate *aggregates_find(const struct aggregates *aggregates,
     return find(aggregates, route);
 }
 
-/* Sets the route's rank from its members. A pending member delays a first offer, but ends none. */
+/* Sets the route's rank from its members. A first offer waits until no member is pending. */
 static void choose_rank(struct aggregate *aggregate)
 {
     if (aggregate->counts[SERVING_WEAK] + aggregate->counts[SERVING_FULL] == 0 ||
@@ -52,7 +52,7 @@ void aggregates_join(struct aggregates *aggregates, struct aggregate_member *mem
     if (member->aggregate == NULL) {
         member->aggregate = aggregate;
         queue_init(&member->in_served);
-        /* A new member that is served already was adopted, so the route's offer must go on. */
+        /* Only an adopted address is served when it joins. Keep offering its route, then. */
         aggregate->rank = serving >= SERVING_WEAK ? OFFER_STANDBY : aggregate->rank;
     } else {
         aggregate->counts[member->serving]--;

@@ -16,7 +16,7 @@
 enum serving {
     SERVING_PENDING, /* The node is about to serve the address. */
     SERVING_NONE,
-    SERVING_WITHDRAWN, /* No backend: it needs no offer, but doesn't lower the rank either. */
+    SERVING_WITHDRAWN, /* Withdrawn for lack of backends. That doesn't lower the route's rank. */
     SERVING_WEAK,
     SERVING_FULL,
 };
@@ -32,7 +32,7 @@ struct aggregate {
     struct hash_entry entry;
     size_t counts[SERVING_FULL + 1];
     struct queue served; /* The members that are served or withdrawn. */
-    bool had_nat;        /* N_NAT was above 0 at the last review. */
+    bool had_nat;        /* N_NAT was above 0 at the last aggregates_review(). */
     uint64_t needed_us;  /* When another node last needed the route. 0: there was no review yet. */
 };
 
@@ -74,14 +74,14 @@ const struct aggregate *aggregates_find(const struct aggregates *aggregates,
  * the same while that member is served. NULL: AGGREGATE is NULL, or no member is served. */
 struct aggregate_member *aggregate_get_anchor(const struct aggregate *aggregate);
 
-/* Writes "needed_routes" into a JSON answer for another node, if there is an aggregate. */
+/* Writes "needed_routes" for other nodes: the routes with a backend or connection on this node. */
 void aggregates_write(const struct aggregates *aggregates, struct json_writer *w);
 
-/* Reads "needed_routes" from another node's ANSWER. NULL: this node's lbstated has failed, so any
- * route may be needed. NOW_US is monotonic, here and below. */
+/* Marks the routes in "needed_routes" of another node's ANSWER as needed. NULL marks all routes:
+ * this node's lbstated has failed, so nobody can be asked. NOW_US is monotonic, here and below. */
 void aggregates_hear(struct aggregates *aggregates, const json_t *answer, uint64_t now_us);
 
-/* Updates IS_UNNEEDED. True: for some aggregate, IS_UNNEEDED or the use of NAT has changed. */
+/* Updates each IS_UNNEEDED. True: one has changed, or a route has begun or ceased to have NAT. */
 bool aggregates_review(struct aggregates *aggregates, uint64_t now_us);
 
 #endif

@@ -4,20 +4,20 @@
 
 #include <sys/param.h>
 
-/* The most addresses and routes in an answer to another node. With more, no counts are sent. */
+/* The most addresses and routes in "shortfalls". With more, the node reports none at all. */
 #define ADDRESSES_MAX   1024
 #define WEAK_ROUTES_MAX 16
 
-/* Sent in place of a count of missed targets, for an address or route with a lowered rank. */
+/* Reported instead of a count if this node's rank is lowered, so that no node gives way to it. */
 #define WEAK (-1)
 
-/* Another node sees a backend die up to an interval later; its count then takes this long. */
+/* The time for another node's count to arrive here, after its own probe of a backend has failed. */
 #define DELAY_MS 1000
 
 /* If no node has missed fewer targets for this time, the wait for CONFIRM_MS starts again. */
 #define GAP_US UINT64_C(1500000)
 
-/* IS_BEHIND ends if no node has missed fewer targets for this time. That outlasts a lost probe. */
+/* IS_BEHIND ends if no other node has been better for this time, which outlasts a lost probe. */
 #define HOLD_US UINT64_C(6000000)
 
 static void count_target(struct vip *vip, const struct target *target)
@@ -82,7 +82,7 @@ void missing_backends_forget(struct vip *vip)
     queue_remove(&vip->advertisement.missing_backends.link);
 }
 
-/* Returns VIP's whole route if VIP's lowered rank makes the node a standby for it, or else NULL. */
+/* Returns VIP's whole route, if it has one and VIP's rank is lowered. Otherwise returns NULL. */
 static const struct aggregate *get_weak_route(const struct vip *vip)
 {
     return vip->advertisement.missing_backends.is_weak ? vip->advertisement.in_aggregate.aggregate
@@ -154,9 +154,9 @@ void missing_backends_write(const struct vips *vips, struct json_writer *w)
     json_write_object_end(w);
 }
 
-/* True: by its counts TOLD, another node misses fewer of VIP's targets. Its count includes
- * uncertain targets, and this node's only failing ones, so the nodes' timing seldom matters. A node
- * that is behind counts its offline targets, and so stays behind until they are online. */
+/* True: another node, whose counts are TOLD, misses fewer of VIP's targets. It reports N_UNCERTAIN,
+ * which is compared with the stricter N_FAILING here, so a node that only probes later doesn't win.
+ * Once this node is behind, N_OFFLINE is compared, so it stays so until its targets are online. */
 static bool is_better(const json_t *told, const struct vip *vip)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
@@ -175,8 +175,8 @@ static bool is_better(const json_t *told, const struct vip *vip)
     return n >= 0 && n < (own->is_behind ? own->n_offline : own->n_failing);
 }
 
-/* True: VIP's whole route has NAT, and this node isn't preferred. It then isn't behind, or it would
- * reset connections once it is preferred again, before its targets had time to recover. */
+/* True: VIP's whole route has NAT, and this node isn't preferred, so IS_BEHIND must stay false.
+ * Otherwise it would reset connections once it is preferred again, before its targets recover. */
 static bool awaits_return(const struct vip *vip)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;

@@ -1,9 +1,9 @@
 /* missing_backends.h - finds out whether another node reaches more backends of an address with
  * direct return behind BGP. A part of vips.h.
  *
- * The router sends an open connection to any preferred node, and it hangs at a node that has lost
- * its backend. So the nodes compare how many targets they miss. A node that misses more than
- * another is *behind*. The best node never is, so a dead backend changes no offer. */
+ * The router may send an open connection to any preferred node, and it hangs at a node that can't
+ * reach its backend. So the nodes compare how many targets they miss. A node that misses more than
+ * another is *behind*, and lowers its rank. A backend that all nodes miss puts none behind. */
 #ifndef LBSTATE_TRAFFIC_MISSING_BACKENDS_H
 #define LBSTATE_TRAFFIC_MISSING_BACKENDS_H
 
@@ -17,16 +17,16 @@ struct vips;
 
 /* Embedded in struct vip. The owner zeroes it, and initializes LINK. */
 struct missing_backends {
-    bool is_behind; /* Read-only. */
+    bool is_behind; /* Another node reaches more of the targets. Read-only. */
 
     /* Private. The counts leave out disabled targets. */
     bool is_weak;
     uint32_t n_uncertain; /* Targets that aren't online, or whose last probe hasn't passed. */
-    uint32_t n_offline;   /* Of those, the offline targets. */
-    uint32_t n_failing;   /* Of those, the targets whose last probe has failed, too. */
+    uint32_t n_offline;   /* The targets that are offline. */
+    uint32_t n_failing;   /* The offline targets whose last probe has failed, too. */
     uint32_t confirm_ms;  /* Another node must be better so long before IS_BEHIND is set. */
     uint64_t first_us;    /* Since when another node has been better. 0: none is. */
-    uint64_t last_us;     /* When another node was last seen to be better. */
+    uint64_t last_us;     /* When another node last reported that it misses fewer targets. */
     struct queue link;
 };
 
@@ -41,8 +41,8 @@ void missing_backends_forget(struct vip *vip);
  * nothing if this node has no offer or BGP session, and so can't be the better one. */
 void missing_backends_write(const struct vips *vips, struct json_writer *w);
 
-/* Compares with TOLD, another node's "shortfalls", and marks each VIP whose IS_BEHIND changes.
- * While no node answers, call it with NULL every few seconds. NOW_US is monotonic. */
+/* Compares this node's counts with TOLD, another node's "shortfalls", and marks each VIP whose
+ * IS_BEHIND changes. While no node answers, pass NULL every few seconds. NOW_US is monotonic. */
 void missing_backends_compare(struct vips *vips, const json_t *told, uint64_t now_us);
 
 #endif

@@ -27,7 +27,7 @@ struct offer {
     struct hash_entry entry;
     struct exported_address wanted;
     struct exported_address shown;
-    bool has_waited; /* The end of this route's offer was put behind the other changes once. */
+    bool has_waited; /* get_next_change() has already put this change off once. */
     uint64_t renewed_us;
     struct queue in_changes;
     struct queue in_renewals;
@@ -40,7 +40,7 @@ struct offers {
     struct hash_table table;
     size_t n_offers;
     struct queue changes;
-    struct queue renewals; /* The oldest first. */
+    struct queue renewals; /* The offers, ordered by their last renewal. */
     struct queue new;      /* New IPv6 offers, whose local routes must still be deleted. */
 
     uint64_t turn_us;   /* The earliest time for the next changes and renewals. */
@@ -107,8 +107,8 @@ static void take_former_anchor(struct offers *offers, const struct offer *offer)
     }
 }
 
-/* Puts OFFER's address on the bridge of its rank, or renews or removes it. It leaves the old bridge
- * first, as FRR 8 confuses an address on both. After a failure the next renewal adds it. */
+/* Makes the bridges match OFFER: adds, renews or removes its address. At a new rank the address
+ * leaves the old bridge first, as FRR 8 mishandles one on both. A renewal retries a failure. */
 static void show(struct offers *offers, struct offer *offer)
 {
     int family = offer->wanted.subnet.address.family;
@@ -154,7 +154,8 @@ static void repair(struct offers *offers, uint64_t now_us)
     }
 }
 
-/* Dequeues the next change; there must be one. The end of a whole route's offer comes last. */
+/* Dequeues the next change; there must be one. Ending a whole route's offer is put off once, until
+ * the other queued changes, which may replace it, are done. */
 static struct offer *get_next_change(struct offers *offers)
 {
     for (;;) {
@@ -182,7 +183,7 @@ static uint64_t get_renewal_us(const struct offers *offers)
     return oldest == NULL ? CLOCK_NEVER_US : oldest->renewed_us + SECOND_US;
 }
 
-/* Deletes the local routes that the kernel makes late for new IPv6 offers. A renewal does, too. */
+/* Deletes the local route of each new IPv6 offer, which the kernel adds only a moment later. */
 static void disown_new(struct offers *offers)
 {
     for (unsigned n = 0; n < 2 * TURN_MAX && !queue_empty(&offers->new); n++) {

@@ -19,10 +19,10 @@ struct peerings {
     size_t n_called;
 };
 
-/* Lists the TCP connections of BGP's port on which both ends have opened a session, unlike those
- * that the kernel has accepted for a frozen daemon. A connecting socket counts as a routing
- * daemon's if it has the traffic class CS6, as with BIRD and FRR. This walks the kernel's table of
- * connections, which may take milliseconds. False: the kernel doesn't tell. */
+/* Lists the BGP sessions: the TCP connections of port 179 on which both ends have sent a greeting.
+ * CALLED gets the peers of connecting sockets with the traffic class CS6, which BIRD and FRR set.
+ * This walks the kernel's table of connections, which may take milliseconds. False: the kernel
+ * doesn't tell. */
 MUST_CHECK bool peerings_list(struct peerings *ret_peerings);
 
 /* True: FRR's zebra listens at its usual socket. */

@@ -21,8 +21,8 @@
 /* A peer is remembered for longer than a routing daemon waits to reconnect: BIRD up to 5 min. */
 #define PEER_MEMORY_US (600 * UINT64_C(1000000))
 
-/* A router may keep the routes of a lost session so long, as FRR does in a graceful restart.
- * Meanwhile a packet from the router counts as proof of a session only for SHORT_PROOF_US. */
+/* A router may keep the routes of a lost session for STALE_ROUTES_US, as in a graceful restart. In
+ * that time, its packets prove that the family is announced only for SHORT_PROOF_US. */
 #define STALE_ROUTES_US (360 * UINT64_C(1000000))
 #define SHORT_PROOF_US  (20 * UINT64_C(1000000))
 
@@ -48,11 +48,11 @@ struct peered {
 };
 
 struct family {
-    struct router gateway;   /* The last default gateway, which a BGP peer may have announced. */
+    struct router gateway;   /* The last default gateway. It is kept when the route disappears. */
     uint64_t lacks_after_us; /* LACKS_PEERING is set then, unless a session is seen before. */
     bool lacks_peering;
     bool has_had_peering;
-    uint64_t proven_until_us; /* Until then a packet from a router proves a session. */
+    uint64_t proven_until_us; /* Until then a router's packet proves the family is announced. */
 };
 
 struct uplinks {
@@ -93,7 +93,7 @@ static struct router find_router(struct uplinks *uplinks, const struct peering *
         return router;
     }
     hop = route_lookup_find(uplinks->route_lookup, &peering->peer);
-    /* Follow the route, unless the socket is bound to a different Ethernet interface. */
+    /* The route decides, unless the socket is bound to another Ethernet interface. */
     if (hop.interface.index == peering->interface || find_interface(uplinks, &router) == NULL) {
         router.interface = hop.interface.index;
         router.next_hop = hop.gateway.family != 0 ? hop.gateway : peering->peer;
@@ -106,7 +106,6 @@ static bool is_on_link(const struct router *router)
     return ip_compare(&router->next_hop, &router->peer) == 0;
 }
 
-/* Returns the index of the interface NAME in PEERED, or N_PEERED if it has had no peer. */
 static size_t find_peered(const struct uplinks *uplinks, const char *name)
 {
     size_t i = 0;
@@ -221,7 +220,7 @@ static bool find_gateway(struct uplinks *uplinks, int family)
     return compare_routers(gateway, &before) != 0;
 }
 
-/* Notes whether a BGP session carries FAMILY. PEERINGS is NULL if the sessions are unknown. */
+/* Updates FAMILY's LACKS_PEERING. True: it has changed. NULL PEERINGS count as a session. */
 static bool judge_family(struct uplinks *uplinks, const struct peerings *peerings, int family)
 {
     struct family *state = &uplinks->families[family == 6];
@@ -304,7 +303,7 @@ void uplinks_close(struct uplinks *uplinks)
     }
 }
 
-/* True: clients may come from ROUTER. Else its peer may be only a route reflector (uplinks.h). */
+/* True: clients may arrive through ROUTER. False: it may lead only to a route reflector. */
 static bool brings_clients(const struct uplinks *uplinks, const struct router *router, int family,
                            const char *parent)
 {

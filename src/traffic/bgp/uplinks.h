@@ -61,12 +61,12 @@ bool uplinks_lack_peering(const struct uplinks *uplinks);
  * another interface still has one; or NULL. The text is valid until uplinks_close(). */
 const char *uplinks_find_lost(const struct uplinks *uplinks);
 
-/* Tells whether a session carries FAMILY, with the delay of uplinks_lack_peering(). A session over
- * the other family may do so, too. The start and end of SESSIONS_PROVEN cause no ON_CHANGED. */
+/* Returns whether FAMILY has its own BGP session, has lost it, or may use the other family's. A
+ * loss counts only after the time for a restart. SESSIONS_PROVEN changes without ON_CHANGED. */
 enum offer_sessions uplinks_get_sessions(const struct uplinks *uplinks, int family);
 
-/* True: only the other family has a BGP session, and no packet from a router has yet proved for
- * good that this session carries FAMILY, too. */
+/* True: the caller should watch for a router's packets to a listen address of FAMILY. Only the
+ * other family has a BGP session, and such a packet would show that it carries FAMILY, too. */
 bool uplinks_await_delivery(const struct uplinks *uplinks, int family);
 
 /* Call it when a router has just delivered a packet for a listen address of FAMILY. */
