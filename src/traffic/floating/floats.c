@@ -12,14 +12,14 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The kernel answers for an address so many seconds after the daemon last vouched (mute.h). This
- * outlasts any stall that causes no move, and ends before the next holder's last announcement. */
+/* The kernel answers for an address so many seconds after the daemon last vouched. That outlasts a
+ * stall too short for a failover, and ends before a new holder has finished announcing it. */
 #define ANSWER_S MUTE_VOUCH_MIN_S
 #define TURN_US  UINT64_C(500000)
 
-/* The lifetime of an address that mute.h guards, and the interval at which all are renewed
- * together. ntpd looks for new addresses only after 2 s without a netlink message about any
- * address, and each renewal causes one. The kernel may remove an address a second late. */
+/* The lifetime of a vouched address, and the interval at which all are renewed. They are renewed
+ * together and seldom, because ntpd looks for new addresses only after 2 s without any change of an
+ * address. The kernel may remove an expired address up to a second late. */
 #define LIFETIME_S 7
 #define RENEWAL_US UINT64_C(4000000)
 
@@ -29,8 +29,8 @@ _Static_assert(RENEWAL_US + 2 * TURN_US <= (LIFETIME_S - ANSWER_S) * UINT64_C(10
 _Static_assert(ANSWER_S + (FAILOVER_MAX_MS - FAILOVER_SILENT_MS + 999) / 1000 <= MUTE_VOUCH_MAX_S,
                "The rules have each time");
 
-/* A node still takes an address so long after its service has failed. Services often fail on all
- * nodes at once. If the node that the leader has just chosen refused, no node would have it. */
+/* A node still accepts an address so long after its service has failed. Services often fail on all
+ * nodes at once; if each node then refused the address, no node would have it. */
 #define GRACE_US UINT64_C(2000000)
 
 #define RETRY_US       UINT64_C(5000000)
@@ -158,7 +158,8 @@ static const struct interface *find_interface(const struct vip *vip, const struc
     return route == NULL ? NULL : link_find_place(vip->vips->link, &vip->address, route->parent);
 }
 
-/* Refuses an IPv4 address if INTERFACE has no other: losing the last one deletes its routes. */
+/* Refuses an IPv4 address if INTERFACE has none of its own: removing the floating address later
+ * would then make the kernel delete the interface's routes. */
 static void judge_interface(struct floating *floating, const struct interface *interface)
 {
     floating->is_refused =
@@ -186,7 +187,7 @@ void floats_follow(struct vip *vip, const struct catalog_record *record, const s
     const struct interface *interface = find_interface(vip, route);
 
     floating->extra_failover_ms = MAX(record->failover_ms, FAILOVER_SILENT_MS) - FAILOVER_SILENT_MS;
-    /* A floating address has no backends, so only the gateway may show that the link works. */
+    /* Test the link by asking the gateway, because a floating address has no backends to ask. */
     if (interface != NULL) {
         target_routes_expect_gateway(vip->vips->target_routes, vip->address.family,
                                      (uint32_t)interface->index);
@@ -229,8 +230,8 @@ bool floats_has_other_role(const struct vip *vip)
     return own_service_has_other_role(&vip->floating->service);
 }
 
-/* Before its check's first result, a node refuses the address only if another node holds it.
- * Otherwise its refusal would move a new address, and the addresses that are tied to it. */
+/* Before its check's first result, a node refuses the address only if another node holds it. A new
+ * address would otherwise be moved away at once, with the addresses that are tied to it. */
 const char *floats_get_refusal(const struct vip *vip, bool has_other_holder)
 {
     const struct floating *floating = vip->floating;
@@ -251,7 +252,7 @@ static void report(struct vip *vip)
 {
     const struct floating *floating = vip->floating;
 
-    /* Another role, such as replica, is a fault only on the holder; other nodes just refuse. */
+    /* A service in another role, such as replica, gets a finding only on the holder. */
     if (floats_has_other_role(vip) && !floats_is_ready(vip) && !vip->is_assigned) {
         findings_clear(vip->findings, OWNER_FLOATS);
     } else {
@@ -322,13 +323,13 @@ void floats_on_announcing(struct vip *vip)
 enum upkeep {
     UPKEEP_NONE,
     UPKEEP_TURN,
-    UPKEEP_RENEWAL, /* As UPKEEP_TURN, which vouches, but also renews the long lifetimes. */
+    UPKEEP_RENEWAL, /* Vouch for them, as UPKEEP_TURN does, and also renew their lifetimes. */
     UPKEEP_PARTING
 };
 
-/* Vouches for the address (mute.h), and renews its lifetime. While another node may have the
- * address, as after a freeze of the daemon, this node doesn't vouch, so the kernel stays silent.
- * Without vouching the address gets a short lifetime, which ends the kernel's answers instead. */
+/* Vouches for the address (mute.h), and renews its lifetime. The node doesn't vouch while another
+ * node may have the address, as after a freeze of the daemon. An address that isn't vouched for
+ * gets a short lifetime, so that the kernel stops answering for it even without the rules. */
 static int keep(struct floating *floating, enum upkeep upkeep, struct error *error)
 {
     const struct vips *vips = floating->vip->vips;
@@ -388,7 +389,7 @@ static int review(struct vips *vips, enum upkeep upkeep, struct error *error)
     return rv;
 }
 
-/* Adds the missing addresses, except those that another node may have: the kernel would answer. */
+/* Adds the missing addresses. One that another node may have waits, or two kernels answer. */
 static void add_missing(struct vips *vips)
 {
     QUEUE_FOR_EACH(struct floating, i, &vips->floats.all, link) {
@@ -449,7 +450,7 @@ void floats_settle(struct vips *vips)
     }
 }
 
-/* The addresses that stay get a short lifetime, because mute.nft no longer guards them. */
+/* The addresses that stay get a short lifetime, because mute.nft won't silence the kernel now. */
 void floats_part(struct vips *vips)
 {
     struct floats *floats = &vips->floats;

@@ -24,7 +24,7 @@ struct floating {
     /* Private. */
     struct vip *vip;
     struct queue link;
-    bool is_vouched;            /* The daemon vouches for it (mute.h), so its lifetime is long. */
+    bool is_vouched; /* The last vouching (mute.h) worked, so the lifetime is LIFETIME_S. */
     unsigned extra_failover_ms; /* How far traffic.failover_ms exceeds the default. */
     bool passes;
     uint64_t grace_end_us; /* Until then the node takes the address despite a failed check, or 0. */
@@ -37,7 +37,7 @@ struct floating {
 struct floats {
     struct queue all;
     uint64_t turn_us;    /* When the addresses are next vouched for (mute.h), twice a second. */
-    uint64_t renewal_us; /* When the long lifetimes are renewed next. */
+    uint64_t renewal_us; /* When the lifetimes of the vouched addresses are renewed next. */
     bool has_changed;    /* An address must be added or removed. */
     uint64_t next_warning_us;
 };

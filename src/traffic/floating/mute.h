@@ -13,14 +13,14 @@
 
 #include "rules/ip.h"
 
-/* The packet priority of a vouching packet is this plus its seconds. It needs capabilities. */
+/* A vouching packet's SO_PRIORITY is this plus VOUCH_S. Only a privileged process can set it. */
 #define MUTE_VOUCH_PRIORITY 0xfffa0000U
 
 /* The range of the argument VOUCH_S of mute_vouch(), in seconds. */
 #define MUTE_VOUCH_MIN_S 2
 #define MUTE_VOUCH_MAX_S 12
 
-/* The rules mute the kernel so many seconds after vouching ends. The address expires sooner. */
+/* For so many seconds after vouching ends, the rules drop ARP and ND from the address. */
 #define MUTE_S 7
 
 /* The sockets for vouching. For one thread, and zeroed at first. All members are private. */

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-/* How long the service may lack a socket at a new floating address: some open one per address. */
+/* IS_DEAF is set only after this time, as some services need a moment to bind a new address. */
 #define DEAF_AFTER_US UINT64_C(2000000)
 
 static bool is_probed(const struct own_service *service)
@@ -34,15 +34,16 @@ static bool has_new_rules(const struct own_service *service)
     return service->firewall_epoch != service->readings->firewall_epoch;
 }
 
-/* True: the listening socket may be Docker's proxy, as the firewall rules read so far are older. */
+/* True: the listening socket may be Docker's proxy. Docker's firewall rules would tell, but they
+ * were read before the socket opened, or have changed since the check was chosen. */
 static bool may_be_proxy(const struct own_service *service)
 {
     return service->readings->firewall.has_docker &&
            (service->readings->taken_us < service->opened_us || has_new_rules(service));
 }
 
-/* No probe reaches a service that is bound only to the floating address. But a probe that only
- * connects would pass exactly if that socket listens, so the socket replaces the probe. */
+/* The probes go to the node's own address, so they miss a service that is bound only to the
+ * floating one. If the check only connects, a socket that listens there counts as a pass. */
 int own_service_look(struct own_service *service, bool has_address, struct error *error)
 {
     uint64_t now_us = clock_monotonic_us();
@@ -159,7 +160,7 @@ void own_service_follow(struct own_service *service, struct prober *prober,
         ip_compare(&check.address, &service->check.address) == 0) {
         return;
     }
-    /* The earlier probes couldn't reach the container, so their result is forgotten. */
+    /* The socket is only Docker's proxy, so forget the result and probe the container. */
     if (is_container && service->has_socket) {
         service->status = CHECK_UNKNOWN;
         service->listens_us = 0;

@@ -30,18 +30,18 @@ struct own_service {
     bool asks_role;
     /* The service passes without a probe, because it listens only at the floating address. */
     bool has_socket;
-    /* For 2 s, the service has listened at the node's address, but not at FLOATING. */
+    /* For 2 s, the service has listened at the node's own address, but not at the floating one. */
     bool is_deaf;
 
     /* Private. */
-    struct probe_subscriber subscribers[2]; /* A new one is added before the old one is removed. */
+    struct probe_subscriber subscribers[2]; /* CURRENT is in use; a new check takes the other. */
     unsigned current;
     struct prober *prober;
     int64_t version;
     const struct host_readings *readings;
     uint64_t firewall_epoch; /* The version of the firewall's rules by which CHECK was chosen. */
     bool trusts_socket;      /* The check only connects, so a listening socket can replace it. */
-    /* When a socket at FLOATING was first seen. 0: not checked yet. UINT64_MAX: none is open. */
+    /* Since when a socket listens at the floating address. 0: unchecked. UINT64_MAX: none. */
     uint64_t opened_us;
     uint64_t time_to_fail_us; /* How long failing probes would take to set the service offline. */
     uint64_t listens_us;      /* HAS_SOCKET stays true until then. */
@@ -55,8 +55,8 @@ uint8_t own_service_protocol(const struct catalog_record *record);
  * RECORD names, or else the port of its check, if it has one. */
 struct client_ports own_service_list_ports(const struct catalog_record *record);
 
-/* Probes the node's address OWN with the check of RECORD. The status survives a change of OWN or
- * RECORD. PROBER and READINGS are borrowed. Call it again after ON_CHANGED. */
+/* Starts or updates the probes of the node's address OWN with RECORD's check. The status is kept if
+ * OWN or RECORD changes. PROBER and READINGS are borrowed. Call it again after ON_CHANGED. */
 void own_service_follow(struct own_service *service, struct prober *prober,
                         const struct host_readings *readings, const struct catalog_record *record,
                         const struct ip *own);
@@ -64,8 +64,8 @@ void own_service_follow(struct own_service *service, struct prober *prober,
 /* Ends the probes, and forgets their results. */
 void own_service_stop(struct own_service *service);
 
-/* Checks which sockets listen on the service's port. Call it about twice a second. HAS_ADDRESS: the
- * node has the floating address. ERROR_IO. */
+/* Updates HAS_SOCKET and IS_DEAF from the listening sockets. Call it about twice a second.
+ * HAS_ADDRESS: the node has the floating address. ERROR_IO: the kernel can't be asked. */
 MUST_CHECK int own_service_look(struct own_service *service, bool has_address, struct error *error);
 
 /* Returns the status of the service, which is CHECK_ONLINE if it has no check. */
