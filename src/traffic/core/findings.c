@@ -13,7 +13,7 @@
 #define LOGGED_MAX    20
 #define LOG_PERIOD_US UINT64_C(10000000)
 
-#define WITHOUT_GATEWAY    FINDING_SEVERITIES /* The extra queue for lost gateways. */
+#define WITHOUT_GATEWAY    FINDING_SEVERITIES /* Index of the queue of lost-gateway findings. */
 #define OMITTED_ROUTES_MAX 1024 /* The most omitted_gateway_routes in a lease (lease_body). */
 
 /* finding_owners.h explains these two enums. */
@@ -45,7 +45,8 @@ struct node {
     void (*on_unfit)(void *data, const struct ip *address);
     void *data;
     bool has_news;
-    /* The shown findings, by their address' is_assigned, then by severity or WITHOUT_GATEWAY. */
+    /* The findings that are logged and sent. The first index is their address' role.is_assigned.
+     * The second is their severity, or WITHOUT_GATEWAY for those about a lost gateway. */
     struct queue queues[2][FINDING_SEVERITIES + 1];
     uint64_t n_leases;
     uint64_t log_period_us;
@@ -225,7 +226,6 @@ static void enqueue(struct finding *finding)
     node->has_news = true;
 }
 
-/* Returns the list pointer that leads to the finding of OWNER, or the list's final NULL pointer. */
 static struct finding **find_slot(struct findings *of, enum finding_owner owner)
 {
     struct finding **slot = &of->first;
@@ -369,8 +369,8 @@ static void select_finding(struct selection *selection, const struct finding *fi
     finding->of->counted_in = selection->lease;
 }
 
-/* Counts the findings that don't fit into the lease, from LINK to the end of QUEUE, each address
- * once. FIRST is the index in SENT of the queue's first selected finding. */
+/* Counts the addresses whose findings, from LINK to the end of QUEUE, don't fit into the lease.
+ * Each counts at a sent finding with the same cause, if any. QUEUE's first one is SENT[FIRST]. */
 static void count_rest(struct selection *selection, size_t first, const struct queue *queue,
                        const struct queue *link)
 {

@@ -41,9 +41,9 @@ struct findings;
 
 /* This node's role for an address, which decides how the address' findings are reported. */
 struct findings_role {
-    bool is_assigned; /* This node has the address: its findings are warnings in the log. */
-    bool is_yielded;  /* Another machine serves the address: only self-test findings are sent. */
-    bool stands_in;   /* This node serves the address in place of its holder. */
+    bool is_assigned; /* This node should serve the address, so findings are logged as warnings. */
+    bool is_yielded; /* Another machine serves the address: leases carry only self-test findings. */
+    bool stands_in;  /* This node serves the address in place of its holder. */
 };
 
 /* Returns the host's findings, for findings_free(). ON_UNFIT, which may be NULL, is called when an
@@ -58,8 +58,8 @@ void findings_free(struct findings *of);
 
 void findings_set_role(struct findings *of, struct findings_role role);
 
-/* Sets the ROUTE of the address OF. Call it before OF gets a finding of the topic `router`: a lease
- * without room for such findings lists their routes instead. */
+/* Sets the subnet (ROUTE) of the address OF. Call it before OF gets a finding of the topic
+ * `router`. If a lease has no room for all such findings, it lists the subnets of the rest. */
 void findings_set_route(struct findings *of, const struct ip_subnet *route);
 
 /* Replaces the finding of OWNER. CODE must have the owner's topic; CODE_NONE clears the finding.
@@ -79,8 +79,9 @@ const struct finding *findings_get(const struct findings *of, enum finding_topic
 /* True: OF has a finding of the severity "unfit", in any topic but IGNORED. */
 bool findings_are_unfit(const struct findings *of, enum finding_topic ignored);
 
-/* True: the address OF or the host has a finding above a warning that explains the failures which
- * OWNER counts. OWNER must then forget those failures, or it would report them after the repair. */
+/* True: the address OF or the host has a finding, more severe than a warning, that accounts for the
+ * failures which OWNER has counted (finding_owners.h). OWNER must then reset its count, or it would
+ * report those failures after the fault is repaired. */
 bool findings_explain(const struct findings *of, enum finding_owner owner);
 
 /* True: the HOST, or an address that this node has, has a finding above a warning. Findings of the

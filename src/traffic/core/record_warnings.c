@@ -2,7 +2,8 @@
 
 #include <netinet/in.h>
 
-/* Returns TARGET's oddity, such as "is a broadcast address", or NULL. WAYS[AT] is its route. */
+/* Returns what is odd about TARGET, such as "is a broadcast address", or NULL. WAYS may be NULL;
+ * otherwise WAYS[AT] is the kind of the kernel's route to TARGET (enum way). */
 static const char *target_fault(const struct ip *target, const uint8_t *ways, size_t at)
 {
     const char *fault = ip_host_fault(target);

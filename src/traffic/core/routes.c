@@ -71,9 +71,9 @@ static const char *get_uplink(const struct uplinks *uplinks, const struct route 
     return name == NULL || name[0] == '\0' ? NULL : name;
 }
 
-/* Checks a BGP ROUTE. It needs one uplink, and each uplink that gets clients must forward them.
- * RESOLVED gets the interface that findings will be about: the first uplink that fails its check,
- * or else the route's parent or the default route's interface, or else the first uplink. */
+/* Checks that a BGP ROUTE has an uplink, and that each uplink that may get clients forwards them.
+ * Sets RESOLVED's parent to the interface that findings will name: the first failing uplink; if
+ * none fails, the route's parent or the default route's interface; or else the first uplink. */
 static int check_bgp_route(const struct check *check, const struct route *route,
                            struct route *resolved, struct error *error)
 {
@@ -96,7 +96,8 @@ static int check_bgp_route(const struct check *check, const struct route *route,
         if (interface == NULL) {
             continue;
         }
-        /* Send hello frames here. They tell a node without the store that newer records exist. */
+        /* Send hello frames on this uplink. From them, a node that is cut off from the store learns
+         * that other nodes have newer records. */
         if (route->is_whole || check->after.needs_hellos) {
             segments_add_address(link_get_segments(check->link), interface);
         }

@@ -16,7 +16,7 @@
 /* A zeroed struct has no routes. */
 struct routes {
     bool needs_hellos;   /* Send hello frames on all BGP uplinks, from the next check on. */
-    bool hellos_changed; /* Set with each change of NEEDS_HELLOS; routes_check() clears it. */
+    bool hellos_changed; /* NEEDS_HELLOS has changed since the last routes_check(). */
 
     /* Private. */
     struct hash_table checked;

@@ -32,8 +32,9 @@ enum vip_state {
 struct vip_cause {
     const char *reason;
 
-    /* NULL: a routine change, logged at the level debug. Otherwise the warning for a move to or
-     * from the machine with PEER_ID (liveness_id_of()), which is logged under PEER_KEY. */
+    /* NULL for a routine change, which is logged at the level debug. If the address moves to or
+     * from another machine, WARNING is the message of the log line. The line names that machine,
+     * whose liveness_id_of() is PEER_ID, in a field called PEER_KEY. */
     const char *warning;
     const char *peer_key;
     uint64_t peer_id;

@@ -17,7 +17,7 @@ const char *vip_facts_find_owner(const struct vips *vips, const struct ip *addre
     if (protected_addresses_find_member(vips->protected_addresses, &host) != NULL) {
         return "It is the address of a member";
     }
-    /* A floating address is exempt from the rest: it may be the nodes' gateway or BGP peer. */
+    /* A floating address skips the checks below: it is allowed to be the gateway or a BGP peer. */
     if (record->is_floating) {
         return NULL;
     }

@@ -25,7 +25,8 @@ struct vip_facts {
 /* The result borrows from the catalog and the routes, until one of them changes. */
 struct vip_facts vip_facts_gather(const struct vip *vip);
 
-/* Returns why ADDRESS is refused, if it belongs to a machine that this node needs; else NULL. */
+/* Returns a reason to refuse ADDRESS as a listen address if it belongs to this node, a member, the
+ * gateway or a BGP neighbour. Otherwise returns NULL. */
 const char *vip_facts_find_owner(const struct vips *vips, const struct ip *address,
                                  const struct catalog_record *record);
 

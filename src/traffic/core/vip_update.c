@@ -140,11 +140,12 @@ void vip_follow_link(struct vip *vip, bool is_unverified)
         enter_answering(vip, is_unverified);
     }
     if (vip->single_ports != NULL) {
-        vips_mark(vip); /* Only a verified holder chooses the target of a single port. */
+        vips_mark(vip); /* Ports with traffic.balance=single choose a target only once verified. */
     }
 }
 
-/* Counts a VIP in *N if COUNTS; *IS_COUNTED is its flag. A change to or from 0 rechecks routes. */
+/* Includes a VIP in the total *N if COUNTS, and else takes it out. *IS_COUNTED remembers whether
+ * the VIP is included. If *N changes to or from 0, the routes are checked again. */
 static void count(struct vips *vips, size_t *n, bool *is_counted, bool counts)
 {
     bool had_none = *n == 0;
@@ -232,8 +233,8 @@ static void remove_rules(struct vip *vip)
     forwarding_remove(vip->vips->forwarding, &vip->address);
 }
 
-/* Runs conflict detection for a BGP address in one of this node's subnets. The detection and its
- * result survive a lost carrier. With bgp-routes, addresses are taken without it. */
+/* Checks whether another machine has a BGP address that lies in one of this node's subnets. A lost
+ * carrier resets neither the check nor its result. With bgp-routes there is no such check. */
 static void update_bgp_conflict_check(struct vip *vip, const struct vip_facts *facts)
 {
     static const struct route by_subnet;
@@ -274,8 +275,8 @@ static bool may_be_neighbour(const struct vip *vip)
            link_find_place(vip->vips->link, &vip->address, "") != NULL;
 }
 
-/* True: traffic.allow overlaps the IPv4 ROUTE, which has bgp-routes. That admits the clients on the
- * nodes themselves, because in release 0.3.0 they had a source address from the route. */
+/* True: ROUTE is IPv4 with bgp-routes, and traffic.allow overlaps it. The nodes' own clients are
+ * then admitted. Release 0.3.0 gave them source addresses from ROUTE, and records rely on that. */
 static bool allows_route(const struct service *service, const struct route *route)
 {
     bool is_allowed = false;
@@ -376,9 +377,9 @@ bool vip_adapt_weights(struct vip *vip, uint64_t now_ms)
     return true;
 }
 
-/* Updates the rules and the probes of VIP. While its interface is down, the rules stay, so that
- * flows survive. The probes stop then, or they would blame the targets. They also wait until the
- * node answers ARP. */
+/* Updates the rules and the health probes of VIP. While its interface is down, the rules stay, so
+ * that flows survive, but the probes stop, or their failures would count against the targets. On a
+ * link, the probes start only once this node answers ARP for the address. */
 static void update_rules(struct vip *vip, const struct vip_facts *facts)
 {
     struct vips *vips = vip->vips;
@@ -391,8 +392,8 @@ static void update_rules(struct vip *vip, const struct vip_facts *facts)
     update_health(vip, facts->record, is_probed);
     update_plan(vip, facts, is_held);
     if (is_held != vip->is_held) {
-        /* Attract clients only once the rules are loaded. A VIP that attracts clients already was
-         * adopted, so the kernel still has the previous daemon's rules. */
+        /* Delay ARP answers and BGP offers until the rules are loaded. An adopted VIP that is
+         * answered or offered already needn't wait: the kernel has the previous daemon's rules. */
         bool must_wait = is_held && !vip_attracts(vip);
 
         vip->is_held = is_held;
@@ -407,8 +408,8 @@ static void update_rules(struct vip *vip, const struct vip_facts *facts)
     }
 }
 
-/* Has the kernel trace the clients of a floating address. Call it after remove_rules() and before
- * update_rules(), because a load balancer may replace the floating address, or the reverse. */
+/* Adds or removes the elements by which the kernel watches a floating address' clients. Call it
+ * between remove_rules() and update_rules(), as a record of either kind may replace the other. */
 static void update_traced(struct vip *vip, const struct vip_facts *facts)
 {
     const struct catalog_record *record = facts->record;
@@ -558,7 +559,8 @@ static void update_floating(struct vip *vip, struct vip_facts *facts)
     }
 }
 
-/* Asks for a hand-over of VIP if it needs one. A lost gateway is one reason, so it comes first. */
+/* Asks another node to take VIP over if this node is unfit for it. The gateway's state is updated
+ * first, because a lost gateway is one of the reasons. */
 static void update_handover(struct vip *vip, const struct vip_facts *facts)
 {
     const struct interface *interface =

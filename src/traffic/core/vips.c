@@ -13,8 +13,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* How long the first commit waits for first probes (vips_recheck_health()). The probes in
- * doc/how-to/recipes.md time out sooner, so a hung former primary has failed by then. */
+/* How long the first commit waits for the first health probes (vips_recheck_health()). This exceeds
+ * the timeouts in doc/how-to/recipes.md, so a hung database is found before it gets clients. */
 #define HESITATION_US UINT64_C(3500000)
 
 static void mark_all(struct vips *vips)
@@ -87,7 +87,7 @@ static void adopt_rank(struct vip *vip, enum offer_rank rank)
 }
 
 /* Adopts the previous daemon's BGP offer SHOWN of a whole route, for all VIPs in the route. ANCHOR
- * is the VIP that carries the offer; it is updated first, so that it keeps the offer. */
+ * is the VIP with the offer's address. It is updated first, so that it keeps the offer. */
 static void adopt_route(struct vips *vips, struct vip *anchor, const struct exported_address *shown)
 {
     HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
@@ -100,7 +100,8 @@ static void adopt_route(struct vips *vips, struct vip *anchor, const struct expo
     queue_push(vips->marked.next, &anchor->in_marked);
 }
 
-/* True: the previous daemon's BGP offer SHOWN is kept. After a flush of the rules it has no VIP. */
+/* Returns true to keep the previous daemon's BGP offer SHOWN: its address is an adopted BGP VIP, or
+ * in the source pool of one. If the rules were flushed, no VIP was adopted, and the offer ends. */
 static bool adopts_offer(void *data, const struct exported_address *shown)
 {
     struct vips *vips = data;
@@ -381,7 +382,7 @@ static int check_routes(struct vips *vips, struct error *error)
     routes_find_parents(&vips->routes, vips->link, vips->advertisements.uplinks, &parents);
     bonds_check(vips->findings, vips->link, &parents);
     advertisement_check_uplinks(vips);
-    /* find_bridges() is slow, so skip it if only needs_hellos has changed. */
+    /* find_bridges() is slow, so call it only if a route or an interface has changed. */
     if (vips->catalog.routes_changed || has_changed) {
         find_bridges(vips);
         forwarding_follow_interfaces(vips->forwarding, link_get_interfaces(vips->link),
@@ -406,8 +407,8 @@ static void update_speaker(const struct vips *vips)
 {
     const size_t *counts = vips->states.counts;
     const struct speaker speaker = {
-        /* Send no epoch for a store that has never had a network. Other daemons would take it for a
-         * recovered store that has deleted their addresses. */
+        /* Send 0 as the database's identity if it has never had a network. Otherwise other daemons
+         * would take it for a recovered database in which their addresses were deleted. */
         .history = vips->catalog.has_had_network ? vips->catalog.history : 0,
         .member_id = vips->member_id,
         .revision = (uint64_t)vips->catalog.revision,
@@ -479,7 +480,7 @@ int vips_settle(struct vips *vips, struct error *error)
     floats_settle(vips);
     update_marked(vips);
     handovers_settle(vips);
-    /* Check the routes again: the updates may need further hooks, even for the first commit. */
+    /* The updates above may need rules on further interfaces. Find those before the commit. */
     if ((vips->catalog.routes_changed || vips->routes.hellos_changed) &&
         check_routes(vips, error) != ERROR_NONE) {
         return (int)error->code;
@@ -581,7 +582,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
                                       .is_listen_address = is_listen_address};
     int rv;
 
-    /* NEEDS_COMMIT: the first commit removes the previous daemon's rules, even without records. */
+    /* Commit even if there are no records, so that the previous daemon's rules are removed. */
     *vips = (struct vips){.catalog = {.data = vips, .on_changed = on_record_changed},
                           .gateways = {.data = vips,
                                        .find_route = gateway_reach_find_route,

@@ -34,9 +34,9 @@
 #include "traffic/failover/vip_failover.h"
 #include "traffic/kernel/forwarding.h"
 
-/* The nodes' evidence that the router delivers a port to the holder (selftest/router_reports.h). */
+/* Says that a recent self-test reached PORT through the router (selftest/router_reports.h). */
 struct router_report {
-    uint32_t until_s; /* When the report expires, on the monotonic clock. 0: there is no report. */
+    uint32_t until_s; /* When this router report expires, on the monotonic clock. 0: no report. */
     uint16_t port;
     uint8_t protocol;
 };
@@ -47,7 +47,7 @@ struct vip_notes {
     struct router_report router_report;
     uint32_t shortest_idle_s; /* The VIP's shortest idle timeout so far, or 0 (flow_copies.c). */
     bool was_reached;         /* This node's self-test has reached the VIP. */
-    bool was_heard;           /* The self-test has got some answer, maybe from another address. */
+    bool was_heard;           /* A self-test of the VIP has got an answer, even if a wrong one. */
 };
 
 /* A node may have 10,000 VIPs, so the members are ordered for little padding. */
@@ -58,10 +58,10 @@ struct vip {
     enum vip_state state; /* Only vip_enter() changes the state. */
 
     /* What the node knows about the address, besides the catalog's record. */
-    bool is_adopted;   /* The previous daemon held the address. Counts until member_id is known. */
-    bool is_assigned;  /* The store names this node as the holder. */
-    bool was_cut_off;  /* The VIP has direct return, and had no interface at the last update. */
-    bool awaits_flows; /* Direct return waits for other nodes' flows (vips_resync_flows()). */
+    bool is_adopted;       /* The previous daemon held it. Sets IS_ASSIGNED while member_id is 0. */
+    bool is_assigned;      /* The store names this node as the holder. */
+    bool was_cut_off;      /* The VIP has direct return, and had no interface at the last update. */
+    bool awaits_flows;     /* Direct return waits for other nodes' flows (vips_resync_flows()). */
     bool had_source_pool;  /* Some version of the record has had a source pool. */
     struct health *health; /* NULL: the kernel has no balancing rules for the address. */
     struct shares *shares; /* NULL: the service has no adapted weights. */
@@ -85,7 +85,7 @@ struct vip {
     bool counts_as_floating;        /* The VIP is counted in vips.n_floating. */
     bool is_ipv4_nat;               /* The VIP is counted in vips.n_ipv4_nat. */
     bool is_bgp_nat;                /* The VIP is counted in vips.n_bgp_nat. */
-    char parent[ROUTE_PARENT_SIZE]; /* The interface on which the previous daemon held it. */
+    char parent[ROUTE_PARENT_SIZE]; /* The interface on which the previous daemon held the VIP. */
     enum refusal_code refusal_code; /* Valid only if REFUSAL isn't NULL. */
     char *refusal;                  /* Why this node can't serve the address, or NULL. */
     struct advertisement advertisement;
@@ -97,7 +97,7 @@ struct vip {
     struct suspected_target *suspected_targets; /* Owned by second_try.c. */
     struct vip_source_pool *source_pool;        /* Owned by source_pools.c. */
     struct vip_single_ports *single_ports;      /* Owned by single_target_sync.c, or NULL. */
-    uint64_t n_diverted; /* Counts the clients that have waited for a diverted target. */
+    uint64_t n_diverted; /* The unanswered flows that were deleted, to try another target. */
 
     /* Observers may change what these two members point to. */
     struct findings *findings;
@@ -295,14 +295,13 @@ static inline bool vips_can_stand_in(const struct vips *vips)
            !vips->is_stopping && !vips->is_leaving;
 }
 
-/* True: this node can stand in for a silent holder, and isn't evacuated. */
 static inline bool vips_is_willing(const struct vips *vips)
 {
     return vips_can_stand_in(vips) && !vips->is_evacuated;
 }
 
-/* Notes that this node may lack direct-return flows that other nodes have. The node would reset
- * those connections, so it announces no further such address until vips_note_flows(). */
+/* Call it when this node may lack DSR connections that other nodes know. Their segments would be
+ * reset here, so the node announces no further DSR address until vips_note_flows() is called. */
 static inline void vips_resync_flows(struct vips *vips)
 {
     vips->lacks_flows = vips->syncs_flows;
@@ -311,19 +310,19 @@ static inline void vips_resync_flows(struct vips *vips)
 
 void vips_note_flows(struct vips *vips);
 
-/* Makes probes override the stored health, which may be outdated after a time without a leader.
- * Call it before loading the records; it holds for each target's first probe until vips_confirm().
- * The previous daemon's rules stay until those probes have results, but for at most 3.5 s. */
+/* Call it before loading records that no leader has confirmed, as their stored health may be
+ * outdated. Until vips_confirm(), each target's first probe then overrides the stored health. The
+ * previous daemon's rules stay until those probes have results, but for at most 3.5 s. */
 void vips_recheck_health(struct vips *vips);
 
 void vips_set_member(struct vips *vips, uint64_t member_id);
 void vips_set_evacuated(struct vips *vips, bool is_evacuated);
 
-/* Notes that the daemon is about to stop, and doesn't expect to be back. */
+/* Call it when the daemon is about to stop, and doesn't expect to be back. */
 void vips_leave(struct vips *vips);
 
-/* Notes that the store confirms the catalog's holders until UNTIL_US (monotonic). Call
- * vips_settle() before and after. */
+/* Call it when the leader has confirmed that the holders in the catalog are valid until UNTIL_US
+ * (monotonic). Call vips_settle() before and after. */
 void vips_confirm(struct vips *vips, uint64_t until_us);
 
 /* True: the RECORD of VIP can't be served unless the host's own settings forward its family. */

@@ -18,7 +18,7 @@
 #define CUT_S 60
 
 /* How long after a backend's change provoke() sends a SYN-ACK to a client. By then the other nodes
- * have the change, and the client's rate limit for ACKs allows an answer. */
+ * have the change, too. Clients limit the rate of their ACKs, and can answer again by then. */
 #define PROVOKE_DELAY_S 3
 
 #define DRAIN_PROVOKE_S 60
@@ -158,7 +158,8 @@ static const struct target *find_target(const struct service *service, const str
     return NULL;
 }
 
-/* True: GROUP's connections may go on. Pass IS_BUSY, for nat_keeps_flow(), only if one is open. */
+/* True: GROUP's connections to TARGET may go on. If one of them is open, pass IS_BUSY, in which the
+ * flag of a draining backend is then set. Otherwise pass NULL. */
 static bool keeps(const struct plan *plan, const struct group *group, const struct target *target,
                   bool *is_busy)
 {
@@ -175,8 +176,8 @@ static bool keeps(const struct plan *plan, const struct group *group, const stru
     return nat_keeps_flow(plan, &flow, is_busy);
 }
 
-/* Decides whether GROUP's connections end or drain. An outdated service ends none, because rules
- * that are newer than its plan may have made them. */
+/* Decides whether GROUP's connections must end, or are draining. None ends while the kernel may
+ * have a newer plan than the audit, because that plan may have allowed them. */
 static void judge_group(const struct pass *pass, struct group *group)
 {
     bool is_kept = false;
@@ -402,8 +403,8 @@ int audit_run(struct sync_table *sync_table, struct audited *const *services, si
         memset(services[i]->is_busy, false, services[i]->n_backends);
         services[i]->n_open = 0;
     }
-    /* Called before and after audit_count(): a new service has no N_ENTRIES before, but past
-     * refusals depended on the old N_ENTRIES. */
+    /* Call hold_drains() both before and after N_ENTRIES is counted anew. Connections were refused
+     * by the old counts, but a new service has no count until audit_count() has run. */
     hold_drains(services, n_services, peak);
     pass.has_excess = peak > AUDIT_TIGHT && audit_count(sync_table, services, n_services);
     hold_drains(services, n_services, peak);

@@ -25,7 +25,6 @@ struct barrier {
     bool is_chosen;
 };
 
-/* What a dump of the kernel's inbound XFRM policies has found. */
 struct policies {
     struct buffer barriers; /* Of struct ip: the addresses that have a barrier. */
     bool read_mark;         /* A policy of another program tests BARRIERS_MARK. */
@@ -136,7 +135,8 @@ static bool answers_inherit_marks(void)
            sysctl_read("ipv6/fwmark_reflect") > 0;
 }
 
-/* True: the sysctl disable_policy bypasses barriers. IPv6 uses that of lo, which has the VIP. */
+/* True: the sysctl disable_policy makes the kernel ignore the barriers of FAMILY. For IPv4 the
+ * ENTRANCES' settings count; for IPv6 that of lo, where a backend has the listen address. */
 static bool skips_policies(int family, const struct entrances *entrances)
 {
     bool skips = sysctl_read("ipv%d/conf/all/disable_policy", family) > 0;
@@ -203,13 +203,14 @@ static void update_kernel(struct barriers *barriers, bool has_rules, bool renews
     barriers->failure = errno_value;
 }
 
-/* HAS_OWN_TARGET counts too: behind BGP a backend has the VIP as a route, which IS_LOCAL misses. */
+/* IS_LOCAL alone isn't enough: behind BGP, a backend has the listen address only as a route. */
 bool barriers_are_needed(const struct service *service, const struct node_facts *node)
 {
     return service->is_direct && (node->has_own_target || node->is_local);
 }
 
-/* Updates WANTED for CHANGE. A former target keeps its barrier, as it may still have the VIP. */
+/* Adds or removes CHANGE's address in WANTED. If this node only ceases to be a target, the barrier
+ * stays, because the listen address may still be on its loopback interface. */
 static void take_change(struct barriers *barriers, const struct load_change *change)
 {
     const struct plan *plan = change->refusal == NULL ? change->new_plan : NULL;
@@ -273,7 +274,8 @@ void barriers_follow(struct barriers *barriers, const struct load_change *change
 
 void barriers_prepare(struct barriers *barriers)
 {
-    /* While barriers exist, review() decides, as they must go before the marking rules do. */
+    /* While barriers exist, leave the flag to review(), which also removes them. They must go
+     * before the rules that set BARRIERS_MARK do, or they would drop all packets. */
     if (barriers->n_chosen == 0 && answers_inherit_marks()) {
         barriers->needs_plain_marks = true;
     }

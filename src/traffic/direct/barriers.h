@@ -43,7 +43,8 @@ enum barriers_gap {
     BARRIERS_TOO_MANY,
 };
 
-/* True: this node may have SERVICE's address configured, and needs a barrier while holding it. */
+/* True: SERVICE has direct return, and this node is one of its targets or has the listen address as
+ * a local address. The node then needs a barrier while it holds the address. */
 bool barriers_are_needed(const struct service *service, const struct node_facts *node);
 
 /* Updates the barriers after the kernel has accepted CHANGES. RENEWS: also restart their lifetimes,
@@ -65,7 +66,7 @@ enum barriers_gap barriers_get_gap(const struct barriers *barriers);
 /* Removes the barriers. A failure is logged. */
 void barriers_close(struct barriers *barriers);
 
-/* Removes the barriers of any run of lbtrafficd. Succeeds on a kernel without XFRM. ERROR_IO. */
+/* Removes the barriers of any run of lbtrafficd, if the kernel has XFRM. ERROR_IO: it refuses. */
 MUST_CHECK int barriers_clean_up(struct error *error);
 
 #endif

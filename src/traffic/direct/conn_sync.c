@@ -13,7 +13,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The pause between readings of the maps is PAUSE_FACTOR times a reading's CPU time, in limits. */
+/* The pause between readings of the maps is a multiple of a reading's CPU time, within bounds. */
 #define PAUSE_MS     400
 #define PAUSE_FACTOR 9
 #define PAUSE_MAX_MS 10000
@@ -441,8 +441,8 @@ static void advance(struct conn_sync *conn_sync)
         conn_sync->must_read && (!conn_sync->has_new_services || list_services(conn_sync));
     conn_sync->must_read = false;
     if (round->reads && !round->has_more) {
-        /* Use the previous reading's revision: by now its rules are loaded, older handshakes
-         * over. */
+        /* The round counts as complete only up to the revision at the previous reading. By now the
+         * rules of that revision are loaded, and the handshakes under older rules are over. */
         conn_sync->round_revision = conn_sync->last_revision;
         conn_sync->last_revision = conn_sync->vips->catalog.revision;
     }

@@ -24,7 +24,7 @@ struct conn_sync_question {
     bool has_notes;
 };
 
-/* Call it before the first vips_settle(). VIPS is borrowed. ERROR_IO, ERROR_NO_MEMORY. */
+/* Call it before the first vips_settle(). Borrows VIPS. ERROR_NO_MEMORY, or as round_init(). */
 MUST_CHECK int conn_sync_open(uv_loop_t *loop, struct vips *vips, struct conn_sync **ret_conn_sync,
                               struct error *error);
 
@@ -45,8 +45,8 @@ MUST_CHECK int conn_sync_receive(struct conn_sync *conn_sync, const json_t *answ
 /* Returns how many received notes and removed targets aren't in the kernel yet. */
 size_t conn_sync_count_waiting(const struct conn_sync *conn_sync);
 
-/* Declares that the other nodes' connections have all arrived, as far as they were made with rules
- * older than REVISION. The drains of a record with a later revision can't finish yet. */
+/* Declares that this node has received all connections that other nodes made with rules older than
+ * REVISION. A record with a later revision may have unknown connections, so its drains go on. */
 void conn_sync_set_horizon(struct conn_sync *conn_sync, int64_t revision);
 
 /* Sets the highest REVISION that another node has reported. Once this node has reached it, the

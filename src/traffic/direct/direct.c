@@ -16,7 +16,8 @@ struct host {
     const struct target *target;
 };
 
-/* The id's low 4 bits are 0, as it stays in the packet's priority, where they choose a queue. */
+/* The id's low 4 bits are 0. The id stays in the priority of a forwarded packet, and the outgoing
+ * interface's queueing discipline chooses a queue by those bits. */
 uint32_t direct_target_id(const struct ip *address)
 {
     size_t n_high = address->family == 4 ? 1 : 13;
@@ -118,8 +119,8 @@ static uint32_t add_slot_table(const struct spread *spread, enum level level, st
     return slot_table;
 }
 
-/* Adds PORT's slot table and maybe a spare (direct.h), and returns the first one's number. A port
- * with affinity needs no spare, because balance/affinity.h keeps its slots stable. */
+/* Adds PORT's slot table, and returns its number. If some targets are unusable, a second table
+ * takes the flows of their slots (direct.h). With affinity, balance/affinity.h does that. */
 static uint32_t add_slot_tables(const struct plan *plan, const struct service_port *port,
                                 struct elements *out)
 {
@@ -267,7 +268,6 @@ struct element direct_counter(const struct element *counter)
     return element;
 }
 
-/* True: ELEMENTS have the target with ID, whether it is local, on a link or unreachable. */
 static bool has_target(const struct elements *elements, uint32_t id)
 {
     for (size_t i = 0; i < elements_count(elements); i++) {

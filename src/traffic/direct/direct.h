@@ -15,7 +15,7 @@
 #define DIRECT_GUARDED    1U /* traffic.allow restricts the clients. */
 #define DIRECT_HAS_OWN    2U /* A target is this node. */
 #define DIRECT_HAS_PEERS  4U /* With DIRECT_HAS_OWN: other nodes balance the address, too. */
-#define DIRECT_OVER_LIMIT 8U /* The tenant is over its quota: new flows aren't tracked. */
+#define DIRECT_OVER_LIMIT 8U /* The tenant is over its quota: new flows get no map entry. */
 
 /* These bits tell a slot table's number (nonzero) from a target's id (zero) in the rules. */
 #define DIRECT_LEVEL_MASK 0xfU

@@ -62,7 +62,7 @@ void dsr_backends_update(struct vip *vip, const struct target_place *places)
     struct mac macs[ARP_BACKENDS_MAX];
     size_t n = has_acd ? link_get_arp_backends(vip->vips->link, &vip->address, macs) : 0;
 
-    /* Send an ARP probe now, to find such backends in a new record version or on a new holder. */
+    /* On a new record version or holder, look at once for backends that answer ARP for VIP. */
     if (has_acd && vip->probed_version != health->version) {
         link_probe_soon(vip->vips->link, &vip->address);
     }

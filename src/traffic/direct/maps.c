@@ -162,7 +162,8 @@ static int transact(const struct maps *maps, enum map map, enum raw_change chang
         const struct note *note = &part.notes[i];
         int64_t left_s = NOTE_LIFETIME_S - MAX(maps->now_s - note->seen_s, 0);
 
-        /* The timeout must outlast the transaction, and stay below the map's if rounded up. */
+        /* The element's timeout must outlast this transaction. It must also stay below the map's
+         * default timeout, even if the kernel rounds it up. */
         left_s = MIN(MAX(left_s, 60), NOTE_LIFETIME_S - 1);
         elements[i] =
             (struct raw_element){.family = note->family,
@@ -191,7 +192,8 @@ int maps_keep(const struct maps *maps, const struct buffer *notes, bool renews, 
 }
 
 /* Deletes PART from MAP. A missing element would fail the transaction, so RAW_DELETE adds each one
- * first. If that fails (a full map, another target), only those that a lookup finds are deleted. */
+ * first. That fails if the map is full, or has the key with another target. The elements are then
+ * looked up, and only the existing ones are deleted. */
 static int delete_part(const struct maps *maps, enum map map, struct part part, struct error *error)
 {
     struct buffer present = {0};

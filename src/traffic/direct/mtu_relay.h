@@ -21,7 +21,7 @@ MUST_CHECK int mtu_relay_write(struct mnl_socket **socket, struct json_writer *w
                                struct error *error);
 
 /* Injects the ICMP errors in TOLD, from another node's mtu_relay_write(), or NULL. Skips malformed
- * items, and VIPs for which this node does no NAT behind BGP. ERROR_IO, ERROR_NO_MEMORY. */
+ * items, and VIPs without NAT behind BGP here. ERROR_IO: no raw socket. ERROR_NO_MEMORY. */
 MUST_CHECK int mtu_relay_read(const struct vips *vips, const json_t *told, struct error *error);
 
 #endif

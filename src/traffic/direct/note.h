@@ -53,7 +53,6 @@ static inline void notes_add(struct buffer *notes, const struct note *note)
     buffer_append(notes, note, sizeof *note);
 }
 
-/* Compares two notes by family and key, for qsort(). */
 int note_compare_keys(const void *a, const void *b);
 
 /* Appends NOTE to TEXT, as NOTE_TEXT_SIZE characters of base64. */

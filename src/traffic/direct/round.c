@@ -5,11 +5,12 @@
 #include "base/random.h"
 #include "traffic/flows/resets.h"
 
-/* An element of MAP_KEPT is rewritten once another node has seen a packet this much later. */
+/* If another node has seen a connection's last packet this much later than this node's kernel, the
+ * element in MAP_KEPT is rewritten, so that it doesn't expire. */
 #define RENEW_S (NOTE_LIFETIME_S / 5)
 
-/* MAP_FLOWS may be full with this many one-packet elements, half its size, because expired elements
- * also take room, and no dump shows them. */
+/* With this many elements from single packets, MAP_FLOWS counts as possibly full. That is only half
+ * its size, because expired elements also take room, and no dump shows them. */
 #define FLOODED 131072
 
 struct lists {
@@ -133,7 +134,8 @@ static int record_fresh(struct round *round, const struct buffer *fresh, struct 
         struct sync_table_entry *entry = sync_table_find(&round->sync_table, note);
 
         if (entry != NULL) {
-            /* The connection was in MAP_FLOWS, so MAP_KEPT lacks an element with its target. */
+            /* The rules add a connection to MAP_FLOWS only if MAP_KEPT lacks it. So IS_KEPT is
+             * wrong if it claims an element with this target. */
             entry->is_kept &= entry->kept_target != note->target;
         }
         if ((entry == NULL || entry->note.is_closed) &&
@@ -205,9 +207,9 @@ static void subtract(struct buffer *notes, const struct buffer *present)
     notes->size = n * sizeof(struct note);
 }
 
-/* Writes the sync table's changes to MAP_KEPT. The rules report the end only of connections in that
- * map, so one that ended before it got there is searched for afterwards: a local one has left
- * MAP_FLOWS, and one that has moved here from another node is in MAP_CLOSING. */
+/* Writes the sync table's changes to MAP_KEPT. The rules report a connection's end only while it is
+ * in that map, so this then looks for connections that ended before they were added. One that began
+ * here has ended if MAP_FLOWS has lost it; one that moved here, if MAP_CLOSING has it. */
 static int write_changes(struct round *round, struct lists *lists, struct error *error)
 {
     const struct maps *maps = &round->maps;
@@ -229,7 +231,8 @@ static int write_changes(struct round *round, struct lists *lists, struct error 
     return rv != ERROR_NONE ? rv : record_ends(round, &lists->found, error);
 }
 
-/* Merges the last-packet times of CHECKED between MAP_KEPT and the sync table, in both ways. */
+/* For each note in CHECKED, compares the time of the last packet in MAP_KEPT with that in the sync
+ * table, and updates the side that is behind. Adds missing elements to MAP_KEPT. */
 static int check_packets(struct round *round, const struct buffer *checked, struct buffer *found,
                          struct error *error)
 {

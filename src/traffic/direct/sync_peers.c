@@ -22,16 +22,17 @@
 /* The polling interval for a member that has failed for SILENT_US, e.g. without lbtrafficd. */
 #define ASK_SILENT_US (1000 * 1000)
 
-/* The polling interval while the answers are needed only for clients/shared_ports.h. */
+/* How often the other members are polled while only clients/shared_ports.h needs their data. */
 #define ASK_PORTS_US (2000 * 1000)
 
-/* The polling interval while only clients/answered_ports.h needs answers. */
+/* How often the other members are polled while only clients/answered_ports.h needs their data. */
 #define ASK_ANSWERED_US (4000 * 1000)
 
 /* After a member has failed for this long, drains no longer wait for its connections. */
 #define SILENT_US (5 * 1000 * 1000)
 
-/* Without a member's "too big" errors for this long, clamp the MSS. Must exceed ASK_SILENT_US. */
+/* If a member hasn't relayed its list of ICMP "too big" errors for this long, this node lowers the
+ * MSS of new connections instead (too_big.h). Must exceed ASK_SILENT_US. */
 #define UNRELAYED_US (3 * 1000 * 1000)
 
 /* A resync (fetching all missed connections) gives up on a member when a request fails that was
@@ -113,7 +114,8 @@ static void take_too_big(struct sync_peer *peer, const json_t *metadata)
     }
 }
 
-/* True: a member hasn't relayed its ICMP "too big" errors in time, which may be for our flows. */
+/* True: some member hasn't relayed its ICMP "too big" errors for UNRELAYED_US, so this node may
+ * miss errors about its own flows. */
 static bool lacks_errors(struct sync_peers *peers, uint64_t now_us)
 {
     bool lacks = false;
@@ -170,7 +172,6 @@ static void on_page(void *data, const json_t *metadata)
     }
 }
 
-/* Finds or adds the peer with the member ID. NULL: out of memory. */
 static struct sync_peer *get_peer(struct sync_peers *peers, int64_t id)
 {
     struct sync_peer *added;
@@ -208,7 +209,7 @@ static void on_list(void *data, const json_t *metadata)
 {
     struct sync_peers *peers = data;
 
-    /* on_page() calls this too, but never runs if there is no other member. */
+    /* Compare here too, because on_page() never runs in a cluster without other members. */
     missing_backends_compare(peers->vips, NULL, clock_monotonic_us());
     peers->has_list = json_is_array(metadata);
     QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {

@@ -31,8 +31,9 @@ struct sync_peers {
     unsigned n_resyncs; /* The last seen n_flow_resyncs of struct vips. */
 };
 
-/* All arguments are borrowed. Begins a resync: VIPS->lacks_flows is set until sync_peers_advance()
- * clears it. Close PEERS after an error, too. ERROR_IO, ERROR_NO_MEMORY. */
+/* All arguments are borrowed. Begins to fetch the other nodes' connections; VIPS->lacks_flows is
+ * set until that is done. Close PEERS after an error, too. The errors are those of
+ * caller_open(). */
 MUST_CHECK int sync_peers_open(struct sync_peers *peers, uv_loop_t *loop, const char *socket,
                                struct vips *vips, struct conn_sync *conn_sync,
                                struct answered_ports *answered_ports, struct error *error);

@@ -52,7 +52,8 @@ struct sync_table {
     uint32_t salt;
 };
 
-/* SALT and SEED must be random. SEED sets the first cursor, which voids earlier runs' cursors. */
+/* SALT and SEED must be random. SEED chooses the first cursor, so that a peer's cursor from an
+ * earlier run of the daemon isn't taken for a valid one. */
 void sync_table_init(struct sync_table *sync_table, uint32_t salt, uint64_t seed);
 
 /* Frees all memory. SYNC_TABLE can be used again. */

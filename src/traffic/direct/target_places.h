@@ -8,9 +8,9 @@
 #include "traffic/link/link.h"
 #include "traffic/plan/plan.h"
 
-/* Sets HAS_OWN_TARGET and IS_LOCAL in NODE. With direct return, returns an array of the targets'
- * places, which the caller frees; else NULL. The interfaces' subnets are tried before the slower
- * route lookup, unless ROUTES->odd_links is set. */
+/* Sets HAS_OWN_TARGET and IS_LOCAL in NODE. With direct return, returns an array that says for each
+ * target whether it is this node, and which interface leads to it; the caller frees it. Else NULL.
+ * The slow route lookup is skipped for a target in a local subnet, unless ROUTES has odd_links. */
 struct target_place *target_places_find(const struct service *service, struct link *link,
                                         struct target_routes *target_routes,
                                         const struct service_routes *routes,

@@ -94,7 +94,8 @@ static void take_answer(void *data, const struct lost_answer *lost)
         loss.since_us = before->since_us;
     }
     buffer_append(&reading->losses, &loss, sizeof loss);
-    /* Report only a loss after the cause was first seen. 50 ms cover the kernel's coarse clock. */
+    /* Set the finding only if another reply was lost after the cause was first seen, so that a
+     * passing fault isn't reported. The 50 ms allow for the kernel's coarse clock. */
     if (reading->now_us - loss.since_us > (lost->age_ms + UINT64_C(50)) * 1000) {
         findings_set(
             vip->findings, OWNER_TRANSIT_CHECK, loss.cause,

@@ -14,7 +14,7 @@
 #define FEW_FLOWS (SOURCE_PORTS / 16)
 
 /* The pause after a sample or a count is its CPU time times the factor, to limit CPU use. */
-#define SAMPLE_PAUSE_MS     1500 /* So every second tick takes a sample. */
+#define SAMPLE_PAUSE_MS     1500 /* The shortest pause. The timer then samples every 2 s. */
 #define SAMPLE_PAUSE_FACTOR 50
 #define COUNT_PAUSE_FACTOR  30
 
@@ -86,7 +86,6 @@ static void add_count(struct capacity_watch *watch, const struct count *count)
     }
 }
 
-/* Sets each target's total from COUNTS, and forgets the targets that COUNTS lacks. */
 static void take_totals(struct capacity_watch *watch, const struct counts *counts)
 {
     HASH_TABLE_FOR_EACH(struct watched_target, i, &watch->targets, entry) {
@@ -201,7 +200,7 @@ static void report_ports(struct capacity_watch *watch)
     watch->warned = warned;
 }
 
-/* Takes a count of the source ports, unless it was seen before. counters.c logs any FAILURE. */
+/* Updates the warnings from COUNTS, unless it is a cached repeat. counters.c logs any FAILURE. */
 static void on_counted(void *data, const struct counts *counts, const char *failure)
 {
     struct capacity_watch *watch = data;
@@ -304,7 +303,7 @@ static void on_tick(uv_timer_t *timer)
     const long n_flows = sysctl_read("netfilter/nf_conntrack_count");
     const uint64_t now_ms = get_now_ms();
 
-    /* Take no samples while flows are few. A small table needs them from a quarter full. */
+    /* Read the counters only from FEW_FLOWS flows on, or if a small table is a quarter full. */
     if (n_flows >= 0 && n_flows < (size > 0 ? MIN(size / 4, FEW_FLOWS) : FEW_FLOWS)) {
         forget_counts(watch, now_ms);
     } else if (!watch->reads_totals && now_ms >= watch->next_sample_ms) {

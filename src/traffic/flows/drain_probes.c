@@ -14,7 +14,7 @@ struct connection {
     uint16_t client_port;
     uint16_t port;
     bool has_answered;
-    unsigned n_probes;  /* The probes sent only to the client since the flow's last packet. */
+    unsigned n_probes;  /* The probes since the flow's last packet, except the very first probe. */
     uint64_t expiry_ms; /* The flow's expiry at the first of those probes. */
     uint64_t due_ms;
 };
@@ -37,14 +37,16 @@ void drain_probes_close(struct drain_probes *probes)
     buffer_close(&probes->seen);
 }
 
-/* True: FLOW's timeout is long, so probes may repeat. Their answers would renew a short one. */
+/* True: FLOW has a long timeout, so a client that answers may be probed again. With a short
+ * timeout, the answers to repeated probes would keep the flow from ever expiring. */
 static bool is_lasting(const struct service *service, const struct flow *flow)
 {
     return flow->left_s > LASTING_S && (service->idle_timeout_s == 0 ||
                                         flow->left_s > idle_timeout_round(service->idle_timeout_s));
 }
 
-/* True: the client is due for a probe. Any change of FLOW's expiry counts as an answer. */
+/* Updates CONNECTION from FLOW, and returns true if the client should get a probe now. Each packet
+ * restarts the flow's timeout, so a changed expiry shows that the client has answered. */
 static bool advance(struct connection *connection, const struct service *service,
                     const struct flow *flow, uint64_t now_ms)
 {

@@ -17,7 +17,8 @@
  * this many times its duration. That pause can last for seconds, so a new flood ends it. */
 #define IDLE_PAUSE_FACTOR 9
 
-/* This many young half-open flows, or new flows, indicate a flood, and cancel the pause. */
+/* The pause after a fruitless pass is skipped if the pass saw this many half-open flows that were
+ * too young to delete. It ends early once the table has grown by this many flows. */
 #define FLOOD_FLOWS_MIN 10000
 
 #define LOG_PAUSE_MS 60000
@@ -39,9 +40,9 @@ struct floods {
     struct mnl_socket *socket;
     bool has_count;
     uint32_t n_drops;
-    uint64_t until_ms;  /* Passes repeat until one has started after this time. */
+    uint64_t until_ms;  /* Passes over the flows repeat until one has started after this time. */
     uint64_t rested_ms; /* The end of the pause after a pass that has freed nothing. */
-    long flood_flows;   /* With this many flows in the table, that pause ends early. */
+    long flood_flows;   /* With this many flows in the table, a pass starts before RESTED_MS. */
     uint64_t quiet_ms;  /* Nothing is logged before this time. */
     bool is_running;
     bool is_closing;
@@ -69,7 +70,7 @@ static bool keeps_flow(void *data, const struct flow *flow)
         !elements_have_address(&pass->held, &flow->address)) {
         return true;
     }
-    /* Spare a flow with a packet in the last second. The kernel rounds LEFT_S down. */
+    /* Keep a flow that had a packet in the last second. Add 1, as the kernel rounds LEFT_S down. */
     if (flow->left_s + 1 >= timeout_s) {
         pass->n_young++;
         return true;

@@ -19,7 +19,8 @@
 
 #define REPORTS_PER_TIMEOUT 4
 
-/* The longest time between two events for a flow: with unacknowledged data it lasts only 300 s. */
+/* The longest time between two conntrack events for a flow. It is well below the 300 s after which
+ * the copy of a TCP flow with unacknowledged data expires. */
 #define PERIOD_MAX_MS 30000
 
 /* The same limit for TCP flows without an idle timeout, which last for days. */
@@ -51,7 +52,7 @@ static bool includes(const struct flow_copies *copies, const struct due *due,
                      const struct flow *flow)
 {
     if (flow->protocol != IPPROTO_TCP) {
-        /* Ignore is_open: it is false for UDP clients that happen to use a port of trial_mark.h. */
+        /* Don't test is_open: it is false for a real client that uses a port of the self-test. */
         return due->has_udp && flow->protocol == IPPROTO_UDP;
     }
     return flow->is_open &&

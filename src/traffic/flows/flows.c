@@ -20,7 +20,7 @@ struct filter {
     bool (*loosens)(void *data, const struct flow *flow);
     bool (*reports)(void *data, const struct flow *flow);
     void *data;
-    /* For changes, as the dump occupies the other socket. */
+    /* A second socket for deleting and changing flows, because the dump occupies the first. */
     struct mnl_socket *deleter;
     struct error *error; /* The first error of the dump's callbacks. */
 };

@@ -11,7 +11,7 @@
 
 struct reconnect_watch;
 
-/* Starts polling the set. ERROR_NO_MEMORY, or an error of nfnetlink_open(). */
+/* Starts polling RECONNECTS_SET. ERROR_NO_MEMORY, or an error of nfnetlink_open(). */
 MUST_CHECK int reconnect_watch_open(uv_loop_t *loop, struct reconnect_watch **ret_watch,
                                     struct error *error);
 

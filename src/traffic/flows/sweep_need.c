@@ -5,10 +5,10 @@
 #include "traffic/kernel/nat.h"
 #include "traffic/sources/source_slots.h"
 
-/* Returns the need of SWEEPER_GENERAL. A sweep may dump all flows, so a change of only the targets
- * usually gets none. If a target is lost or diverted, this sweep can wait: the other sweepers close
- * its connections and free its waiting clients, except those that came while it was in the set
- * `proven`. sweeper_resume() itself schedules the sweeps for drains. */
+/* Returns how soon SWEEPER_GENERAL must sweep. A sweep may dump all flows, so a change of only the
+ * targets usually gets none. If a target is lost or diverted, a late sweep is enough, because the
+ * other two sweepers handle most of its flows at once. They miss only the unanswered SYNs that came
+ * while the target was in the set `proven`. sweeper_resume() itself schedules sweeps for drains. */
 static enum sweep_need get_general(const struct address_state *loaded,
                                    const struct address_state *loading, bool is_rebuilt)
 {
@@ -41,7 +41,8 @@ static enum sweep_need get_general(const struct address_state *loaded,
     return diversion_is_active(new) || nat_loses_target(old, new) ? SWEEP_LATER : SWEEP_NONE;
 }
 
-/* Returns the need of SWEEPER_UNANSWERED. A diversion is urgent, as clients soon repeat SYNs. */
+/* Returns how soon SWEEPER_UNANSWERED must sweep. If a target is diverted, the flows of its waiting
+ * clients must be deleted urgently, before those clients repeat their SYNs. */
 static enum sweep_need get_unanswered(const struct address_state *loaded,
                                       const struct address_state *loading)
 {
@@ -69,8 +70,8 @@ static size_t count_disabled(const struct service *service)
     return n;
 }
 
-/* True: each port uses one target at a time, and hasn't yet switched from its first choice. With
- * IS_CLOSED, also no port may accept clients yet. */
+/* True: each port has traffic.balance=single, and has never switched from one target to another.
+ * With IS_CLOSED, true only if also none of the ports accepts clients yet. */
 static bool is_at_first_choice(const struct plan *plan, bool is_closed)
 {
     for (size_t i = 0; i < plan->service->n_ports; i++) {
@@ -84,15 +85,16 @@ static bool is_at_first_choice(const struct plan *plan, bool is_closed)
     return plan->service->n_ports > 0;
 }
 
-/* Returns the need of SWEEPER_CLOSING. If a change disables one backend and enables another, only
- * the general sweeper notices. */
+/* Returns how soon SWEEPER_CLOSING must sweep. This only counts the disabled backends, so a change
+ * that disables one and enables another is left to SWEEPER_GENERAL. */
 static enum sweep_need get_closing(const struct address_state *loaded,
                                    const struct address_state *loading)
 {
     const struct plan *old = address_state_get_translated(loaded);
     const struct plan *new = address_state_get_translated(loading);
 
-    /* A new record's sweep can wait. It only deletes flows left by an earlier, deleted record. */
+    /* The ports of a new record get their first targets. That sweep can wait, because it can only
+     * find flows that an earlier, deleted record has left. */
     if (old != NULL && new != NULL && is_at_first_choice(old, true) &&
         is_at_first_choice(new, false)) {
         return SWEEP_LATER;

@@ -50,7 +50,7 @@ struct task {
     const struct plan *plan;
     bool is_held;
     bool is_due;
-    bool repeats;   /* Sweeps repeat, because a silent target still gets clients. */
+    bool repeats;   /* Sweep again and again: a target that answers no probes still gets clients. */
     bool is_urgent; /* Set until the next sweep of the address has ended. */
     bool is_taken_over;
     bool is_lost;
@@ -79,7 +79,7 @@ struct sweeper {
     struct hash_table tasks;
     uv_timer_t timer;
     uint64_t rested_ms;   /* The loop's time before which no sweep starts. */
-    uint64_t news_ms;     /* The deadline for sweeping the tasks that have newly become due. */
+    uint64_t news_ms;     /* The latest time to start a sweep for the changes since the last one. */
     uint64_t later_ms;    /* The time of the next sweep for SWEEP_LATER, or of the last one. */
     uint64_t affinity_ms; /* The time of the next sweep of the affinity table. */
     bool has_failed;
@@ -181,7 +181,8 @@ void sweeper_pause(struct sweeper *sweeper, const struct ip *address)
     }
 }
 
-/* Starts a sweep after DELAY_MS, or by NEWS_MS if that is sooner, but not before RESTED_MS. */
+/* Sets the timer for the next sweep: after DELAY_MS, or at the deadline for new changes (NEWS_MS)
+ * if that is sooner. The pause after the last sweep (RESTED_MS) is always kept. */
 static void schedule(struct sweeper *sweeper, uint64_t delay_ms)
 {
     uint64_t now_ms = uv_now(sweeper->options.loop);
@@ -313,7 +314,7 @@ static bool is_own_address(const struct sweeper *sweeper, const struct ip *ip)
             return true;
         }
     }
-    return ip_compare(ip, &export_routes_source) == 0; /* Ours, even if on no interface. */
+    return ip_compare(ip, &export_routes_source) == 0; /* Local clients' source behind BGP. */
 }
 
 static bool service_keeps_flow(struct sweeper *sweeper, const struct item *item, struct flow flow)
@@ -336,14 +337,14 @@ static bool service_keeps_flow(struct sweeper *sweeper, const struct item *item,
     return true;
 }
 
-/* True: replies to FLOW's SNAT address miss this node, so the client would hang. The address has
- * left the source pool or this node, or is that of the node from which conntrackd copied FLOW. */
+/* True: the target's replies go to a SNAT address that this node lacks, so FLOW can't work. The
+ * address has left the source pool or this node, or conntrackd copied FLOW from another node. */
 static bool is_from_other_node(const struct sweeper *sweeper, const struct item *item,
                                const struct flow *flow)
 {
     const struct plan *plan = item->plan;
 
-    /* With traffic.source=client, another program may have given the flow any source. */
+    /* With traffic.source=client any source is fine, as another program's SNAT may have set it. */
     if (plan == NULL || !flow->is_translated ||
         (plan->service->source == SOURCE_CLIENT && !plan->node.source_pool.was_unset)) {
         return false;
@@ -369,7 +370,8 @@ static bool loosens_flow(void *data, const struct flow *flow)
     return flow->is_translated && flow->is_open && is_taken_over(data, &flow->address);
 }
 
-/* False: the sweep deletes FLOW. Runs in the worker thread. New rules outdate the item first. */
+/* False: the sweep deletes FLOW. Runs in the worker thread. The loop sets an item's is_outdated
+ * before it changes the address' rules, so no new flow is judged by an old plan. */
 static bool keeps_flow(void *data, const struct flow *flow)
 {
     struct sweeper *sweeper = data;
@@ -377,7 +379,8 @@ static bool keeps_flow(void *data, const struct flow *flow)
                                 sizeof(*sweeper->items), ip_compare_leading);
 
     if (item == NULL && !flow->is_translated && is_taken_over(sweeper, &flow->client)) {
-        /* A flow from the VIP tracks a local backend's replies, and would be stale after a move. */
+        /* Delete a flow whose source is an address that this node has just taken over. It tracks
+         * the replies of a backend on this node, and its state is stale after the move. */
         return false;
     }
     if (item == NULL || atomic_load(&item->is_outdated)) {
@@ -385,7 +388,7 @@ static bool keeps_flow(void *data, const struct flow *flow)
     }
     if (sweeper->options.job == SWEEPER_CLOSING && flow->protocol == IPPROTO_TCP &&
         !flow->is_open) {
-        /* Most flows of a busy node are closed. Leave them to the general sweeper. */
+        /* Keep this closed flow for SWEEPER_GENERAL: there are too many for an urgent sweep. */
         return true;
     }
     if (item->plan != NULL && !item->is_held) {
@@ -419,7 +422,8 @@ static void report_diverted(struct sweeper *sweeper)
     buffer_close(&sweeper->diverted);
 }
 
-/* Resets or probes the ENDED connections. A retry couldn't find them, so a failure is logged. */
+/* Resets or probes the ENDED connections. A failure is logged, and not returned for a retry,
+ * because another sweep wouldn't find the deleted flows again. */
 static void reset_ended(struct buffer *ended)
 {
     struct error error;
@@ -463,7 +467,8 @@ static uint32_t read_probe_period(void)
     return period_s > 0 ? (uint32_t)MIN(period_s, DRAIN_PROBES_PERIOD_S) : DRAIN_PROBES_PERIOD_S;
 }
 
-/* Sweeps ITEMS in the worker thread. After a takeover it dumps all flows, also those from a VIP. */
+/* Sweeps ITEMS in the worker thread. If this node has just taken an address over, all flows are
+ * dumped, because keeps_flow() must also see those that have the address as their source. */
 static int sweep_addresses(struct sweeper *sweeper)
 {
     struct flows_scope scope = {0};
@@ -486,7 +491,8 @@ static int sweep_addresses(struct sweeper *sweeper)
     return code;
 }
 
-/* Sweeps the affinity table, too. Reads its entries first, so that each entry's flow is seen. */
+/* Sweeps the flows and the affinity table. The affinity entries are read before the flows, so that
+ * the dump has the flow of each entry, even of one that was made just now. */
 static int sweep_with_affinity(struct sweeper *sweeper)
 {
     struct affinity_sweep *sweep = &sweeper->affinity;

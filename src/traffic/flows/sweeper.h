@@ -59,9 +59,10 @@ void sweeper_close(struct sweeper *sweeper, void (*closed)(void *data), void *da
  * change, so that no new flow is judged by the old plan. */
 void sweeper_pause(struct sweeper *sweeper, const struct ip *address);
 
-/* Resumes the sweeps of ADDRESS, and refs PLAN, which the kernel now has (NULL: none). Sweeps as
- * soon as NEED says, and again until the inactive backends are drained; SWEEPER_UNANSWERED repeats
- * while diversion_leaves_any(). A due sweep stays due. ERROR_NO_MEMORY. */
+/* Resumes the sweeps of ADDRESS, and takes a reference to PLAN, which the kernel now has (NULL:
+ * none). The next sweep comes as soon as NEED says; one that was due stays due. Sweeps repeat until
+ * the inactive backends are drained. Those of SWEEPER_UNANSWERED repeat while a target that answers
+ * no probes still gets clients (diversion_leaves_any()). ERROR_NO_MEMORY. */
 MUST_CHECK int sweeper_resume(struct sweeper *sweeper, const struct ip *address,
                               const struct plan *plan, bool is_held, enum sweep_need need,
                               struct error *error);

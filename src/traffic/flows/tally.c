@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The index of a backend, and the index of one of its counts in struct counts. */
 struct backend_count {
     size_t backend;
     size_t count;

@@ -8,7 +8,7 @@
 struct tally {
     bool is_checked;
     bool has_status[CHECK_OFFLINE + 1]; /* By enum check_status: some target has that status. */
-    bool is_diverted; /* Some target is *diverted*: skipped, though not offline. */
+    bool is_diverted; /* Some target gets no new connections, although it isn't offline. */
     uint64_t n_open;
     uint64_t n_total;
 };

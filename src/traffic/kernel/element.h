@@ -20,12 +20,12 @@ enum set_id {
     SET_UDP_TARGETS,
     SET_HOSTS, /* A slot -> the address of a target that gets the client's destination port. */
     SET_DEFAULTS,
-    SET_GUARDED_DEFAULTS, /* Replaces SET_DEFAULTS with traffic.allow: leads to a slot table. */
+    SET_GUARDED_DEFAULTS, /* An address with traffic.allow -> its default target's slot table. */
     SET_ALLOWED,          /* traffic.allow's subnets: address in TARGET, prefix length in SLOT. */
     SET_DENIED,           /* Counts the denied clients of each service with traffic.allow. */
     SET_VISITORS, /* Addresses that another node holds, and that have a target on this node. */
     SET_NODE_SOURCE,
-    SET_LENT_SOURCES,     /* A listen address -> its IPv6 source on unnumbered links. */
+    SET_LENT_SOURCES,     /* A listen address -> the IPv6 source that its targets' route names. */
     SET_SOURCE_POOLS,     /* The services that use a source pool (source_slots.h). */
     SET_SOURCE_SLOTS,     /* A slot of a source pool -> a source address. */
     SET_SOURCE_ADDRESSES, /* The source pools' addresses that this node holds, in ADDRESS. */
@@ -33,18 +33,18 @@ enum set_id {
     SET_HAIRPINS,   /* Clients that are their own target, and so can't keep their source address. */
     SET_SENT_PORTS, /* This set and the next count each target's connections (nat_counter()). */
     SET_SENT_HOSTS,
-    SET_UNCHECKED,      /* Held addresses whose probes may miss a failure, for trace.h. */
-    SET_RETRIED,        /* The individual TCP ports with a second try (waiting_targets.h). */
-    SET_RETRIED_RANGES, /* The addresses whose port ranges have a second try. */
-    SET_SECOND_TRIES,   /* Counts the resets that the second try hides, for each address. */
-    SET_RESET_PORTS,    /* This set and the next count hidden resets for each target. */
+    SET_UNCHECKED, /* Held addresses whose health checks may miss a failing target (trace.h). */
+    SET_RETRIED,   /* Single TCP listen ports whose clients get a second try at another target. */
+    SET_RETRIED_RANGES, /* The addresses whose port ranges give clients a second try. */
+    SET_SECOND_TRIES,   /* For each address, counts targets' resets that were kept from clients. */
+    SET_RESET_PORTS,    /* This set and the next count the same dropped resets for each target. */
     SET_RESET_HOSTS,
-    SET_SPARES,        /* A slot table with silent targets -> the slot table for repeated SYNs. */
-    SET_SPARED,        /* The addresses that have an element in SET_SPARES. */
-    SET_PARENTS,       /* A held address -> its interface. Only the next daemon reads it. */
-    SET_FLOATING,      /* Floating addresses; trace.h watches their clients. */
-    SET_TRIAL_PORTS,   /* UDP listen ports whose answers may be for the self-test. */
-    SET_PASSED,        /* The addresses with direct return. */
+    SET_SPARES,   /* A slot table -> one without its silent targets, for a client's repeated SYN. */
+    SET_SPARED,   /* The addresses that have an element in SET_SPARES. */
+    SET_PARENTS,  /* A held address -> its interface. Only the next daemon reads it. */
+    SET_FLOATING, /* Floating addresses; trace.h watches their clients. */
+    SET_TRIAL_PORTS, /* UDP ports that the self-test may test; screen.nft drops the answers. */
+    SET_PASSED, /* The addresses with direct return, whose packets the netdev table balances. */
     SET_IDLE_TIMEOUTS, /* An address -> its rounded idle timeout in seconds (timeouts.h). */
     SET_LONG_LIVED,    /* Ports with few new connections, for connection_events.h. */
     SET_USABLE_PORTS,  /* Usable TCP targets, with the listen port in SLOT (reconnects.h). */
@@ -73,7 +73,7 @@ enum set_id {
     SET_DIRECT_SPARES,  /* A slot table -> the slot table to use if a flow's slot is empty. */
     SET_DIRECT_HOSTS,   /* A target's id -> its address. */
     SET_DIRECT_DEVICES, /* A target's id -> the index of its interface, in SLOT. */
-    SET_DIRECT_RETRIED, /* The ports with a second try; of a range, only the first port. */
+    SET_DIRECT_RETRIED, /* Ports whose clients get a second try; a range has only its first port. */
     SET_DIRECT_OWN,     /* Targets on this node. */
     SET_DIRECT_AWAY,    /* Targets on no link of this node. */
     SET_DIRECT_STANDBY, /* Addresses that another node holds, with this node as a backend. */
@@ -83,8 +83,8 @@ enum set_id {
     SET_FORMER_DEVICES,
     SET_FORMER_OWN,
 
-    /* In the table inet: addresses that have just diverted a target. The rules then hide a client's
-     * second reset, too (waiting_targets.nft). These elements expire. */
+    /* In the table inet, expiring: addresses that have just diverted a target. For these, the rules
+     * drop not only the first reset to a client, but also the second (waiting_targets.nft). */
     SET_EXCUSED,
     SET_ID_MAX
 };

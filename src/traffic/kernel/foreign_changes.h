@@ -22,7 +22,6 @@ void foreign_changes_tick(struct foreign_changes *changes);
 /* Counts a change that an event of nftables has reported. */
 void foreign_changes_note_event(struct foreign_changes *changes);
 
-/* Call it when a rebuild of the rules begins. */
 void foreign_changes_note_rebuild(struct foreign_changes *changes);
 
 /* Counts a change if a rebuild has found the table deleted, and no event has reported that. */

@@ -1,4 +1,3 @@
-/* Loads the committed changes (ruleset_queue.h) into the kernel, one pool job at a time. */
 #include "traffic/kernel/forwarding.h"
 
 #include "base/log.h"
@@ -56,11 +55,11 @@ struct forwarding {
     struct timeouts timeouts;
     bool clamps;
     struct ruleset_extras needed; /* The optional rules in use. The pointers stay NULL. */
-    size_t n_floating;            /* The floating addresses among the noted plans. */
+    size_t n_floating;            /* The floating addresses, including those not yet committed. */
     struct mute mute;
     bool has_mute; /* The last rebuild has loaded the rules of mute.h. */
     bool needs_rebuild;
-    bool may_rebuild; /* Rate limit, set each tick: another program may keep deleting the rules. */
+    bool may_rebuild; /* A rebuild may start now. Set each second, to limit the rate of rebuilds. */
     unsigned n_spare_rebuilds;
     unsigned n_failed_rebuilds; /* The rebuilds that have failed in a row. */
     struct foreign_changes foreign_changes;
@@ -71,7 +70,7 @@ struct forwarding {
     bool is_running;
     struct ruleset_job job;
     struct barriers barriers;       /* While a job runs, its thread owns the barriers. */
-    enum barriers_gap barriers_gap; /* Copied from BARRIERS after each job, as is the next. */
+    enum barriers_gap barriers_gap; /* Copied from BARRIERS after each job, for the loop to read. */
     bool needs_plain_marks;
 
     bool is_closing;
@@ -131,14 +130,15 @@ static void on_tick(uv_timer_t *timer)
     follow_br_netfilter(forwarding);
     if (++forwarding->n_ticks % ALIVE_TICKS == 0) {
         forwarding->needs_keep_alive = true;
-        /* Set the forwarding sysctls again: a change just after the last job causes no event. */
+        /* Set the interfaces' forwarding sysctls again, because this daemon gets no event if
+         * another program has changed them just after the last job. */
         forwarding->must_configure_interfaces |= forwarding->own_forwarding.n > 0;
         ruleset_queue_retry_refused(&forwarding->queue);
     }
     start_job(forwarding);
 }
 
-/* Allows one more rebuild in this tick. False: no spare rebuild is left. */
+/* Allows one more rebuild in this second. False: this second's SPARE_REBUILDS are used up. */
 static bool use_spare_rebuild(struct forwarding *forwarding)
 {
     if (forwarding->n_spare_rebuilds == 0) {
@@ -218,7 +218,7 @@ static int adopt(struct forwarding *forwarding, struct elements *held, struct er
     return code;
 }
 
-/* Calls on_adopted() and on_adopted_source(). HELD is sorted, so SET_HELD leads each address. */
+/* Reports the previous daemon's elements in HELD to on_adopted() and on_adopted_source(). */
 static void report_adopted(const struct forwarding_options *options, const struct elements *held)
 {
     const size_t n = elements_count(held);
@@ -343,7 +343,8 @@ void forwarding_unobserve(struct forwarding *forwarding)
     release(forwarding);
 }
 
-/* Notes STATE for the next commit. The rules that trace floating addresses exist only with one. */
+/* Queues STATE as FRONTEND's state for the next commit. The first floating address causes a rebuild
+ * that adds the rules to watch its clients, and removing the last one takes them out. */
 static void note(struct forwarding *forwarding, struct frontend *frontend,
                  struct address_state state)
 {
@@ -481,7 +482,7 @@ void forwarding_expect_floating(struct forwarding *forwarding)
     }
 }
 
-/* Vouches even without has_mute, because the previous daemon's mute rules may still be loaded. */
+/* Renews the permission even without has_mute: the previous daemon's rules may still mute. */
 bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, unsigned vouch_s)
 {
     return mute_vouch(&forwarding->mute, address, vouch_s) && forwarding->has_mute;
@@ -589,8 +590,8 @@ static void finish_job(uv_work_t *work, int status)
 
         forwarding->lacks_bridges = left_out->bridges.code != ERROR_NONE;
         forwarding->n_flushes += was_flushed;
-        /* Count the deletion, whose event may be lost. After a failure no table may have
-         * existed. */
+        /* Another program has deleted the table. Tell foreign_changes, as the event may be lost.
+         * Not so after a failed rebuild, which may never have created the table. */
         if (was_flushed && forwarding->n_failed_rebuilds == 0) {
             foreign_changes_note_missing_table(&forwarding->foreign_changes);
         }
@@ -612,8 +613,8 @@ static void finish_job(uv_work_t *work, int status)
         forwarding->observer.on_direct_rules(forwarding->observer.data);
     }
 
-    /* A failed change isn't reported, because the following rebuild is likely to succeed. Neither
-     * is a rebuild that failed because another program deleted the table meanwhile. */
+    /* Decide whether to call on_committed(). It isn't told of a failed change of elements, or of a
+     * rebuild during which another program deleted the table, as the next rebuild should work. */
     is_news = has_failed ? job->rebuilds && !(job->error.code == ERROR_NOT_FOUND &&
                                               forwarding->n_failed_rebuilds <= SPARE_REBUILDS &&
                                               use_spare_rebuild(forwarding))
@@ -699,13 +700,15 @@ static void start_job(struct forwarding *forwarding)
     if (forwarding->is_running || forwarding->is_closing) {
         return;
     }
-    /* Check own_forwarding's filter first: without it the host routes, and a rebuild may wait. */
+    /* First check that the chain own_forwarding still exists. Without it the host routes all
+     * packets, and the rate limit may delay the rebuild that restores it. */
     if (forwarding->must_check_filter) {
         forwarding->must_check_filter = false;
         queue_work(forwarding, run_filter_check, finish_filter_check);
         return;
     }
-    /* Changes wait for needs_rebuild, but not for a rebuild after uncertain transactions. */
+    /* While the rate limit delays a rebuild, needs_rebuild holds all other changes back. If the
+     * rebuild is only a precaution (transactions_are_uncertain()), they are loaded meanwhile. */
     rebuilds = forwarding->last_number != 0 && forwarding->may_rebuild &&
                (forwarding->needs_rebuild ||
                 transactions_are_uncertain(loader_get_transactions(forwarding->loader)));

@@ -40,10 +40,11 @@ struct forwarding_options {
      * return, only the node's own clients count. */
     void (*on_drained)(void *data, const struct ip *address, int64_t tag, size_t backend);
 
-    /* FLOW was deleted because its SYN waited for a diverted target. The next SYN gets another. */
+    /* The unanswered FLOW was deleted, so that the client's next SYN goes to another target. */
     void (*on_diverted)(void *data, const struct flow *flow);
 
-    /* Single ports have switched targets (node_facts.switch_number); the old flows have ended. */
+    /* ADDRESS' ports with traffic.balance=single have changed their targets, and the flows to the
+     * former targets have ended. NUMBER is the plan's node_facts.switch_number. */
     void (*on_switched)(void *data, const struct ip *address, uint32_t number);
 
     /* Optional. Called after all ON_ADOPTED, at least once for each SOURCE from a source pool that
@@ -52,7 +53,7 @@ struct forwarding_options {
 };
 
 /* Opens the module. An existing table stays until the first commit replaces its contents at once.
- * ERROR_FORBIDDEN: the process lacks CAP_NET_ADMIN. ERROR_IO, ERROR_NO_MEMORY. */
+ * The errors are those of ruleset_open() and transactions_open(). */
 MUST_CHECK int forwarding_open(const struct forwarding_options *options,
                                struct forwarding **ret_forwarding, struct error *error);
 
@@ -64,7 +65,7 @@ void forwarding_distrust_adopted(struct forwarding *forwarding);
  * the IPsec policies of barriers.h are removed. */
 void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data), void *data);
 
-/* These functions note a change for the next commit. The module takes a reference to PLAN. Only
+/* These functions queue a change for the next commit. The module takes a reference to PLAN. Only
  * held addresses are translated. A new address isn't held, and one without a plan can't be held. */
 void forwarding_set(struct forwarding *forwarding, const struct plan *plan);
 void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held);
@@ -74,8 +75,8 @@ void forwarding_remove(struct forwarding *forwarding, const struct ip *address);
  * change neither causes nor interrupts a sweep of flows. */
 void forwarding_set_weights(struct forwarding *forwarding, const struct plan *plan);
 
-/* Notes that the clients of the held ADDRESS go to another node now. Soon after the next commit,
- * their flows are deleted, and both ends are reset. */
+/* Call it when the clients of ADDRESS go to another node, although this node still holds it. Soon
+ * after the next commit, their flows are deleted, and both ends are reset. */
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address);
 
 /* Sets the bridges that have listen addresses. A change rebuilds the rules. */
@@ -105,16 +106,17 @@ bool forwarding_keeps_losing_rules(const struct forwarding *forwarding);
 /* Returns why some address lacks its protecting IPsec policy (barriers.h), as of the last load. */
 enum barriers_gap forwarding_get_barriers_gap(const struct forwarding *forwarding);
 
-/* Loads the rules of mute.h within a second, for good. Call it when a floating address is known. */
+/* Call it when a floating address is known. Within a second, and for good, this loads the rules
+ * that drop ARP and ND from floating addresses once the daemon is dead (mute.h). */
 void forwarding_expect_floating(struct forwarding *forwarding);
 
-/* Lets the kernel send ARP or ND from the floating ADDRESS for VOUCH_S more seconds (mute.h). True:
- * the rules will drop such packets afterwards. */
+/* Lets the kernel send ARP or ND from the floating ADDRESS for VOUCH_S more seconds (mute.h).
+ * Returns true if the rules are loaded that drop those packets once that time is over. */
 bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, unsigned vouch_s);
 
-/* Schedules the noted changes as one transaction; thousands of elements go in several, without
- * splitting a service. Afterwards the flows that must end are deleted. Returns the number of the
- * commit, from 1. Waiting commits are merged. */
+/* Schedules the changes since the last commit as one transaction; thousands of elements go in
+ * several, without splitting a service. Afterwards the flows that must end are deleted. Returns the
+ * number of the commit, from 1. Waiting commits are merged. */
 uint64_t forwarding_commit(struct forwarding *forwarding);
 
 /* Callbacks before and after each change of an address' rules in the kernel. */

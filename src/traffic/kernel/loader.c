@@ -13,15 +13,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A transaction ends with the service that brings it to this many elements. It then usually fits
- * the largest send buffer that a process in a user namespace gets. */
+/* Once a transaction has this many elements, it takes no further service. It then usually fits the
+ * largest send buffer that a process in a user namespace gets. */
 #define PART_ELEMENTS 4096
 
 /* With more changed services, the targets' counters are added later: they take 20% of the time. */
 #define POSTPONING_CHANGES 1000
 
-/* A loaded plan with postponed elements. The elements aren't kept but made again later, because
- * those of 10,000 services would take 9 MB. */
+/* A loaded plan of which some elements are still to be added (loader_has_postponed()). They are
+ * computed again then, because keeping those of 10,000 services would take 9 MB. */
 struct postponed {
     const struct plan *plan; /* NULL: the kernel has since refused the service. */
     bool is_new_direct;
@@ -33,7 +33,7 @@ struct loader {
     struct transactions *transactions;
 
     size_t n_keeping_source; /* The loaded services that keep the client's source address. */
-    bool screens_targets; /* The kernel may still list targets whose invalid segments it drops. */
+    bool screens_targets; /* The sets direct_* of sources.nft may still have elements to flush. */
     struct buffer postponed; /* An array of struct postponed. */
     struct left_out_rules left_out;
     bool has_found_table; /* The table existed when the last rebuild began. */
@@ -44,7 +44,6 @@ struct loader {
     bool has_loaded_direct;     /* The result for the next loader_take_direct_load(). */
 };
 
-/* The working memory of one loader_change() or loader_rebuild(). */
 struct load {
     struct loader *loader;
     const struct elements *found; /* The kernel's elements. NULL: derive them from the old plans. */
@@ -54,7 +53,7 @@ struct load {
     struct elements added;
     bool postpones;
     struct buffer postponed; /* A struct postponed for some of the services in ADDED. */
-    struct elements former;  /* Expiring elements that replace some of DELETED. */
+    struct elements former;  /* Expiring elements to add: those of SET_FORMER_* and SET_EXCUSED. */
 };
 
 static bool is_direct(const struct plan *plan)
@@ -67,7 +66,6 @@ static bool keeps_source(const struct plan *plan)
     return plan != NULL && !plan->service->is_direct && plan->service->source == SOURCE_CLIENT;
 }
 
-/* Returns the new plan of CHANGE; NULL if there is none, or the kernel has refused it. */
 static const struct plan *get_accepted(const struct load_change *change)
 {
     return change->refusal == NULL ? change->new_plan : NULL;
@@ -195,7 +193,8 @@ static int flush(struct load *load, struct error *error)
     return code;
 }
 
-/* True: SET may be filled later. A new direct-return service needs NAT only for local clients. */
+/* True: a large load may add SET's elements later, because clients are served without them. For a
+ * new DSR service (IS_NEW_DIRECT) that includes NAT, which only local clients use. */
 static bool can_wait(enum set_id set, bool is_new_direct)
 {
     switch (set) {
@@ -486,8 +485,9 @@ static int finish_direct(struct loader *loader, const struct load_change *change
                                                  ruleset_delete_direct(loader->socket, error));
 }
 
-/* Stops the dropping of targets' invalid segments once no service keeps its clients' addresses.
- * keepalived may take the targets over, and conntrack sees all answers to IPVS as invalid. */
+/* The rules drop the invalid segments of targets that see their clients' own addresses. This
+ * empties the sets of those targets once no service has such targets. Otherwise the rules would
+ * break a keepalived that takes the targets over: conntrack sees all answers to IPVS as invalid. */
 static int finish_screening(struct loader *loader, const struct load_change *changes,
                             size_t n_changes, struct error *error)
 {
@@ -509,7 +509,7 @@ static int finish_screening(struct loader *loader, const struct load_change *cha
     return code;
 }
 
-/* True: there are CHANGES, and they only hold or release addresses, which needs no counters. */
+/* True: there are CHANGES, and they only hold or release addresses; no plan changes. */
 static bool only_holds(const struct load_change *changes, size_t n_changes)
 {
     for (size_t i = 0; i < n_changes; i++) {

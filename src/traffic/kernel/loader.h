@@ -67,11 +67,11 @@ MUST_CHECK int loader_keep_alive(struct loader *loader, struct error *error);
 /* Switches the MSS clamp (TOO_BIG_CLAMP_SET) on or off. The table must have the rules for BGP. */
 MUST_CHECK int loader_clamp(struct loader *loader, bool clamps, struct error *error);
 
-/* True: a call with over a thousand changes has postponed elements that clients don't need: new
- * counters of targets, the elements of reconnects.h, and the translation for new direct services.
- * The next loader_change() adds them first, unless it only holds or releases addresses; a call
- * without changes adds a part. Meanwhile, connections aren't counted for each target. The loader
- * borrows those plans until then, or until their refusal or the next rebuild. */
+/* True: a load of over a thousand changes has postponed the elements that clients don't need: new
+ * counters of targets, those of reconnects.h, and NAT for new DSR services. Meanwhile, connections
+ * aren't counted for each target. The next loader_change() adds them all first; only a part if it
+ * has no changes, and none if it only holds or releases addresses. The loader borrows those plans
+ * until then, or until the kernel refuses them, or until the next rebuild. */
 bool loader_has_postponed(const struct loader *loader);
 
 /* False: the table of the family inet was missing when the last rebuild began. */

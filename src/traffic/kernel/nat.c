@@ -42,7 +42,7 @@ static uint32_t make_slot_table(const struct service *service, unsigned picker, 
     return picker << NAT_PICKER_SHIFT | (uint32_t)protocol << 16 | port;
 }
 
-/* Appends a slot table for the targets of SPREAD. Returns its number, which contains PROTOCOL. */
+/* Appends a slot table for SPREAD's targets. Returns its number, which has PROTOCOL as one byte. */
 static uint32_t add_slot_table(const struct spread *spread, uint8_t protocol, struct elements *out)
 {
     const struct service *service = spread->plan->service;
@@ -86,7 +86,8 @@ static void add_address(const struct service *service, enum set_id set, const st
     elements_add(out, &element);
 }
 
-/* Adds a second slot table for the repeated SYNs of PORT, without the silent targets. */
+/* Adds a second slot table for PORT, without the targets that answer no probes. The rules use it
+ * instead of SLOT_TABLE when a client repeats its SYN. */
 static void add_spare(const struct plan *plan, const struct service_port *port, uint32_t slot_table,
                       struct elements *out)
 {
@@ -150,13 +151,15 @@ void nat_add_allowed(const struct service *service, enum set_id set, struct elem
     }
 }
 
-/* Returns the source for NAT, which with direct return serves only the node itself and guests. */
+/* Returns the source address that targets see. With direct return, only clients on this node and in
+ * its guests get NAT, and they get the node's address. */
 static enum service_source get_source(const struct service *service)
 {
     return service->is_direct ? SOURCE_NODE : service->source;
 }
 
-/* With traffic.allow, the default target becomes a slot table with one slot. */
+/* Adds the default target of a forward with traffic.allow. The target gets a slot table with one
+ * slot, because the rules check the client only on the way through a slot table. */
 static void add_guarded_default(const struct service *service, struct elements *out)
 {
     struct element element = {.address = service->address,
@@ -232,7 +235,7 @@ static void add_counters(const struct service *service, struct elements *out)
     }
 }
 
-/* True: the checked PORT is a range, or one port of a range that leads to other ports. */
+/* True: PORT is a range of ports, or a target's check covers a range. PORT must have checks. */
 static bool is_range(const struct service *service, const struct service_port *port)
 {
     bool is_found = port->first != port->last;
@@ -255,8 +258,8 @@ struct element nat_reset_counter(const struct service *service, const struct ser
                             .port = has_one_port ? check->first : 0};
 }
 
-/* The rules handle the port ranges of an address as a whole. So the ranges get a second try only if
- * all TCP ports of the address have one. */
+/* Adds the elements that give a failing target's clients a second try at another one. An address'
+ * port ranges share one element, so it is added only if a second try helps on each TCP port. */
 static void add_second_try(const struct plan *plan, struct elements *out)
 {
     const struct service *service = plan->service;
@@ -407,7 +410,8 @@ static bool is_superseded(const struct port_choice *choice, const struct flow *f
     return choice->target != NULL ? !nat_flow_goes_to(flow, choice->target) : choice->is_switching;
 }
 
-/* For a FLOW whose listen port was removed. True: a single port is switching to another host. */
+/* True: FLOW, whose listen port was removed from the record, must end, because a port with
+ * traffic.balance=single is switching to another host than FLOW's target. */
 static bool is_superseded_without_port(const struct plan *plan, const struct flow *flow)
 {
     for (size_t i = 0; plan->node.switch_number != 0 && i < plan->service->n_ports; i++) {
@@ -431,7 +435,8 @@ bool nat_supersedes_flow(const struct plan *plan, const struct flow *flow)
                         : is_superseded_without_port(plan, flow);
 }
 
-/* As nat_keeps_flow(), for a flow of PORT. If backends share a target, an active one decides. */
+/* As nat_keeps_flow(), for a flow of PORT. If several backends have FLOW's target and one of them
+ * is active, the target counts as active. */
 static bool port_keeps_flow(const struct plan *plan, const struct service_port *port,
                             const struct flow *flow, bool *busy_backends)
 {
@@ -467,8 +472,8 @@ static bool port_keeps_flow(const struct plan *plan, const struct service_port *
     return is_known ? is_draining : is_connection;
 }
 
-/* True: FLOW has a source address that PLAN no longer gives. The holder's own clients keep their
- * address with both SOURCE_NODE and SOURCE_CLIENT, but SOURCE_NODE changes their UDP port. */
+/* True: under PLAN, a new flow wouldn't get the source that FLOW has. The holder's own clients keep
+ * their address with both SOURCE_NODE and SOURCE_CLIENT, but SOURCE_NODE changes their UDP port. */
 static bool has_former_source(const struct plan *plan, const struct flow *flow)
 {
     bool is_listen = ip_compare(&flow->source, &flow->address) == 0;
@@ -535,16 +540,16 @@ bool nat_keeps_flow(const struct plan *plan, const struct flow *flow, bool *busy
         return flow->is_translated && plan != NULL;
     }
     if (!flow->is_translated) {
-        /* The flow began before this node held the address, and would never be translated. With
-         * direct return, the flow belongs to a backend on this node. */
+        /* Delete the flow: it began before this node held the address, and would never be
+         * translated. With direct return it stays, because it belongs to a backend on this node. */
         return plan == NULL || plan->service->is_direct;
     }
     if (plan != NULL && !flow->is_admitted && !allow_has(&plan->service->allowed, &flow->client)) {
         return false;
     }
     if (plan != NULL && flow->is_unanswered && has_former_source(plan, flow)) {
-        /* The old source may be why the flow has no answer, and a busy client would keep it
-         * alive. */
+        /* Delete the flow, so that it gets the new source. The old one may be why the target
+         * doesn't answer, and a client that keeps sending would keep the flow from expiring. */
         return false;
     }
     port = plan == NULL ? NULL : service_find_port(plan->service, flow->protocol, flow->port);
@@ -616,7 +621,8 @@ static bool port_loses_target(const struct plan *before, const struct service_po
     return false;
 }
 
-/* True: a target that kept its connections while it answered with errors now has another fault. */
+/* True: a target answered its checks with errors in BEFORE, and is offline for another reason in
+ * AFTER. Errors alone close no connections, so its connections may have to end only now. */
 static bool fails_after_error(const struct plan *before, const struct plan *after)
 {
     for (size_t i = 0; i < before->service->n_checks; i++) {

@@ -9,17 +9,19 @@
 #include "traffic/kernel/element.h"
 #include "traffic/plan/plan.h"
 
-/* The highest byte of a slot table's number is the number of its picker (balance/slots.h). */
+/* A slot table's number has the number of its *picker* in the highest byte. The picker is the chain
+ * that chooses one of the slots for a new connection (balance/slots.h). */
 #define NAT_PICKER_SHIFT 24
 
-/* Added to the picker's number if the service has traffic.allow. Only such slot tables lead to the
- * rules that check the client, so other services don't pay for those rules. */
+/* A flag in the highest byte of a slot table's number: the service has traffic.allow. Only such
+ * slot tables lead to the rules that check the client, so other services don't pay for those. */
 #define NAT_GUARDED 0x80U
 
-/* Added to the picker's number for a port with an affinity timeout (affinity_rules.h). */
+/* A flag in the same byte: the rules remember each client's target (affinity_rules.h). */
 #define NAT_REMEMBERS 0x40U
 
-/* Replaces the protocol byte in the number of a port's second slot table, for repeated SYNs. */
+/* A slot table's number includes its port's IP protocol. The port's second slot table, which serves
+ * repeated SYNs, has this value there instead, so that the two numbers differ. */
 #define NAT_SPARE_PROTOCOL 0xff
 
 /* An allowed subnet is split into at most 16 subnets whose prefix length is a multiple of this
@@ -41,8 +43,8 @@ void nat_add_allowed(const struct service *service, enum set_id set, struct elem
 /* True: PLAN has allowed subnets, and admits the node's own clients from any source address. */
 bool nat_admits_own_clients(const struct plan *plan);
 
-/* Returns the element that counts the resets that the second try hides from clients, for the TCP
- * target with CHECK. All port ranges of a host share one element. */
+/* Returns the element that counts the resets from the TCP target with CHECK that the rules have
+ * dropped, so that the client tries another target. All port ranges of a host share one element. */
 struct element nat_reset_counter(const struct service *service, const struct service_check *check);
 
 /* Returns the element that counts the connections to TARGET of PORT. The element depends on nothing
@@ -79,26 +81,26 @@ bool nat_flow_goes_to(const struct flow *flow, const struct target *target);
 /* Returns the index of the check of the target that FLOW goes to, or SERVICE_NO_CHECK. */
 uint32_t nat_find_check(const struct service *service, const struct flow *flow);
 
-/* True: FLOW should be deleted, so that the client's next SYN gets a new choice. The client waits
- * for a diverted or silent target, or has a source pool's unused address. PLAN may be NULL. */
+/* True: delete the unanswered FLOW, so that the client's next SYN is balanced anew. Its target is
+ * diverted or silent, or its source is a pool address that is no longer used. PLAN may be NULL. */
 bool nat_diverts_flow(const struct plan *plan, const struct flow *flow);
 
-/* True: the holder keeps a FLOW that isn't diverted. PLAN is NULL if the record is gone. A kept
- * flow sets the flags in BUSY_BACKENDS of the drained backends that must wait for it. That array
- * has nat_count_backends() entries. */
+/* True: FLOW may go on under PLAN, which is NULL if the record is gone. Ask nat_diverts_flow()
+ * first. If FLOW is open and goes to a draining backend, sets that backend's flag in BUSY_BACKENDS,
+ * which has nat_count_backends() entries. */
 bool nat_keeps_flow(const struct plan *plan, const struct flow *flow, bool *busy_backends);
 
 /* True: FLOW is an open TCP connection to a target that is being drained. SERVICE may be NULL. */
 bool nat_drains_flow(const struct service *service, const struct flow *flow);
 
-/* Returns one more than the highest index of an inactive backend; 0 if there is none. */
+/* Returns the length that an array by backend index needs to cover all inactive backends. */
 size_t nat_count_backends(const struct service *service);
 
 /* True: a TCP target that was in use in BEFORE is offline in AFTER, or is gone, or is no longer in
  * use. */
 bool nat_loses_target(const struct plan *before, const struct plan *after);
 
-/* True: SERVICE translates other protocols than TCP. */
+/* True: SERVICE has UDP ports, or a default target, which gets other protocols than TCP, too. */
 bool nat_has_datagrams(const struct service *service);
 
 /* True: the translated FLOW is for a single port (traffic.balance=single) that has chosen another

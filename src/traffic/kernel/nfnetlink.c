@@ -77,7 +77,6 @@ struct nlmsghdr *nfnetlink_begin(void *out, unsigned subsystem, unsigned type, u
     return message;
 }
 
-/* Returns the errno value of an NLMSG_ERROR or NLMSG_DONE, or 0. */
 static int get_result(const struct nlmsghdr *message)
 {
     int result = 0;

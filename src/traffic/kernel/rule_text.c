@@ -19,9 +19,9 @@ struct scope {
 struct expansion {
     const struct buffer *values;
     struct buffer *out;
-    int family;          /* 4 or 6. 0: no outer line has chosen a family. */
+    int family;          /* The IP family being written, 4 or 6. 0: no enclosing line has set it. */
     bool needs_family;   /* The current line depends on the family, and FAMILY is 0. */
-    bool is_discarding;  /* An outer `if` will drop the text, so one round of `for` is enough. */
+    bool is_discarding;  /* Inside a false `if`: the text is dropped, so a `for` runs only once. */
     struct word unknown; /* An undefined name. START is NULL if there is none. */
 };
 
@@ -76,7 +76,7 @@ static const struct scope *find_scope(const struct scope *scope, struct word nam
     return scope;
 }
 
-/* Returns the text that rule_text_define() gave NAME. An unknown name is noted, and gives "". */
+/* Returns the text that rule_text_define() gave NAME. Without one, sets UNKNOWN and returns "". */
 static const char *find_value(struct expansion *expansion, struct word name)
 {
     for (size_t at = 1; at < expansion->values->size;) {
@@ -128,7 +128,6 @@ static void substitute(struct expansion *expansion, const struct scope *scope, c
     buffer_append_string(expansion->out, text);
 }
 
-/* Binds each of NAMES to the next of *WORDS, and writes the body of LINE once. */
 static void write_round(struct expansion *expansion, const struct scope *scope,
                         const struct rule_line *line, const char *names, const char **words)
 {

@@ -48,8 +48,8 @@ static int set_nft_error(const char *output, struct error *error)
 }
 
 /* Returns a libnftables context with a larger send buffer, because the rules go in one datagram. In
- * a user namespace nft 1.0.6 fails to enlarge the buffer, and it hides its socket. So this takes
- * the lowest free descriptor for the socket. After a wrong guess, loads fail with a message. */
+ * a user namespace nft 1.0.6 fails to enlarge the buffer, and it hides its socket. So this assumes
+ * that the socket gets the lowest free descriptor. If it doesn't, loads fail with an error. */
 static struct nft_ctx *new_context(void)
 {
     const int size = SEND_BUFFER_SIZE;
@@ -111,8 +111,9 @@ static int run(struct nft_ctx *context, enum table table, struct buffer *text, s
     return status == 0 ? ERROR_NONE : set_nft_error(nft_ctx_get_error_buffer(context), error);
 }
 
-/* Runs TEXT, and deletes the sets and then the chains that it doesn't declare; a map may jump to a
- * chain. If that fails, TEXT runs alone: an error would make the caller replace the table. */
+/* Runs the commands in TEXT, and deletes the sets and chains that TEXT doesn't declare. Sets go
+ * first, because a map may refer to a chain. If this fails, TEXT is run again without the
+ * deletions, because an error would make the caller replace the whole table. */
 static int run_with_deletions(const struct ruleset *ruleset, enum table table, struct buffer *text,
                               struct error *error)
 {
@@ -175,7 +176,8 @@ static bool kernel_accepts(struct table_variant variant)
     return is_accepted;
 }
 
-/* True: libnftables refuses numbers in keys. Slow dry runs tell, unless an earlier one passed. */
+/* True: libnftables refuses a number in a set's key. Two slow dry runs test that. They are skipped
+ * if the test for NFLOG or labels has passed, because those tests have such a key, too. */
 static bool is_library_too_old(const struct ruleset *ruleset)
 {
     return !ruleset->has_log && !ruleset->has_labels &&
@@ -310,7 +312,8 @@ static size_t put_deletion(char *out, uint8_t family)
     return size;
 }
 
-/* Deletes tables over netlink. libnftables may crash here, as no set is left for run() to list. */
+/* Deletes tables over netlink, and not with libnftables. The library may crash unless its last
+ * command lists one of the table's sets (see `tables`), and a deleted table has none. */
 static int delete_tables(struct mnl_socket *socket, bool only_direct, struct error *error)
 {
     alignas(struct nlmsghdr) char batch[NFNETLINK_REQUEST_SIZE] = {0};

@@ -24,20 +24,20 @@
 #define RULESET_ALIVE_SET "alive"
 #define RULESET_ALIVE_S   15
 
-/* The set in which the rules note the test packets of host/detours.h (RULESET_QUESTION). */
+/* The set to which the rules add the test packets of host/detours.h, for the daemon to read. */
 #define RULESET_DETOURS_SET "detours"
 
 struct own_forwarding;
 
 /* The optional rules. They cost packets some time, so a node that doesn't need them omits them. */
 struct ruleset_extras {
-    bool has_own_targets;       /* The rules for targets on this node (SET_VISITORS). */
-    bool has_floating;          /* The rules that trace the clients of floating addresses. */
-    bool has_bgp;               /* The chains for addresses behind BGP, and too_big.h's rules. */
-    bool has_mute;              /* The rules of mute.h. */
-    bool has_barriers;          /* The rules of barriers.h. */
-    bool has_source_pools;      /* The rules of source_slots.h. */
-    bool has_affinity;          /* The rules of affinity.nft. */
+    bool has_own_targets;  /* The rules for targets on this node (SET_VISITORS). */
+    bool has_floating;     /* The rules that trace the clients of floating addresses. */
+    bool has_bgp;          /* The chains for addresses behind BGP, and too_big.h's rules. */
+    bool has_mute;         /* The rules of mute.h. */
+    bool has_barriers;     /* The rules that let packets pass the IPsec policies (barriers.h). */
+    bool has_source_pools; /* The rules of source_slots.h. */
+    bool has_affinity;     /* The rules of affinity.nft. */
     bool has_connection_events; /* The rules of connection_events.h. */
 
     const struct own_forwarding *own_forwarding; /* Borrowed for a load. May be NULL. */
@@ -51,7 +51,7 @@ struct ruleset;
 
 /* Call it, and ruleset_check(), while the process has few descriptors: libnftables passes its
  * socket to select(), which aborts above 1,023. ERROR_CONFLICT, also from ruleset_check():
- * libnftables is too old. ERROR_IO, ERROR_NO_MEMORY. */
+ * libnftables is too old. ERROR_IO: no netlink socket can be opened. ERROR_NO_MEMORY. */
 MUST_CHECK int ruleset_open(struct ruleset **ret_ruleset, struct error *error);
 
 /* RULESET may be NULL. */

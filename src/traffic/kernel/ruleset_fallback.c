@@ -33,7 +33,7 @@ static int run_with_timeouts(const struct ruleset_fallback *rules, bool replaces
         code = run_ruleset(rules, replaces, bridges, extras, error);
     }
     if (code == ERROR_IO && existing.size > 0 && !sets_have_table(rules->socket, NFPROTO_INET)) {
-        /* Another program has deleted the table with those objects, so declare them all. */
+        /* Another program has deleted the table. Load again, and declare all timeout objects. */
         error_clear(error);
         code = run_ruleset(rules, replaces, bridges, rules->extras, error);
     }

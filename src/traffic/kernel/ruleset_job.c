@@ -4,7 +4,8 @@
 
 #include <assert.h>
 
-/* Loads the rules. An interface's forwarding is on only while own_forwarding's filter covers it. */
+/* Loads the rules. With --forwarding=own, an interface may forward only while the chain
+ * own_forwarding filters it. So forwarding goes off before the load, and on only after it. */
 static int load(struct loader *loader, struct ruleset_job *job)
 {
     struct error error = ERROR_INIT;

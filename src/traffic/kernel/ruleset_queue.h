@@ -1,5 +1,5 @@
-/* ruleset_queue.h - the changes that wait for the kernel. The state of each address passes four
- * stages: noted, committed, loading and loaded. On the loop; no I/O. */
+/* ruleset_queue.h - the changes that wait for the kernel. A change is *noted* until the next
+ * commit, *committed* until a job takes it, *loading*, and then *loaded*. On the loop; no I/O. */
 #ifndef LBSTATE_TRAFFIC_RULESET_QUEUE_H
 #define LBSTATE_TRAFFIC_RULESET_QUEUE_H
 

@@ -65,7 +65,6 @@ static size_t padded(size_t size)
     return (size + 3) / 4 * 4;
 }
 
-/* Returns the address of FIELD in ELEMENT, and its size in *RET_SIZE. */
 static void *locate(struct element *element, enum element_field field, size_t *ret_size)
 {
     *ret_size = ip_size(&element->address);
@@ -139,7 +138,6 @@ static void batch_end_message(struct batch *batch)
     }
 }
 
-/* Appends the begin or the end of a transaction: NFNL_MSG_BATCH_BEGIN or NFNL_MSG_BATCH_END. */
 static void batch_put_mark(struct batch *batch, unsigned type)
 {
     char *room;
@@ -326,8 +324,9 @@ static int replace_former(struct mnl_socket *socket, const struct elements *form
     return code;
 }
 
-/* Adds, deletes and adds FORMER: an addition restarts no timeout, and a deletion needs the element.
- * If an element has another value, as for a recreated interface, that fails and it is replaced. */
+/* Adding an existing element doesn't restart its timeout, and deleting a missing one fails. So one
+ * transaction adds, deletes and again adds FORMER. It fails if an element has another value, as
+ * after an interface was recreated; replace_former() handles that case. */
 int sets_renew(struct mnl_socket *socket, const struct elements *former, struct error *error)
 {
     struct batch batch = {0};
@@ -426,7 +425,6 @@ int sets_switch(struct mnl_socket *socket, const char *set, bool is_on, struct e
     return batch_send(&batch, socket, error);
 }
 
-/* Returns the 64-bit number in ATTRIBUTE, or 0 if ATTRIBUTE is NULL. */
 static uint64_t get_number(const struct nlattr *attribute)
 {
     return attribute == NULL || mnl_attr_get_payload_len(attribute) != sizeof(uint64_t)

@@ -13,7 +13,8 @@ static void define_flag(struct buffer *values, const char *name, bool is_set)
     rule_text_define(values, name, is_set ? "yes" : "");
 }
 
-/* Defines NAME as a list of pairs: each picker's top byte in slot table numbers, and its chain. */
+/* Defines the placeholder NAME as two words for each chain that picks a slot (balance/slots.h): the
+ * top byte, with FLAGS, of the slot table numbers that lead there, and the chain's name. */
 static void define_pickers(struct buffer *values, const char *name, unsigned flags)
 {
     rule_text_define(values, name, "");
@@ -25,7 +26,8 @@ static void define_pickers(struct buffer *values, const char *name, unsigned fla
     }
 }
 
-/* Defines NAME as a list of pairs, largest first: each picker's count of slots, and its number. */
+/* Defines the placeholder NAME as two words for each chain that picks a slot (balance/slots.h): its
+ * count of slots, and its shifted number. The chain with the most slots comes first. */
 static void define_sizes(struct buffer *values, const char *name, bool is_by_client)
 {
     rule_text_define(values, name, "");

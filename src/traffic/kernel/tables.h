@@ -13,7 +13,7 @@ struct table_variant {
     const struct entrances *entrances;
     bool has_log;       /* The kernel has NFLOG and limits. */
     bool has_labels;    /* The kernel has conntrack labels. */
-    bool has_plain_key; /* Only for TABLE_FEATURES: selects a test in features.nft. */
+    bool has_plain_key; /* The test set of features.nft gets a key that any libnftables accepts. */
 };
 
 /* Appends the body of TABLE to OUT. The errors are those of rule_text_expand(). */

@@ -9,7 +9,7 @@
 
 struct transactions;
 
-/* ERROR_FORBIDDEN: the process lacks CAP_NET_ADMIN. ERROR_IO, ERROR_NO_MEMORY. */
+/* ERROR_FORBIDDEN: the process lacks CAP_NET_ADMIN. ERROR_IO: a socket fails. ERROR_NO_MEMORY. */
 MUST_CHECK int transactions_open(struct transactions **ret_transactions, struct error *error);
 
 /* TRANSACTIONS may be NULL. */
@@ -29,7 +29,6 @@ bool transactions_are_uncertain(const struct transactions *transactions);
 /* Clears transactions_are_uncertain(). Call it when a rebuild begins. */
 void transactions_note_rebuild(struct transactions *transactions);
 
-/* What other programs have done to lbstate's tables. */
 enum foreign_change {
     FOREIGN_CHANGE_NONE,
     FOREIGN_CHANGE_UNKNOWN, /* Events were lost, as when a large set of another table is loaded. */

@@ -294,7 +294,8 @@ static struct finding_fields name_target(const struct source_judgement *judgemen
                                    .reason = judgement->gap};
 }
 
-/* Returns a bit for each pool address to use for SNAT. Without a verdict, the old bit stays. */
+/* Returns a bit for each pool address to use for SNAT. While an address' probes have no clear
+ * result, the address stays used or unused as before. */
 static uint16_t choose_used(struct vip *vip, struct finding_text *finding)
 {
     const struct service_source_pool *pool = &vip->health->service->source_pool;

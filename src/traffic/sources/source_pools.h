@@ -41,7 +41,7 @@ void source_pools_give_up(struct vips *vips, const struct ip *address);
 /* Returns the VIP whose pool has ADDRESS, or NULL. */
 struct vip *source_pools_find_owner(const struct vips *vips, const struct ip *address);
 
-/* Notes at startup that the previous run's rules use the pool ADDRESS for VIP's SNAT. */
+/* Call it at startup if the previous daemon's rules use the pool ADDRESS for VIP's SNAT. */
 void source_pools_adopt(struct vip *vip, const struct ip *address);
 
 /* Keeps the previous run's BGP offer of ADDRESS. False: ADDRESS is in no pool of a BGP VIP. */
@@ -50,7 +50,8 @@ bool source_pools_adopt_offer(struct vips *vips, const struct ip *address);
 /* Claims the addresses from source_pools_adopt() again, on the link of ROUTE. */
 void source_pools_resume(struct vip *vip, const struct route *route);
 
-/* Callbacks for link/: another daemon has won the pool's ADDRESS; this node announces VIP. */
+/* Callbacks for link/. The first is called when another daemon has won a pool's ADDRESS, and the
+ * second when this node announces VIP on the link. */
 void source_pools_on_yielded(struct vips *vips, const struct ip *address);
 void source_pools_on_announcing(struct vip *vip);
 

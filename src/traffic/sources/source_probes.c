@@ -5,7 +5,8 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 
-/* A pool address fails after two probes, so that the usual check notices a dead target first. */
+/* The failed probes after which a target counts as refusing a pool address. With two, the target's
+ * own health check has time to notice a dead target, which is no fault of the address. */
 #define N_FAILURES 2
 
 static const struct check_settings only_connects = {.type = CHECK_TCP,
@@ -247,7 +248,8 @@ void source_probes_update(struct source_probes *probes, const struct health *hea
     }
 }
 
-/* True: TARGET's health check is answered promptly, but PROBE from a pool address is overdue. */
+/* True: TARGET seems to drop the packets from one pool address. PROBE, from that address, is
+ * overdue, while the target answers its health check promptly. */
 static bool ignores_source(const struct health *health, const struct probed_target *target,
                            const struct source_probe *probe)
 {

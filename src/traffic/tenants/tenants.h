@@ -34,7 +34,8 @@ void tenants_set(struct tenants *tenants, enum tenant_bound bound, struct usage_
 void tenants_judge(struct tenants *tenants, enum tenant_bound bound,
                    const struct usage_counts *counts, size_t size, size_t n_used);
 
-/* Sets VIP's quota finding if IS_HELD. Needs VIP->health. True: the tenant has too many flows. */
+/* Sets VIP's finding if IS_HELD and its tenant is over a quota, and else clears the finding.
+ * VIP->health must be set. Returns true if the tenant has too many flows, whatever IS_HELD is. */
 bool tenants_follow(struct vip *vip, bool is_held);
 
 #endif
