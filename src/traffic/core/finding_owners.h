@@ -8,8 +8,9 @@
  * - ALL_ADDRESSES: the host has the finding, and it concerns each address. A lease lists it first.
  * - HOST_ONLY: the host has the finding, and shows it beside other findings of the same topic.
  *
- * Evidence: CAUSE, LOST_REPLIES, FAILED_TRANSFERS or FAILED_TRIALS. A finding above a warning
- * explains the findings whose evidence comes later in this list. */
+ * Evidence is what the owner has seen: a CAUSE itself, or only LOST_REPLIES, FAILED_TRANSFERS or
+ * FAILED_TRIALS. A finding that is more severe than a warning accounts for the failures that come
+ * later in this list, so their owners don't report them (findings_explain()). */
 
 ROW(LINK_REPORT, LINK, ONE_ADDRESS, CAUSE)
 ROW(GATEWAY_REACH, ROUTER, ONE_ADDRESS, CAUSE)

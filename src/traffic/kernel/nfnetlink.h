@@ -1,7 +1,8 @@
 /* nfnetlink.h - requests to netfilter over netlink, with libmnl. The functions block.
  *
  * Errors: ERROR_FORBIDDEN: the process lacks CAP_NET_ADMIN. ERROR_NOT_FOUND: the object doesn't
- * exist. ERROR_CONFLICT: the object exists with another value. ERROR_IO, ERROR_NO_MEMORY. */
+ * exist. ERROR_CONFLICT: the object exists with another value. ERROR_NO_MEMORY. ERROR_IO: any other
+ * failure of the socket, or refusal by the kernel, such as a full set. */
 #ifndef LBSTATE_TRAFFIC_NFNETLINK_H
 #define LBSTATE_TRAFFIC_NFNETLINK_H
 
