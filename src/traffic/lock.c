@@ -62,7 +62,7 @@ static int refuse(pid_t pid, struct error *error)
                      (long)pid);
 }
 
-/* Takes the lock. A socket needs a protocol to join a fanout group; NO_PROTOCOL slows no packet. */
+/* Takes the lock. Joining a fanout group needs a protocol; NO_PROTOCOL receives no packets. */
 static int join_group(struct lock *lock, struct error *error)
 {
     const struct fanout_args group = {

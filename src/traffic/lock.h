@@ -7,7 +7,7 @@
 struct lock {
     /* Private. */
     int group_fd;
-    int name_fd; /* The abstract socket. -1: a user that lbtrafficd doesn't run as has bound it. */
+    int name_fd; /* The abstract socket that reveals the PID; -1 if another user has bound it. */
 };
 
 /* Takes the lock until lock_release() or the end of the process. Users without CAP_NET_RAW can't

@@ -26,7 +26,7 @@
 #define LEAVE_TIMEOUT_MS 2000
 #define STOP_LIMIT_MS    20000 /* Below TimeoutStopSec of the systemd unit. */
 
-/* How long --end-forwarding waits for a new daemon. The cluster moves the addresses after 5 s. */
+/* How long --end-forwarding waits for a new daemon: longer than the VIPs take to move (5 s). */
 #define RESTART_WAIT_MS 10000
 #define RESTART_POLL_MS 250
 
@@ -161,7 +161,6 @@ static void give_up(const struct error *error)
     _exit(end);
 }
 
-/* Takes the lock, sets up the process, and runs the daemon. The lock ends with the process. */
 static int run(const struct traffic_options *options, struct error *error)
 {
     int metrics_fd = -1;
@@ -169,7 +168,8 @@ static int run(const struct traffic_options *options, struct error *error)
     int rv = lock_take(&lock, error);
 
     if (rv == ERROR_NONE && options->metrics_address != NULL) {
-        /* Bind while ports below 1024 are allowed. metrics_start() retries, and logs errors. */
+        /* Bind now, as ports below 1024 need a capability that is dropped below. metrics_start()
+         * handles a failure. */
         metrics_fd = metrics_listen(options->metrics_address, &(struct error){0});
     }
     raise_file_limit();

@@ -18,8 +18,8 @@
 /* The group of lbstated's socket in a packaged installation. */
 #define SOCKET_GROUP "lbstate"
 
-/* Joins the group of SOCKET, or SOCKET_GROUP if SOCKET doesn't exist yet. A user namespace may
- * forbid setgroups(). If that matters, the log later says that connections are denied. */
+/* Joins the group of SOCKET, or SOCKET_GROUP if SOCKET doesn't exist yet. Errors are ignored, as a
+ * user namespace may forbid setgroups(). If the group is needed, connecting fails and is logged. */
 static void join_socket_group(const char *socket)
 {
     const struct group *group = getgrnam(SOCKET_GROUP);

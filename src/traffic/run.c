@@ -295,7 +295,7 @@ static void on_no_memory(void *data)
 
     stop_limit_begin();
     vips_part(&run->vips);
-    flow_copies_stop(&run->flow_copies); /* Its dump of flows could outlast the stop's limit. */
+    flow_copies_stop(&run->flow_copies); /* Ends its dump, which the next line would wait for. */
     uv_library_shutdown(); /* Joins the thread pool, so that a running load of rules completes. */
     notifier_close(&run->notifier);
     error_no_memory(run->error);

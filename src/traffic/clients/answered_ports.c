@@ -75,7 +75,8 @@ static uint32_t get_id(const struct target *target, uint16_t listen_port)
     return MAX(id, FLOATING_TARGET + 1);
 }
 
-/* Returns SERVICE's TCP port NUMBER, or else a port with the default target, in *DEFAULT_TARGET. */
+/* Returns SERVICE's entry for the TCP port NUMBER. For an unlisted port, it makes up an entry whose
+ * only target is the default target, if there is one. *DEFAULT_TARGET stores that target. */
 static struct service_port find_port(const struct service *service, uint16_t number,
                                      struct target *default_target)
 {

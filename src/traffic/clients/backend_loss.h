@@ -8,17 +8,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A loss is certain after this many failed attempts in a row, over at least this time. The time
- * exceeds a backend's restart. It also exceeds SERVED_MEMORY_MS, so a port that still counts as
- * served after this time has another backend that works. */
+/* A loss is certain after this many failed attempts in a row, over at least this time. The time is
+ * longer than a backend's restart. It is also longer than SERVED_MEMORY_MS: if the port then still
+ * counts as served, another backend must have served a client, and so works. */
 #define BACKEND_LOSS_ATTEMPTS 6U
 #define BACKEND_LOSS_SPAN_US  UINT64_C(10000000)
 
-/* A loss needs this many failing clients, as a backend may ban some; two if only two exist. */
+/* A loss needs this many failing clients, because a backend may ban some on purpose. Two are enough
+ * if the port has served only two. */
 #define BACKEND_LOSS_CLIENTS 3U
 
-/* Counts a port's recent failures that never became a certain loss, as when a server ignores some
- * requests. For each of them, a loss at that port needs two more failed attempts. Starts zeroed. */
+/* How often a port's backends have lately failed clients without a fault, as when a server ignores
+ * some requests. For each such failure, a loss needs two more failed attempts. Starts zeroed. */
 struct usual_failures {
     unsigned n;
     uint64_t halved_us;
@@ -32,7 +33,8 @@ struct backend_loss {
     bool is_certain;
     uint64_t first_us; /* When the first failed attempt began, or 0 without one. */
     uint64_t last_us;
-    unsigned n_own; /* The number of failures with IS_OWN; see struct backend_failure. */
+    /* The failures to add to struct usual_failures, unless the loss gets certain. */
+    unsigned n_own;
 
     /* The members below cover only the failures of clients that the backend has served before. */
     unsigned n_attempts;
@@ -45,7 +47,9 @@ struct backend_loss {
 struct backend_failure {
     struct ip client;
     bool is_known; /* The backend has served this client before. */
-    bool is_own;   /* It may count in usual_failures. Set in only one of a failure's two losses. */
+    /* True: it counts in this loss's N_OWN. A routed client's failure is added to the loss of all
+     * clients, and to that of routed ones, but counts only in the second. */
+    bool is_own;
     uint64_t begun_us;
 };
 
@@ -64,7 +68,7 @@ struct backend_sample {
 void backend_loss_advance(struct backend_loss *loss, struct usual_failures *usual,
                           const struct backend_sample *sample);
 
-/* True if backend_loss_advance() will need the sample's N_SERVED, which is costly to read. */
+/* True if backend_loss_advance() will use the sample's N_SERVED. If not, don't read it. */
 bool backend_loss_needs_count(const struct backend_loss *loss);
 
 #endif

@@ -17,7 +17,7 @@
 /* Limits on what the check tracks. They bound the requests to the kernel in a large outage. */
 #define PORTS_MAX         64
 #define LOSSES_PER_PORT   8
-#define ATTEMPTS_PER_PORT 8  /* The failed attempts taken from one reading of the kernel's sets. */
+#define ATTEMPTS_PER_PORT 8  /* The most failed attempts kept of a port in one reading. */
 #define REFUSERS_MAX      16 /* The most targets searched for the one that refused an attempt. */
 
 /* The failed attempts at a backend: of all clients, or with IS_ROUTED of routed clients only. */
@@ -106,7 +106,7 @@ static bool has_failed_probe(const struct judged_port *judged, const struct targ
     return outcome == PROBE_DOWN || outcome == PROBE_NO_WAY_BACK;
 }
 
-/* True if BACKEND gets clients, and neither a probe nor the second try is about to remove it. */
+/* True if BACKEND gets clients, and isn't already known to be slow or to fail its probes. */
 static bool is_trusted(const struct judged_port *judged, const struct ip *backend)
 {
     const struct service_port in_use = plan_port_in_use(judged->plan, judged->port);
@@ -131,8 +131,8 @@ static bool has_loss(const struct port *port)
     return false;
 }
 
-/* Frees one slot of CHECK->ports: that of the port with the fewest usual failures among the ports
- * that don't fail now. Returns false if all ports fail now. */
+/* Frees one entry of CHECK->ports. Among the ports that don't fail now, it takes the one with the
+ * lowest count of past failures (USUAL). Returns false if all ports fail now. */
 static bool make_room(struct backend_reply_check *check)
 {
     struct port **least = NULL;
@@ -288,7 +288,8 @@ static int assign_attempt(struct mnl_socket *socket, const struct judged_port *j
     return ERROR_NONE;
 }
 
-/* Counts the clients that any node has served at a TCP port. Unlike hash groups, none collide. */
+/* Counts the clients that any node has lately served at a TCP port, from answered_ports.h. With few
+ * clients this is better than served_count_groups(), which may count two as one. */
 static unsigned count_answered(const struct backend_reply_check *check, const struct port *port,
                                bool only_routed, uint64_t now_us)
 {
@@ -384,7 +385,7 @@ static void report(const struct vip *vip, const struct port *port,
                         .details = way->is_routed ? ". That concerns routed clients" : ""));
 }
 
-/* Sets ADDRESS's one finding for its first port with a certain loss, or clears the finding. */
+/* Reports the first port of ADDRESS with a backend's certain loss, or clears the finding. */
 static void publish(const struct backend_reply_check *check, const struct ip *address)
 {
     const struct vip *vip = vips_find(check->vips, address);

@@ -14,11 +14,12 @@ struct backend_reply_check *backend_reply_check_new(const struct vips *vips,
                                                     const struct answered_ports *answered_ports);
 void backend_reply_check_free(struct backend_reply_check *check);
 
-/* Keeps ATTEMPT, read at NOW_US, if it has just failed. Sends nothing, so it's safe in a dump. */
+/* Keeps ATTEMPT, read at NOW_US, for the next backend_reply_check_judge(), if it has just failed.
+ * Sends no netlink request, so it may be called during a netlink dump. */
 void backend_reply_check_take(struct backend_reply_check *check, const struct open_attempt *attempt,
                               uint64_t now_us);
 
-/* Judges the noted attempts, and sets or clears the findings. Returns errors of nfnetlink.h. */
+/* Blames the kept attempts on their backends, and updates the findings. Errors: nfnetlink.h. */
 MUST_CHECK int backend_reply_check_judge(struct backend_reply_check *check,
                                          struct mnl_socket *socket, uint64_t now_us,
                                          struct error *error);

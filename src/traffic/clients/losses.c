@@ -5,8 +5,8 @@
 
 #define NEAR_PERCENT 95
 
-/* This many samples must show served clients that have no route, to prove that they are reached.
- * One isn't proof: its answer may be for a client that arrived in the previous sample. */
+/* Clients without a route count as reachable after this many samples in a row show them served. One
+ * isn't proof: its answer may be for another client, which arrived in the previous sample. */
 #define UNROUTED_REFUTATIONS 2
 
 #define BACKOFF_US        UINT64_C(600000000)
@@ -45,14 +45,16 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
         return false;
     }
     if (!has(stages, TRACE_ARRIVED)) {
-        /* Skip clients without a route if they may be one-way UDP, or forged and hiding a loss. */
+        /* Only clients without a route back have come, if any. Ignore them if they may be UDP that
+         * needs no answer, or if another loss is under way, which forged sources must not reset. */
         if (!has(stages, TRACE_UNROUTED) || kind == LOSS_NONE ||
             (loss->kind > LOSS_UNROUTED && now_us - loss->last_us <= LOSS_MEMORY_US)) {
             return false;
         }
         kind = LOSS_UNROUTED;
     }
-    /* Silent UDP counts as working, except soon after a failure: ICMP errors are rate-limited. */
+    /* UDP without an answer or an ICMP error counts as working. Soon after a failure it takes
+     * LOSS_SAMPLES such samples, because the target's rate limit may hold back its errors. */
     if (kind == LOSS_NONE) {
         if (loss->kind > LOSS_REQUESTS && ++loss->n_quiet < LOSS_SAMPLES) {
             return false;
@@ -89,7 +91,7 @@ void unrouted_clients_add_sample(struct unrouted_clients *unrouted, unsigned sta
         now_us == unrouted->last_us) {
         return;
     }
-    /* Only clients without a route came, and they were served. So policy routing reaches them. */
+    /* Served clients aren't failing. If all of them lacked a route, policy routing reaches them. */
     if (has(stages, TRACE_DELIVERED) && !has(stages, TRACE_ARRIVED)) {
         *unrouted =
             (struct unrouted_clients){.n_served = unrouted->n_served + 1, .last_us = now_us};
@@ -170,7 +172,7 @@ void known_ports_merge(struct known_ports *known, struct known_port port)
 {
     struct known_port *entry = find_entry(known, &port);
 
-    age_if_before_edit(known, &port); /* The other node may not have the edit yet. */
+    age_if_before_edit(known, &port); /* The sender may not have seen the record's last edit yet. */
     if (entry->protocol == 0 || port.served_s - KNOWN_PORT_NEWS_S >= entry->served_s) {
         *entry = port;
     }

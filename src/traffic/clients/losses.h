@@ -13,7 +13,7 @@
 
 enum loss_kind {
     LOSS_NONE,
-    LOSS_UNROUTED, /* The node has no route to the clients. Their sources may be forged. */
+    LOSS_UNROUTED, /* Clients fail, and the node has no route to them. They may be forged. */
     LOSS_REQUESTS, /* Requests arrive, but don't reach a target. */
     LOSS_ANSWERS,  /* The target's answers arrive, but don't leave for the client. */
     LOSS_SILENCE,  /* No target answers. Only for TCP, because UDP needs no answer. */
@@ -24,10 +24,10 @@ enum loss_kind {
 struct loss {
     enum loss_kind kind;
     unsigned n_samples; /* The samples that have shown KIND since a client was last served. */
-    unsigned n_quiet;   /* UDP samples with neither answer nor error since the last failure. */
+    unsigned n_quiet;   /* UDP samples with neither answer nor error. LOSS_SAMPLES end the loss. */
     uint64_t last_us;
     bool is_astray;  /* Clients have arrived on another interface than their route takes. */
-    bool has_served; /* A client was served. The caller resets it after a change of the host. */
+    bool has_served; /* A client was served. The caller resets it when the firewall changes. */
 };
 
 /* Adds one sample to LOSS. STAGES has a bit for each enum trace_stage that was reached since the
@@ -37,14 +37,16 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
 /* True if LOSS has lasted for LOSS_SAMPLES samples, and its last sample is recent. */
 bool loss_is_certain(const struct loss *loss, uint64_t now_us);
 
-/* Failures of clients without a route are one series if this close: a client's SYNs are closer. */
+/* If clients without a route haven't failed for this long, their failures are counted anew. A
+ * client repeats its SYN sooner. */
 #define UNROUTED_MEMORY_US UINT64_C(10000000)
 
 /* Tracks an address's TCP clients to which the node has no route. Unlike in struct loss, their
  * failures count even while other clients are served. Starts zeroed. */
 struct unrouted_clients {
     unsigned n_samples;
-    /* Samples in a row in which such clients were served. After two, no failure counts any more. */
+    /* Samples in a row in which such clients were served. Two prove that they can be reached, and
+     * their failures are ignored from then on. */
     unsigned n_served;
     uint64_t last_us;
 };
@@ -65,8 +67,8 @@ struct suspect {
     struct loss loss;
 };
 
-/* Adds a sample to the loss of KEY's port and target. STAGES has only stages from TRACE_PASSED on.
- * Ignores a new target while SUSPECTS is full. Returns true if that loss was or is now certain. */
+/* Adds a sample to the entry of SUSPECTS for KEY's port and target, making one if there is room.
+ * STAGES has only stages from TRACE_PASSED on. Returns true if that loss was or is now certain. */
 bool suspects_add_sample(struct suspect suspects[SUSPECTS_MAX], const struct trace *key,
                          unsigned stages, uint64_t now_us);
 
@@ -75,8 +77,8 @@ bool suspects_add_sample(struct suspect suspects[SUSPECTS_MAX], const struct tra
 /* A port counts as closed once the target has served only other ports for this long. */
 #define KNOWN_PORT_MEMORY_S (24 * 3600)
 
-/* Another node's SERVED_S for a port replaces this node's only if it is this much later. That
- * exceeds any delay between nodes, so a time that another node sends back never counts as newer. */
+/* Another node's SERVED_S for a port replaces this node's only if it is this much later. The nodes
+ * send the times back and forth, and the delays on the way must not make an old time look new. */
 #define KNOWN_PORT_NEWS_S 60
 
 struct known_port {
@@ -98,8 +100,8 @@ static inline bool known_ports_are_empty(const struct known_ports *known)
     return known->ports[0].protocol == 0;
 }
 
-/* Adds KEY's port to KNOWN if STAGES shows a served client. Returns true if failures at that port
- * count: it is known to be open, or KNOWN is empty, so that the target may not work at all. */
+/* Adds the port of the trace KEY to KNOWN if STAGES shows a served client. Returns true if failures
+ * at that port are faults: it is known to be open, or no port is, as with a dead target. */
 bool known_ports_update(struct known_ports *known, const struct trace *key, unsigned stages,
                         int32_t now_s);
 
@@ -147,9 +149,9 @@ struct backoff {
 
 void backoff_add_fault(struct backoff *backoff, uint64_t now_us);
 
-/* True if a node may hold the address again without proof that its fault is gone: ten minutes after
- * the first fault, and twice as long after each further one. HAS_CHANGED says that a change may
- * have ended the fault, which suffices after each of the first three faults. */
+/* True if the node may try to hold the address again: ten minutes after its first fault, and twice
+ * as long after each further one. HAS_CHANGED says that the host has changed in a way that may have
+ * ended the fault. That ends the wait at once, but only for the first three faults. */
 bool backoff_has_ended(const struct backoff *backoff, bool has_changed, uint64_t now_us);
 
 #endif

@@ -56,8 +56,8 @@ MUST_CHECK int replies_read_questions(struct mnl_socket *socket,
                                       void (*visit)(void *data, const struct open_attempt *attempt),
                                       void *data, struct error *error);
 
-/* As replies_read(), for one flow of each UDP client whose port has sent no answer for
- * SERVED_MEMORY_MS. The client may be unknown to this node. The attempts have no client port. */
+/* As replies_read(), for the clients, known or not, of UDP ports that have sent no answer for
+ * SERVED_MEMORY_MS. Each client gives one attempt, whose CLIENT_PORT isn't set. */
 MUST_CHECK int replies_read_silent_ports(struct mnl_socket *socket,
                                          void (*visit)(void *data,
                                                        const struct open_attempt *attempt),

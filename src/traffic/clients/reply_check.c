@@ -22,9 +22,9 @@
 
 /* Limits on what the check tracks. They bound the requests to the kernel in a large outage. */
 #define PORTS_MAX        FINDINGS_SENT_MAX
-#define CLIENTS_PER_PORT 4 /* The failing clients taken from one reading of the kernel's sets. */
+#define CLIENTS_PER_PORT 4 /* The most failing clients kept of a port in one reading. */
 
-/* A port counts as open to any client once it has served this many hash groups (served.h). */
+/* A port that has served at least this many clients (served.h) is taken to be open to all. */
 #define PUBLIC_GROUPS 6
 
 _Static_assert(REPLY_LOSS_CLIENTS >= SERVED_GROUPS, "As many clients can fail as were served");
@@ -79,7 +79,7 @@ static void end_port(struct reply_check *check, struct failing_port *port)
     free(port);
 }
 
-/* Finds ADDRESS's VIP and record. NULL if this node gets no clients there, or self_test is off. */
+/* Finds ADDRESS's VIP and record. NULL if this node doesn't serve it, or its self-test is off. */
 static const struct vip *find_vip(const struct reply_check *check, const struct ip *address,
                                   const struct catalog_record **ret_record)
 {
@@ -181,7 +181,7 @@ static void take_attempt(void *data, const struct open_attempt *attempt)
     }
 }
 
-/* Gives any unanswered UDP flow to the check of backends, even if its client is no longer known. */
+/* Passes each unanswered UDP flow to backend_reply_check.h, whether its client is known or not. */
 static void take_question(void *data, const struct open_attempt *attempt)
 {
     struct reply_check *check = data;
@@ -189,7 +189,7 @@ static void take_question(void *data, const struct open_attempt *attempt)
     backend_reply_check_take(check->backends, attempt, check->now_us);
 }
 
-/* Counts a flow to a silent UDP port as an attempt, if another node knows the flow's client. */
+/* Takes a flow to a UDP port that has stopped answering, if another node has served its client. */
 static void take_attempt_at_silent_port(void *data, const struct open_attempt *attempt)
 {
     const struct reply_check *check = data;
@@ -287,8 +287,9 @@ static bool is_unanswered_syn(const struct vip *vip, const struct open_attempt *
            attempt->stage == ATTEMPT_ARRIVED;
 }
 
-/* Adds a failed ATTEMPT to PORT. The client counts as routed by its TTL, as it would if it were
- * served. Its route can't show that: a second link, a tunnel or a firewall may keep the TTL. */
+/* Adds a failed ATTEMPT to PORT's losses. The TTL decides whether the client is routed, as it does
+ * for served clients, so that both can be compared. The route to the client might disagree: a
+ * second link, a tunnel or a firewall may leave the TTL unchanged. */
 static int assign_attempt(struct reply_check *check, const struct vip *vip,
                           struct failing_port *port, const struct open_attempt *attempt,
                           struct error *error)
@@ -423,7 +424,8 @@ static void report(const struct vip *vip, const struct open_attempt *attempt,
                .interface = hop.kind == HOP_INTERFACE ? hop.interface.name : "no interface"));
 }
 
-/* Sets or clears the one finding of FIRST's address. It names the first of its worst ports. */
+/* Sets an address's finding for the worst of its failing ports, or clears the finding. FIRST is the
+ * address's first port in CHECK->ports. */
 static void publish(struct reply_check *check, const struct failing_port *first)
 {
     const struct vip *vip = vips_find(check->vips, &first->key.address);

@@ -101,7 +101,7 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     unsigned n_known = failing->n_known + failing->n_ignored - n_banned;
     unsigned n_all = n_known + n_banned + failing->n_persistent + failing->n_strangers;
 
-    /* Too many fail for a ban: a tool like fail2ban hardly bans as many as the port serves. */
+    /* It's a fault if very many fail, or as many as were served: fail2ban would ban only a few. */
     if (n_all >= REPLY_LOSS_CLIENTS ||
         n_known + n_banned >= MAX(extent->n_served, USUAL_BANNED_MAX + 1)) {
         return REPLY_CLIENTS_FAIL;
@@ -109,7 +109,8 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     if (n_all == n_banned) {
         return REPLY_NO_FAULT;
     }
-    /* A single failing client may be at fault itself, unless no other known client works. */
+    /* A single failing client may be broken itself. So it's a fault only if the port has no other
+     * known client that works. */
     if (n_known == 1 &&
         (extent->n_served_any <= 1 || (extent->n_served <= 1 && extent->n_known_any > 1))) {
         return REPLY_CLIENTS_FAIL;
@@ -117,7 +118,8 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     if (n_known > 1 && (n_known >= extent->n_served || !extent->is_direct)) {
         return REPLY_CLIENTS_FAIL;
     }
-    /* Unknown clients count if many keep trying: a port that has never worked has no known ones. */
+    /* It's also a fault if many unknown clients keep trying, because a port that has never worked
+     * has no known clients. */
     return n_known + failing->n_persistent > MAX(extent->n_served, USUAL_SCANNERS_MAX)
                ? REPLY_CLIENTS_FAIL
                : REPLY_FEW_CLIENTS_FAIL;

@@ -11,8 +11,8 @@
 /* An attempt has failed once it has been open for this long. */
 #define REPLY_LOSS_WAIT_MS 1000
 
-/* A loss needs this many failed attempts, over at least this time. One client that vanishes, or a
- * short gap as in a failover, causes fewer. */
+/* A loss is certain after this many failed attempts, over at least this time. One client that
+ * vanishes, or a short gap as in a failover, causes fewer. */
 #define REPLY_LOSS_ATTEMPTS 3
 #define REPLY_LOSS_SPAN_US  UINT64_C(4000000)
 
@@ -41,7 +41,7 @@ struct reply_loss {
 
 struct reply_sample {
     uint64_t now_us;
-    bool is_served;     /* A client that this loss covers was served within SERVED_MEMORY_MS. */
+    bool is_served; /* A client (routed, for a loss of those) was served within SERVED_MEMORY_MS. */
     uint64_t failed_us; /* When the newest failed attempt began, or 0 without one. */
 };
 
@@ -83,14 +83,14 @@ struct failing_counts {
 /* Counts the clients that have failed within REPLY_LOSS_MEMORY_US. */
 struct failing_counts failing_clients_count(const struct failing_clients *clients, uint64_t now_us);
 
-/* The clients that a loss affects. A loss covers all clients of a port, or its routed ones. */
+/* How many clients of a port fail, and how many were served: all clients, or the routed ones. */
 struct reply_extent {
     struct failing_counts failing;
-    unsigned n_served;     /* At least this many clients of that kind were served in an hour. */
+    unsigned n_served; /* The port has served at least this many such clients in the last hour. */
     unsigned n_served_any; /* As N_SERVED, but of all clients, routed or not. */
-    unsigned n_known_any;  /* The known clients, routed or not, that fail while none is served. */
+    unsigned n_known_any;  /* FAILING.n_known of the port's loss of all clients, routed or not. */
     bool node_may_ban;     /* The node's firewall treats some of the port's clients differently. */
-    bool is_direct;        /* Direct return: a backend's ban of a client looks like a lost reply. */
+    bool is_direct;        /* With direct return, a backend's ban looks like a lost reply. */
 };
 
 enum reply_verdict {

@@ -27,7 +27,7 @@ MUST_CHECK int served_find(struct mnl_socket *socket, bool is_direct, const stru
                            struct error *error);
 
 /* Tells if the port has just served a client; with IS_ROUTED, a TCP client behind a router. For UDP
- * any answer counts, even while the port answers trials. Otherwise as served_find(). */
+ * any answer counts, even while the port answers trials. Thread and errors as for served_find(). */
 MUST_CHECK int served_find_way_back(struct mnl_socket *socket, bool is_direct,
                                     const struct ip *address, uint8_t protocol, uint16_t port,
                                     bool is_routed, bool *ret_is_served, struct error *error);
@@ -52,7 +52,7 @@ struct served_groups {
     unsigned n_routed;
 };
 
-/* Counts a port's groups, with two requests for each. Thread and errors as for served_find(). */
+/* Fills RET_GROUPS for a port, by two requests a group. Thread and errors as for served_find(). */
 MUST_CHECK int served_count_groups(struct mnl_socket *socket, bool is_direct,
                                    const struct ip *address, uint8_t protocol, uint16_t port,
                                    struct served_groups *ret_groups, struct error *error);

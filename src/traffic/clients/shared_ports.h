@@ -44,18 +44,18 @@ void shared_ports_follow(struct shared_ports *shared, struct address_ports *port
                          const struct service *service);
 void shared_ports_forget(struct shared_ports *shared, struct address_ports *ports);
 
-/* Adds a sample of KEY's port to PORTS. Returns true if failures there count; see losses.h. */
+/* Calls known_ports_update() for PORTS. Returns true if failures at KEY's port are faults. */
 bool shared_ports_add_sample(const struct shared_ports *shared, struct address_ports *ports,
                              const struct trace *key, unsigned stages, uint64_t now_us);
 
-/* True if SERVICE only guesses its clients' port, and no client is known to use that port. The
- * guess is the checked port of a floating address, which may serve only monitoring. The port counts
- * as used once it has served a client, or if HAS_DROPPED_CLIENTS while no port has served. */
+/* True if SERVICE is a floating address without traffic.ports, and no client is known to use the
+ * port of its health check. That port is only a guess, as it may be just for monitoring. It counts
+ * as used once it has served a client, or if HAS_DROPPED_CLIENTS while no port has served one. */
 bool shared_ports_is_guess_unused(const struct address_ports *ports, const struct service *service,
                                   bool has_dropped_clients);
 
-/* Adds the trace of a client that a floating address has served. Returns true if that changes the
- * result of shared_ports_is_guess_unused(). */
+/* Marks the port of DELIVERED, at which a floating address has served a client, as open. Returns
+ * true if that changes the result of shared_ports_is_guess_unused(). */
 bool shared_ports_learn(const struct shared_ports *shared, struct address_ports *ports,
                         const struct service *service, bool has_dropped_clients,
                         const struct trace *delivered, uint64_t now_us);

@@ -53,9 +53,9 @@ static int read_set(struct mnl_socket *socket, struct reader *reader, int family
                         reader, error);
 }
 
-/* Appends one family's traces, or none if a set is half full: expired elements take room, too.
- * Reads the stages in the order in which a packet passes them, so that none seems to stop
- * halfway. */
+/* Appends one family's traces. Appends none if a set is half full: with its expired elements it may
+ * be full, and lack stages. Reads the stages in the order in which a packet passes them, so that a
+ * packet that is just passing doesn't seem to have stopped halfway. */
 static int read_family(struct mnl_socket *socket, struct reader *reader, int family,
                        struct error *error)
 {

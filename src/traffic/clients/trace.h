@@ -31,8 +31,8 @@ enum trace_stage {
 
 struct trace {
     struct ip address;
-    /* The target's address. It is zero before TRACE_PASSED, for a floating address, and for TCP if
-     * service_trusts_checks(), where the probes find a failing target. */
+    /* The target's address. It is zero before TRACE_PASSED, and for a floating address. It is also
+     * zero for TCP if the probes would find a failing target anyway (service_trusts_checks()). */
     struct ip target;
     uint16_t port;
     uint8_t protocol;

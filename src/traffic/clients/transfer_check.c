@@ -17,7 +17,7 @@
 
 #define CONNECTIONS_MAX (TRANSFERS_RATE * TRANSFERS_FOLLOW_MS / 1000)
 
-/* While answered_ports.h is full, it forgets a port that has served no connection for this long. */
+/* While the table of answered ports is full, a port is removed this long after it last served. */
 #define SHORT_HISTORY_US UINT64_C(300000000)
 
 /* No new connection is followed for this long after the NFLOG socket overflows, as it has gaps. */
@@ -257,7 +257,8 @@ static bool is_obsolete(const struct transfer_check *check, const struct answere
                (lacks_room ? SHORT_HISTORY_US : TRANSFER_HISTORY_US);
 }
 
-/* Resets PORT's failures after an edit, clears its ended finding, and removes PORT if obsolete. */
+/* Forgets PORT's failures if its record was edited, or this node doesn't check it any more. Clears
+ * PORT's finding once the fault has ended. Frees PORT if it is obsolete. */
 static void age_port(struct transfer_check *check, struct answered_port *port)
 {
     const struct ip *address = &port->key.address;

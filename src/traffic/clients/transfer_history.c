@@ -13,22 +13,24 @@
 #define WEIGHT_SERVED   2
 #define WEIGHT_STRANGER 1
 
-/* A port that has served TRANSFER_CLIENTS_MAX new clients in this time should serve any client. */
+/* A port that serves TRANSFER_CLIENTS_MAX new clients in this time is taken to be open to all. */
 #define PUBLIC_US UINT64_C(60000000)
 
 /* A group's N_SERVED and N_FAILED are halved when their sum reaches this. */
 #define COUNTS_MAX 128
 
-/* A short outage adds at most this to a group's N_FAILED, or the next outage would seem normal. */
+/* Failures in a row add at most this to N_FAILED, or one outage would make the next seem usual. */
 #define USUAL_IN_A_ROW_MAX 3
 
 /* A fault needs this many silent connections in a row: an idle connection pool looks the same. */
 #define SILENT_FAILURES_MIN 12
 
-/* Another node's summary must be this much newer to count, as the time in transit adds to it. */
+/* Another node's history replaces this node's only if it is this much newer. The time that the
+ * message takes makes it look a little newer than it is. */
 #define TRANSIT_US UINT64_C(1000000)
 
-/* A node that has served the port within this time adopts no summary: with BGP, several serve. */
+/* This node keeps its own history of a port unless another node has served the port this much
+ * later. With BGP, several nodes serve a port at the same time. */
 #define IDLE_US UINT64_C(60000000)
 
 static_assert(TRANSFER_MANY_CLIENTS * WEIGHT_STRANGER >= WEIGHT_NEEDED, "Strangers can be enough");
@@ -64,8 +66,9 @@ static void add_client(struct transfer_history *history, const struct transfer_r
     history->clients[place].recent_until_us = result->begun_us + TRANSFER_HISTORY_US;
 }
 
-/* True if the port has served only one client. If a routed client loses large replies, which is
- * never on purpose, only routed clients count. Always false for a silent connection. */
+/* True if the port has served only one client, whose failure then suffices for a fault. If RESULT
+ * is a routed client's lost large reply, only routed clients are counted. Always false for a silent
+ * connection, which may just be idle. */
 static bool is_only_client(const struct transfer_history *history,
                            const struct transfer_result *result)
 {
@@ -78,8 +81,9 @@ static bool is_only_client(const struct transfer_history *history,
     return n == 1 && result->outcome != TRANSFER_SILENT;
 }
 
-/* Returns how much the failure of RESULT's client counts, or 0. An unknown client may be a scanner,
- * so it counts only where most clients are new, or for lost large replies. */
+/* Returns the weight of RESULT's client towards WEIGHT_NEEDED; 0 means to ignore the failure. An
+ * unknown client may be a scanner. So it counts only if the port is open to all (PUBLIC_US), or if
+ * the failure is a lost large reply. */
 static unsigned weigh(const struct transfer_history *history, const struct transfer_group *group,
                       const struct transfer_result *result)
 {
@@ -163,8 +167,8 @@ static void add_success(struct transfer_group *group, const struct transfer_resu
     add_counts(group, 1, 0);
 }
 
-/* Returns how many failures in a row make a fault. Where failures are normal, chance gives longer
- * series: if half of all connections fail, the result is 37. */
+/* Returns how many failures in a row make a fault. The more connections usually fail, the longer
+ * are the runs that chance gives. So 5 suffice if none usually fail, but it takes 37 if half do. */
 static unsigned count_needed(const struct transfer_group *group)
 {
     unsigned n =
@@ -177,7 +181,8 @@ static unsigned count_needed(const struct transfer_group *group)
            (group->n_failed == 0 ? 0 : 64 * group->n_failed / (group->n_served + group->n_failed));
 }
 
-/* True if GROUP has served enough, keeps losing large replies, or is a backend whose port works. */
+/* True if GROUP is expected to serve, so that its failures can be a fault: it has served enough, or
+ * keeps losing large replies, or is a backend whose port serves other clients. */
 static bool should_serve(const struct transfer_history *history, const struct transfer_group *group,
                          uint64_t now_us)
 {
@@ -253,7 +258,7 @@ static void judge_failures(const struct transfer_history *history, struct transf
     }
 }
 
-/* Notes that the client of a connection has given up, if FAILURES counts that one as waiting. */
+/* If RESULT's client has left a connection that was counted as waiting, that is a failure. */
 static void add_end_of_wait(const struct transfer_history *history, struct transfer_group *group,
                             const struct transfer_result *result, uint64_t now_us)
 {
@@ -332,7 +337,7 @@ static void forgive_backends(struct transfer_history *history, uint64_t now_us)
     }
 }
 
-/* Ends the backends' failures when their port recovers: some just haven't had a client since. */
+/* Ends the backends' failures when their port recovers, as some may get no client to prove it. */
 static void end_failures_of_backends(struct transfer_history *history,
                                      enum transfer_state port_state, uint64_t now_us)
 {
@@ -346,8 +351,8 @@ static void end_failures_of_backends(struct transfer_history *history,
     }
 }
 
-/* Reinterprets a connection without data. If the port's server speaks first, the client waits for
- * it. Otherwise a client that leaves is taken for a monitor, which only tests the handshake. */
+/* Decides what a connection without data means. If the port's server usually speaks first, the
+ * client has waited for it. Otherwise a client that leaves is taken for a mere TCP monitor. */
 static enum transfer_outcome interpret(const struct transfer_history *history,
                                        enum transfer_outcome outcome)
 {

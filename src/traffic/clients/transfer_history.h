@@ -39,8 +39,8 @@
 #define TRANSFER_HISTORY_US UINT64_C(3600000000)
 
 struct transfer_result {
-    enum transfer_outcome outcome; /* Never TRANSFER_OPEN. */
-    bool is_late;                  /* The connection has already been added as waiting or silent. */
+    enum transfer_outcome outcome;
+    bool is_late; /* True: this is the final outcome of a connection added as waiting or silent. */
     bool is_server_first;
     bool has_large_reply;
     bool has_live_client;
@@ -84,20 +84,20 @@ enum transfer_group_id {
 /* The history of one group of connections, or of one backend. All members are private. */
 struct transfer_group {
     struct ip backend;
-    unsigned n_served; /* N_SERVED and N_FAILED count recent connections outside of faults. */
+    unsigned n_served; /* N_SERVED and N_FAILED give the usual rate of failures, without faults. */
     unsigned n_failed;
     uint64_t served_us;         /* When the newest served connection began. */
-    uint64_t expected_until_us; /* An hour after the newest served connection on any node. */
+    uint64_t expected_until_us; /* It should serve until an hour after it last did on any node. */
     uint64_t repaired_us;    /* When the failures were last reset. Older connections are ignored. */
-    uint64_t waits_until_us; /* Until this time, waiting or silent connections are normal. */
+    uint64_t waits_until_us; /* Waiting or silent connections aren't failures until this time. */
     struct transfer_failures failures;
 };
 
 struct served_address {
     struct ip address;
     bool is_routed;
-    uint64_t new_until_us;    /* A minute after the client's first served connection. */
-    uint64_t recent_until_us; /* An hour after the client's last served connection. */
+    uint64_t new_until_us;    /* The client counts as new for a minute after it was first served. */
+    uint64_t recent_until_us; /* The client counts as known for an hour after it was last served. */
 };
 
 /* The history of one port. Starts zeroed. All members are private. */
@@ -120,7 +120,7 @@ struct transfer_fault {
 
 /* The part of a port's history that nodes exchange, so that a new holder knows what is normal. */
 struct transfer_summary {
-    uint64_t expected_until_us; /* The first four members are those of GROUP_ALL. */
+    uint64_t expected_until_us; /* This and the next three are copies from GROUP_ALL's history. */
     uint64_t waits_until_us;
     unsigned n_served;
     unsigned n_failed;
@@ -135,7 +135,7 @@ void transfer_history_close(struct transfer_history *history);
 void transfer_history_add(struct transfer_history *history, const struct transfer_result *result,
                           uint64_t now_us);
 
-/* Ends all faults, and disregards the connections that have begun so far. */
+/* Ends all faults. Failures of connections that began before NOW_US are ignored from now on. */
 void transfer_history_forgive(struct transfer_history *history, uint64_t now_us);
 
 /* Finds the port's fault, a certain one before a suspected one. Returns false if there is none. */
@@ -153,8 +153,8 @@ unsigned transfer_history_count_clients(const struct transfer_history *history, 
 
 struct transfer_summary transfer_history_summarize(const struct transfer_history *history);
 
-/* Merges the SUMMARY of another node, or from before a restart, without ending any failure. Returns
- * false if HISTORY keeps its own counts and clients, because SUMMARY has nothing newer. */
+/* Takes the counts and served clients from SUMMARY, which is another node's or from before a
+ * restart. HISTORY keeps its failures. Returns false, and keeps its own, if SUMMARY isn't newer. */
 bool transfer_history_adopt(struct transfer_history *history,
                             const struct transfer_summary *summary);
 

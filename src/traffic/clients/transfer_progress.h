@@ -18,7 +18,7 @@ enum transfer_outcome {
     TRANSFER_SERVED,  /* The client has acknowledged data of the server. */
 
     TRANSFER_REPLY_LOST,       /* The server's data stays unacknowledged. */
-    TRANSFER_LARGE_REPLY_LOST, /* As above, with more data than fits one small packet. */
+    TRANSFER_LARGE_REPLY_LOST, /* Unacknowledged data of the server exceeds one small packet. */
     TRANSFER_REQUEST_LOST,     /* The client's data stays unacknowledged. */
     TRANSFER_ABANDONED,        /* The client has waited for an answer, and left. */
     TRANSFER_CLOSED,           /* The server has ended the connection without data. */

@@ -28,14 +28,14 @@ struct udp_clients {
 void udp_clients_init(struct udp_clients *clients);
 void udp_clients_close(struct udp_clients *clients);
 
-/* Adds KNOWN. A port keeps its most recently answered clients. A full table takes no new port. */
+/* Adds the client KNOWN to its port, which keeps only the most recently answered clients. Does
+ * nothing if the port is new and the table is full. */
 void udp_clients_add(struct udp_clients *clients, const struct known_udp_client *known,
                      uint64_t now_us);
 
 /* Expires all clients before a new sample is added. The ports keep their order for sending. */
 void udp_clients_expire_all(struct udp_clients *clients);
 
-/* Removes the ports whose clients have all expired. */
 void udp_clients_prune(struct udp_clients *clients, uint64_t now_us);
 
 bool udp_clients_are_empty(const struct udp_clients *clients);

@@ -1,8 +1,8 @@
 /* boot_check.h - warns if the node's firewall may not load at the next boot. Runs on the loop.
  *
- * An administrator who saves `nft list ruleset` also saves lbstate's ingress chains. Each names an
- * interface, and nft rejects the whole file if one is missing. Also, Docker sets no forward filter
- * if a sysctl.d file has switched forwarding on, like the one left by an upgrade from 0.4.0. */
+ * One cause is a saved `nft list ruleset` with lbstate's ingress chains: each names an interface,
+ * and nft rejects the whole file if one is missing. The other is a sysctl.d file left by an upgrade
+ * from 0.4.0: it switches forwarding on, and Docker then sets no forward filter. */
 #ifndef LBSTATE_TRAFFIC_BOOT_CHECK_H
 #define LBSTATE_TRAFFIC_BOOT_CHECK_H
 

@@ -20,8 +20,9 @@ struct bridges {
     } all[BRIDGES_MAX]; /* Ordered by index. */
     size_t n;
 
-    /* A *crossing* is a bridge through which other nodes send direct return packets to backends. It
-     * gets no ingress chain, because this node translates its own guests' connections there. */
+    /* A *crossing* is a bridge through which other nodes send direct return packets to backends.
+     * Unlike the bridges above, it gets no ingress chain, because this node uses NAT there for the
+     * connections of its own guests. */
     struct crossing {
         int index;
         char name[INTERFACE_NAME_SIZE];

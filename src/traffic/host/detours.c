@@ -84,7 +84,6 @@ int detours_find(struct detours *detours, uint8_t protocol, const struct probe_t
     return ERROR_NONE;
 }
 
-/* Returns the IP address of OWN, or a zeroed one if OWN has none or a link-local one. */
 static struct ip read_address(const struct ifaddrs *own)
 {
     const int family = own->ifa_addr == NULL ? AF_UNSPEC : own->ifa_addr->sa_family;
@@ -102,7 +101,7 @@ static bool is_further(const struct ip *address, const struct probe_target *targ
     return address->family == target->address.family && ip_compare(address, &target->address) != 0;
 }
 
-/* Tries the last address with a detour first: listing all is slow beside many containers. */
+/* First tries the address that last had a detour, as getifaddrs() is slow with many containers. */
 int detours_find_further(struct detours *detours, uint8_t protocol,
                          const struct probe_target *target, bool *ret_has_detour,
                          struct error *error)

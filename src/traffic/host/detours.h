@@ -18,8 +18,8 @@ struct detours {
 
 void detours_close(struct detours *detours);
 
-/* Tells whether TARGET has a detour; never while lbstate's rules are missing. PROTOCOL is
- * IPPROTO_TCP or IPPROTO_UDP. Returns errors of nfnetlink.h, except ERROR_NOT_FOUND. */
+/* Tells whether TARGET has a detour; the answer is false while lbstate's rules are missing.
+ * PROTOCOL is IPPROTO_TCP or IPPROTO_UDP. Returns errors of nfnetlink.h, except ERROR_NOT_FOUND. */
 MUST_CHECK int detours_find(struct detours *detours, uint8_t protocol,
                             const struct probe_target *target, bool *ret_has_detour,
                             struct error *error);
@@ -30,8 +30,8 @@ MUST_CHECK int detours_find_further(struct detours *detours, uint8_t protocol,
                                     const struct probe_target *target, bool *ret_has_detour,
                                     struct error *error);
 
-/* With IS_APART, flows from other nodes to TARGET on this node get their own conntrack zone for a
- * day; without, that ends. IS_APART must be false for a target with a detour. ERROR_IO. */
+/* Gives the flows from other nodes to TARGET on this node their own conntrack zone for a day, or
+ * ends that if IS_APART is false. It must be false if TARGET has a detour. ERROR_IO: no socket. */
 MUST_CHECK int detours_set_apart(uint8_t protocol, const struct probe_target *target, bool is_apart,
                                  struct error *error);
 

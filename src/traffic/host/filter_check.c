@@ -123,8 +123,8 @@ static int read_asymmetric(struct filter_check *check, struct reading *reading)
     return (int)error->code;
 }
 
-/* True if IS_SUSPECT and the kernel's counter of rp_filter drops has lately grown. The traces alone
- * may mislead: with policy routing, rp_filter may see another route back than the rules do. */
+/* True if the traces suggest drops (IS_SUSPECT), and the kernel's count of rp_filter drops has
+ * lately grown. With policy routing the traces may be wrong, as rp_filter may see another route. */
 static bool is_confirmed(struct filter_check *check, bool is_suspect)
 {
     int64_t n_before = check->n_dropped;
@@ -149,7 +149,8 @@ static bool is_named_for_an_address(const struct vips *vips)
     return false;
 }
 
-/* Sets the finding, a warning unless FAILS. No failover: other nodes probably filter alike. */
+/* Sets the finding: an error if FAILS, else a warning. It causes no failover, because the other
+ * nodes probably have the same rp_filter. */
 static void report(struct filter_check *check, const struct reading *reading, bool fails)
 {
     struct finding_text text;
@@ -175,7 +176,7 @@ static void on_timer(uv_timer_t *timer)
                   LOG_TEXT("error", reading.error.message));
     }
     check->has_failed = has_failed;
-    /* Remember that a known client was dropped, as it shows only while its attempt is open. */
+    /* Keep the evidence of a dropped known client, since the kernel soon forgets its attempt. */
     if (reading.evidence == EVIDENCE_KNOWN) {
         check->real_until_us = now_us + MEMORY_US;
     } else if (reading.n_dropped > 0 && now_us < check->real_until_us) {

@@ -14,7 +14,7 @@ struct filter_check {
     int64_t n_dropped; /* The kernel's rp_filter drop counter at the last reading, or -1. */
     uint64_t confirmed_until_us;
     uint64_t real_until_us; /* Until then the dropped sources count as real clients. */
-    uint64_t quiet_us;      /* When a reading last had no evidence of dropped clients. */
+    uint64_t quiet_us; /* The last reading without dropped clients; the finding waits from then. */
 };
 
 /* Checks once a second for clients that arrive on another interface than their route back, while

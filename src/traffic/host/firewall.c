@@ -38,7 +38,7 @@ enum reach {
 
 /* Which clients a chain may accept, drop or return, if all clients enter it. */
 struct outcome {
-    uint8_t accepts; /* ACCEPTS, DROPS and RETURNS are values of enum reach. */
+    uint8_t accepts; /* The clients that may be accepted, as an enum reach. The next two alike. */
     uint8_t drops;
     uint8_t returns;
     bool is_selective;
@@ -210,7 +210,7 @@ static void describe(struct walk *walk, const struct firewall_chain *chain, bool
 
     memset(packet, 0, sizeof(*packet));
     put_headers(packet, way, is_answer, is_translated && !is_restored);
-    /* Add conntrack's state if CHAIN sees it. ICMPv6 may lack it: ND is never tracked. */
+    /* Add conntrack's state if CHAIN runs after conntrack. ICMPv6 may be untracked, as ND is. */
     if (!is_before(chain, FIREWALL_TRACKING_PRIORITY)) {
         put_flow(packet, way, is_answer, is_translated,
                  way->protocol == IPPROTO_ICMPV6 ||
@@ -309,7 +309,7 @@ static const struct outcome anything = {REACH_ANY, REACH_ANY, REACH_ANY, false, 
 
 static struct outcome walk_chain(struct walk *walk, size_t index, unsigned depth);
 
-/* Returns what RULE's action does to a matching packet. RETURNS: the packet goes on, undecided. */
+/* Returns what RULE does to a matching packet. The result's RETURNS means: still undecided. */
 /* NOLINTNEXTLINE(misc-no-recursion): DEPTH_MAX limits it. */
 static struct outcome act(struct walk *walk, const struct firewall_rule *rule, unsigned depth)
 {
@@ -345,7 +345,9 @@ static struct outcome walk_chain(struct walk *walk, size_t index, unsigned depth
     if (walk->outcomes[index].is_known) {
         return walk->outcomes[index];
     }
-    walk->outcomes[index] = anything; /* Ends a cycle of jumps, seen if the rules changed. */
+    /* Store a provisional result, so that a cycle of jumps ends. Rules can seem to have a cycle if
+     * they have changed while they were read. */
+    walk->outcomes[index] = anything;
     for (size_t i = 0; i < chain->n_rules && reach != REACH_NONE; i++) {
         const struct firewall_rule *rule =
             firewall_at(walk->firewall, rules, firewall_rule, chain->first_rule + i);

@@ -76,11 +76,12 @@ struct firewall_verdict {
  * be closed even after an error. Blocks. Returns errors of nfnetlink.h; ERROR_NOT_FOUND means that
  * the rules have changed meanwhile.
  *
- * Only root may list the legacy tables, and reading a missing one creates it. So other users read
- * only tables whose module is loaded, and with INSISTS also `filter` if x_tables is built in. */
+ * Only root may list the legacy tables, and reading a missing one creates it. So a process without
+ * root reads only the tables whose kernel module is loaded. If x_tables is built in, no module
+ * shows them; INSISTS then reads the table `filter` anyway. */
 MUST_CHECK int firewall_read(struct firewall *firewall, bool insists, struct error *error);
 
-/* Returns false if firewall_read() would certainly return the rules in FIREWALL again. Blocks. */
+/* False if firewall_read() with INSISTS would certainly return FIREWALL's rules again. Blocks. */
 bool firewall_may_differ(const struct firewall *firewall, bool insists);
 
 void firewall_close(struct firewall *firewall);
@@ -103,7 +104,8 @@ bool firewall_find_container(const struct firewall *firewall, uint8_t protocol,
 enum foreign_nat {
     FOREIGN_NAT_NONE,
     FOREIGN_NAT_POSSIBLE, /* The chain translates only some clients, or can't be evaluated. */
-    FOREIGN_NAT_PROBABLE, /* It translates all at lbstate's priority; the newer chain wins. */
+    /* The chain translates all clients, at the same priority as lbstate's. The newer chain wins. */
+    FOREIGN_NAT_PROBABLE,
     FOREIGN_NAT_CERTAIN,
 };
 

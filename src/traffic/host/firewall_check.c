@@ -41,7 +41,8 @@ static bool has_index(const struct candidates *candidates, uint32_t index)
     return false;
 }
 
-/* Lists the interfaces that have an address. If none or too many do, lists one without a name. */
+/* Lists the interfaces that have an address. If none or too many do, it lists one without a name
+ * instead, which may match any rule's interface. */
 static int find_candidates(struct candidates *candidates, struct error *error)
 {
     struct ifaddrs *list;

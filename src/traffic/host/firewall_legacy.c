@@ -43,7 +43,7 @@ struct entry {
     bool is_goto;
 };
 
-/* Returns a bit for each table in KINDS that may be requested; see firewall_read(). */
+/* Returns a bit for each table in KINDS that exists. For INSISTS, see firewall_read(). */
 static unsigned find_tables(bool is_ipv4, bool insists)
 {
     FILE *file = fopen(is_ipv4 ? "/proc/net/ip_tables_names" : "/proc/net/ip6_tables_names", "re");
@@ -54,7 +54,7 @@ static unsigned find_tables(bool is_ipv4, bool insists)
         return 0;
     }
     if (file == NULL) {
-        /* Ignore INSISTS if x_tables is a module: sysfs then shows each table that exists. */
+        /* Ignore INSISTS if x_tables is a module: sysfs then lists all tables, without a guess. */
         insists &= access("/sys/module/x_tables/initstate", F_OK) != 0;
         for (size_t i = 0; i < N_KINDS; i++) {
             snprintf(text, sizeof(text), "/sys/module/ip%stable_%s/initstate", is_ipv4 ? "" : "6",

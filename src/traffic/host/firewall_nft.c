@@ -21,10 +21,10 @@ struct reader {
     struct firewall *firewall;
     struct mnl_socket *socket;
     struct mnl_socket *inner; /* For requests while SOCKET is in a dump. */
-    struct error error;       /* The first error on INNER. */
+    struct error error;       /* The first error of a request on the socket INNER. */
     size_t chain;
 
-    /* The rule being parsed. For each register: the test of the packet field loaded into it. */
+    /* The rule being parsed. REGISTERS says which packet field each nft register holds. */
     struct firewall_test registers[N_REGISTERS];
     enum firewall_action action;
     size_t next_chain;
@@ -83,8 +83,8 @@ static struct firewall_chain *get_chain(const struct reader *reader, size_t i)
     return firewall_at(reader->firewall, chains, firewall_chain, i);
 }
 
-/* Sends the request TYPE for the object NAME, or NULL, in CHAIN's table. Rules and elements are
- * dumped. In all these requests, attribute 1 names the table and attribute 2 the object. */
+/* Sends the request TYPE for the object NAME in CHAIN's table, or for the table if NAME is NULL. In
+ * all these requests, attribute 1 names the table and attribute 2 the object. */
 static int ask(struct mnl_socket *socket, unsigned type, const struct firewall_chain *chain,
                const char *name, void (*on_message)(void *data, const struct nlmsghdr *message),
                void *data, struct error *error)
@@ -145,7 +145,8 @@ static enum firewall_action read_verdict(struct reader *reader, const struct nla
                                 : ACTION_UNKNOWN;
 }
 
-/* Returns the register in DATA's attribute TYPE, as an index of 4-byte (not 16-byte) registers. */
+/* Returns the register that DATA's attribute TYPE names, as an index into the reader's REGISTERS.
+ * Those have 4 bytes each, so the number of a 16-byte register is converted. */
 static size_t get_register(const struct nlattr *data, uint16_t type)
 {
     uint32_t number = get_number(data, type);
@@ -283,7 +284,6 @@ static void store(struct reader *reader, const struct nlattr *data, uint16_t typ
     }
 }
 
-/* Returns the test of the first SIZE bytes of a register. */
 static struct firewall_test begin_test(const struct reader *reader, size_t index, size_t size)
 {
     struct firewall_test test = reader->registers[index];
@@ -409,7 +409,8 @@ static void read_set(struct set *set, const char *name)
     }
 }
 
-/* Returns the test for a set lookup. A concatenated key is opaque; it may depend on the client. */
+/* Returns the test for a set lookup. A key of several fields is opaque. If one of them differs
+ * between clients, the test is marked so. */
 static struct firewall_test begin_lookup(const struct reader *reader, size_t first, size_t key_size)
 {
     struct firewall_test test = begin_test(reader, first, key_size);
@@ -426,7 +427,8 @@ static struct firewall_test begin_lookup(const struct reader *reader, size_t fir
     return test;
 }
 
-/* Turns one MEMBER of a verdict map into a rule. Copies the tests before the map for the next. */
+/* Makes a rule of one MEMBER of a verdict map, with the tests that precede the map. Then adds those
+ * tests again, for the next member's rule. */
 static void add_branch(struct reader *reader, struct firewall_test test,
                        const struct member *member)
 {
@@ -543,7 +545,7 @@ static void read_expression(struct reader *reader, const char *kind, const struc
     } else if (strcmp(kind, "nat") == 0 || strcmp(kind, "redir") == 0) {
         reader->action = ACTION_TRANSLATE;
     } else if (strcmp(kind, "notrack") == 0) {
-        /* Note it now, because a later verdict in this rule may replace ACTION_UNTRACK. */
+        /* Set this here, as a later verdict in the same rule may overwrite ACTION_UNTRACK. */
         firewall->has_untracking = true;
         if (get_chain(reader, reader->chain)->priority < FIREWALL_TRACKING_PRIORITY) {
             reader->action = ACTION_UNTRACK;
@@ -594,7 +596,7 @@ static bool is_for_ip(const struct firewall_chain *chain)
            (chain->family == NFPROTO_NETDEV && chain->hook == NF_NETDEV_INGRESS);
 }
 
-/* Adds CHAIN for DEVICE, or NULL. Skips an ingress chain without a device, which sees no packet. */
+/* Adds CHAIN, with DEVICE if not NULL. Skips an ingress chain without one: it sees no packet. */
 static void append_chain(struct reader *reader, struct firewall_chain chain,
                          const struct nlattr *device)
 {

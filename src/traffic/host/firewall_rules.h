@@ -17,8 +17,8 @@
 
 /* All that rules can test about a packet, in the byte order of nftables' registers. */
 struct packet_image {
-    uint8_t opaque[FIREWALL_VALUE_SIZE]; /* Tests of a field that this struct lacks point here. */
-    uint8_t client[FIREWALL_VALUE_SIZE]; /* The same, if that field differs between clients. */
+    uint8_t opaque[FIREWALL_VALUE_SIZE]; /* Never known. Stands for any field that this lacks. */
+    uint8_t client[FIREWALL_VALUE_SIZE]; /* As OPAQUE, for fields that differ between clients. */
     uint8_t network[40];
     uint8_t transport[20];
     char in_name[IF_NAMESIZE];
@@ -92,13 +92,13 @@ struct firewall_rule {
 struct firewall_chain {
     uint32_t first_rule;
     uint32_t n_rules;
-    uint32_t hook; /* HOOK to DROPS are for base chains. Netdev's ingress is NF_INET_INGRESS. */
+    uint32_t hook; /* Only base chains set this and the next three. Ingress is NF_INET_INGRESS. */
     int32_t priority;
     char device[IF_NAMESIZE]; /* For ingress. A chain with several devices has an entry for each. */
     bool drops;
     bool is_base;
     bool is_nat;              /* A base chain of the type nat that may precede lbstate's. */
-    bool has_published_ports; /* Docker's chain of DNAT rules, for all local addresses. */
+    bool has_published_ports; /* True for the chain DOCKER, which has the published ports' DNAT. */
     bool is_legacy;
     uint8_t family; /* An NFPROTO_ constant. */
     char table[FIREWALL_NAME_SIZE];
@@ -108,7 +108,6 @@ struct firewall_chain {
 #define firewall_count(firewall, array, type) ((firewall)->array.size / sizeof(struct type))
 #define firewall_at(firewall, array, type, i) ((struct type *)(void *)(firewall)->array.data + (i))
 
-/* Returns a test of SIZE bytes at OFFSET, with a full mask and without ranges. */
 struct firewall_test firewall_make_test(size_t offset, size_t size);
 
 /* Adds a range to TEST. All ranges of one test must be added consecutively. */

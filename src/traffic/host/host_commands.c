@@ -67,7 +67,8 @@ static unsigned check_next_boot(bool has_own_forwarding, struct buffer *report)
         buffer_printf(report,
                       "%s sets %s=0 at each boot: change it there, or IPv6 VIPs with NAT fail.\n",
                       last.path, ipv6[0]);
-        n += sysctl_read("ipv6/conf/all/forwarding") > 0; /* A problem only if it is on now. */
+        /* Count it as a problem only if IPv6 forwarding is on now, so that a boot would end it. */
+        n += sysctl_read("ipv6/conf/all/forwarding") > 0;
     }
     return n;
 }

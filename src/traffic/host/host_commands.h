@@ -11,7 +11,8 @@
 unsigned host_check(bool has_own_forwarding, struct buffer *report);
 
 /* Deletes lbstate's BGP offers, tables, translated flows, floating addresses and barriers
- * (barriers.h). Restores the interfaces' forwarding. ERROR_FORBIDDEN, ERROR_IO, ERROR_NO_MEMORY. */
+ * (barriers.h). Restores the interfaces' forwarding. ERROR_FORBIDDEN: a capability is missing.
+ * ERROR_IO: the kernel refuses a step. ERROR_NO_MEMORY. */
 MUST_CHECK int host_clean_up(struct error *error);
 
 #endif

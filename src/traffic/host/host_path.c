@@ -19,7 +19,7 @@
 #define SLICE_US       4000
 #define SLICE_PAUSE_MS 10
 
-/* This many new VIPs a second are diagnosed at once, before the lease offers to hold them. */
+/* This many new VIPs a second are diagnosed without delay, in time for the next lease. */
 #define AT_ONCE_MAX 256
 
 /* A blocking firewall is reported only after this time, as it may block briefly while it loads. */
@@ -121,7 +121,6 @@ static uint64_t get_epoch(const struct host_path *host_path, const struct obstac
     return obstacle->is_firewall ? host_path->readings->firewall_epoch : host_path->routes_epoch;
 }
 
-/* Finds the worst obstacle that explains a recent loss of clients. Returns false without one. */
 static bool explain_losses(struct host_path *host_path, struct host_path_vip *entry,
                            const struct obstacle_scene *scene, uint64_t now_us,
                            struct obstacle *ret_obstacle)
@@ -141,7 +140,7 @@ static bool explain_losses(struct host_path *host_path, struct host_path_vip *en
         host_path->readings->insists |=
             (loss->kind == LOSS_REQUESTS || loss->kind == LOSS_ANSWERS) &&
             (!is_explained || obstacle.finding.severity != FINDING_UNFIT);
-        /* Failing backends that need no finding, as after a drain, start a new count. */
+        /* The backends' failures got no finding, as after a drain. So count them anew. */
         if (!is_explained && loss->kind >= LOSS_SILENCE) {
             *loss = (struct loss){.has_served = loss->has_served};
         }
@@ -183,8 +182,8 @@ static bool name_suspect(struct host_path_vip *entry, const struct obstacle_scen
     return false;
 }
 
-/* True if IMPAIRED is to be reported instead of OTHER: it is more severe, or as severe and names
- * the listen address as the cause where OTHER only says that backends fail. */
+/* True if the finding about a slow or failing target, IMPAIRED, replaces OTHER: it is more severe,
+ * or as severe and more exact, as it blames the listen address and OTHER the backends. */
 static bool supersedes(const struct obstacle *impaired, const struct obstacle *other)
 {
     return impaired->finding.severity > other->finding.severity ||
@@ -192,8 +191,8 @@ static bool supersedes(const struct obstacle *impaired, const struct obstacle *o
             other->is_at_backends);
 }
 
-/* Sets OBSTACLE to the finding about the worst impaired target, unless IS_FOUND and OBSTACLE is
- * more important. Returns true if OBSTACLE is set now. */
+/* Sets OBSTACLE to the finding about the worst target that is slow or fails probes. IS_FOUND says
+ * that OBSTACLE has a finding already, which stays if more important. True: it has one now. */
 static bool name_impaired_target(const struct host_path_vip *entry, bool is_found,
                                  struct obstacle *obstacle)
 {
@@ -208,9 +207,9 @@ static bool name_impaired_target(const struct host_path_vip *entry, bool is_foun
     return is_found;
 }
 
-/* True if policy routing gives the targets' answers a default route. An answer is routed with its
- * target's address as source; one target stands for all. A rule for marks may be meant for other
- * traffic, so it doesn't make up for a lost default route. */
+/* True if policy routing gives the targets' answers a default route. Only the first target is
+ * tested, as their source. Routing rules that match a mark are tried only if the node has never
+ * lost its default route, because they may be meant for other traffic. */
 static bool routes_answers(const struct host_path *host_path, const struct service *service)
 {
     bool guesses_marks = !host_path->has_lost_default_route[service->address.family == 6];
@@ -226,7 +225,8 @@ static bool routes_answers(const struct host_path *host_path, const struct servi
                                          guesses_marks);
 }
 
-/* As name_impaired_target(), for clients without a route back, if there is no default route. */
+/* Sets OBSTACLE if clients fail because the node has no default route. IS_FOUND and the result are
+ * as for name_impaired_target(). */
 static bool name_unrouted_clients(const struct host_path *host_path,
                                   const struct host_path_vip *entry, uint64_t now_us, bool is_found,
                                   struct obstacle *obstacle)
@@ -247,7 +247,7 @@ static bool name_unrouted_clients(const struct host_path *host_path,
     return true;
 }
 
-/* True if the loss that made this node unfit still counts: its cause and its backoff remain. */
+/* True if this node stays unfit after a loss: the cause remains, and the backoff hasn't ended. */
 static bool recall_loss(const struct host_path *host_path, struct host_path_vip *entry,
                         const struct obstacle_scene *scene, uint64_t now_us,
                         struct obstacle *ret_obstacle)
@@ -272,7 +272,7 @@ static bool foresee(struct host_path_vip *entry, const struct obstacle_scene *sc
         entry->blocked_since_us = now_us;
         forget_served(entry);
     }
-    /* A port that has served clients since the obstacle appeared proves the prediction wrong. */
+    /* Predict again without the blocked ports that have served clients since, and so do work. */
     return entry->losses == NULL || obstacles_foresee(scene, entry->losses, ret_obstacle);
 }
 
@@ -309,7 +309,8 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
                 host_path->readings->started_us < host_path->readings->changed_us + SETTLING_US &&
                 now_us < entry->blocked_since_us + 2 * SETTLING_US;
         is_found = !waits;
-        waits |= scene.is_port_unused; /* Another node may yet report the port as used. */
+        /* Examine the VIP again later, as another node may report that the port is in use. */
+        waits |= scene.is_port_unused;
     } else {
         is_found = recall_loss(host_path, entry, &scene, now_us, &obstacle) ||
                    obstacles_explain_offline(&scene, &obstacle) ||
@@ -392,8 +393,8 @@ static size_t count_of_port(const struct trace *traces, size_t n)
 }
 
 /* Tells the prober that the UDP target of KEY has refused a client by ICMP. With
- * traffic.source=node, clients use up the target's rate limit for the errors that probes need. A
- * trace has no target port, so an address with several targets at PORT_INDEX is skipped. */
+ * traffic.source=node, such errors use up the target's rate limit, so that probes may get none.
+ * Does nothing if the target's port is unclear, because its address occurs twice at PORT_INDEX. */
 static void tell_of_refusal(const struct host_path *host_path, const struct plan *plan,
                             size_t port_index, const struct trace *key)
 {
@@ -416,7 +417,7 @@ static void tell_of_refusal(const struct host_path *host_path, const struct plan
     }
 }
 
-/* Adds one port's sorted TRACES to its targets' losses, unless all sources lack a route back. */
+/* Adds one port's sorted TRACES to its targets' losses, unless no client has a route back. */
 static void add_target_samples(struct host_path *host_path, struct host_path_vip *entry,
                                size_t port_index, const struct trace *traces, size_t n)
 {
@@ -517,8 +518,8 @@ static void take_traces(struct host_path *host_path, const struct buffer *buffer
     }
 }
 
-/* Sets or clears the finding for a full conntrack table. The finding stays for a backoff, because a
- * node that has lost its addresses has room again, but would fill up as before. */
+/* Sets or clears the finding for a full conntrack table. A node that has lost its addresses has
+ * room again, but would fill up as before. So the finding stays until backoff_has_ended(). */
 static void take_tracking(struct host_path *host_path, const struct tracking_sample *sample)
 {
     const struct vips *vips = host_path->vips;
@@ -771,7 +772,8 @@ bool host_path_catch_up(const struct vip *vip, uint64_t since_us)
     const struct host_path_vip *entry = vip->notes->host_path;
 
     if (host_path->readings->taken_us >= since_us) {
-        /* A VIP that waits without a finding may get one once the firewall has loaded. */
+        /* The finding isn't current while VIP awaits its diagnosis, or while a new finding is held
+         * back because the firewall may be loading. */
         return entry == NULL || (queue_empty(&entry->in_stale) &&
                                  (queue_empty(&entry->in_waiting) ||
                                   findings_get(vip->findings, FINDING_PASSAGE) != NULL));

@@ -20,7 +20,7 @@ struct route_lookup;
 struct vip;
 struct vips;
 
-/* VIPS is borrowed. Fails with ERROR_IO or ERROR_NO_MEMORY. */
+/* VIPS is borrowed. The errors are those of route_lookup_open(). */
 MUST_CHECK int host_path_open(uv_loop_t *loop, const struct vips *vips,
                               struct host_path **ret_host_path, struct error *error);
 
@@ -36,14 +36,14 @@ void host_path_forget(const struct vip *vip);
 
 /* Returns what stops the packets of VIP on this host, holder or not, or NULL if nothing is known.
  * The finding is about a second old, and valid until control returns to the loop. A finding that
- * blames the backends is left out, since the caller's probe knows better. The exception is
+ * blames the backends is left out, since `lbctl lb check` probes them itself. The exception is
  * traffic.source=client, because no probe can have a client's source address. */
 const struct finding *host_path_get_finding(const struct vip *vip);
 
-/* True if the firewall admits certain clients to PORT of VIP, but no member, so that trials must
- * fail. It tests the members' cluster addresses on VIP's link, and this node's address there. False
- * if the port drops all real clients and has served none, while the firewall admits only by rules
- * without a port, which may be meant for administrators. */
+/* True if the firewall admits certain clients to PORT of VIP, but none of the members' addresses on
+ * VIP's link. Trials must then fail, although the port may work. But false if the port drops all
+ * real clients and has served none, and the admitting rules name no port: such rules may be meant
+ * only for administrators. */
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port);
 
 /* True if the firewall may drop some clients' packets to PORT of VIP, and pass those of others. */
@@ -52,11 +52,11 @@ bool host_path_singles_clients_out(const struct vip *vip, uint8_t protocol, uint
 /* Returns the interface on VIP's link, or NULL. It is valid until control returns to the loop. */
 const struct interface *host_path_get_front(const struct vip *vip);
 
-/* True if VIP is a floating address that names no ports, and no client uses its checked port. */
+/* True if VIP is a floating address without traffic.ports, and no client uses its checked port. */
 bool host_path_is_port_unused(const struct vip *vip);
 
-/* True if VIP's finding reflects the host at SINCE_US or later. Otherwise this schedules the next
- * reading sooner. A firewall that has just begun to block takes up to 3 s to show. */
+/* True if VIP's finding rests on a reading from SINCE_US or later. Without such a reading, this
+ * starts one early. A firewall that has just begun to block takes up to 3 s to get its finding. */
 bool host_path_catch_up(const struct vip *vip, uint64_t since_us);
 
 /* Returns the open ports that the diagnosis learns and uses. HOST_PATH owns them. */

@@ -10,7 +10,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The pause between readings: PAUSE_FACTOR times their CPU time, but less than a trace lasts. */
+/* The pause between readings is PAUSE_FACTOR times their CPU time, within these limits. The upper
+ * limit is below TRACE_MEMORY_MS, so that no trace expires unread. */
 #define PAUSE_MS     1000
 #define PAUSE_MAX_MS 5000
 #define PAUSE_FACTOR 50
@@ -25,14 +26,14 @@ struct job {
     bool insists;
     bool has_firewall;
     struct firewall firewall;
-    uint64_t traces_since_us; /* 0 if no traces are wanted. */
+    uint64_t traces_since_us; /* Read the traces from this time on; 0: read none. */
     struct host_reading reading;
     uint64_t cost_ms;
     struct error error;
 };
 
 struct reader {
-    struct host_readings readings; /* First, for casts. A running job reads its firewall, too. */
+    struct host_readings readings; /* First, for casts. A running job reads READINGS.firewall. */
     struct host_readings_owner owner;
     uv_timer_t timer; /* Stopped while the job runs. */
     struct job job;

@@ -44,7 +44,8 @@ static int set_apart(struct round *round, const struct examined *port, bool has_
                : ERROR_NONE;
 }
 
-/* Sets PORT->fails if PORT has a detour, and no proxy, such as Docker's, listens there instead. */
+/* Sets PORT->fails if its clients would need a second DNAT (a detour; see detours.h). They don't if
+ * a proxy, such as Docker's, listens at the port. */
 static int examine(struct round *round, struct examined *port, bool is_own)
 {
     bool has_detour = false;
@@ -103,8 +104,8 @@ static const struct examined *visit_target(struct round *round, const struct ser
     return target->state == TARGET_ACTIVE ? failing : NULL;
 }
 
-/* True if a detour makes TARGET's health check fail, too, so that the target gets no clients. The
- * check's actual status can't tell that on a standby node, because it comes from the holder. */
+/* True if TARGET's health check goes through the detour too, and fails, so that the target gets no
+ * clients. The check's status can't tell that on a standby node, which only has the holder's. */
 static bool fails_check(struct round *round, const struct service *service,
                         const struct target *target)
 {
@@ -125,9 +126,9 @@ static bool fails_check(struct round *round, const struct service *service,
 
 /* A target whose clients would need a second DNAT on this node (a detour), and so fail. */
 struct near_target {
-    const struct ip *target; /* NULL if there is no such target. */
+    const struct ip *target;
     const char *further_advice;
-    bool is_avoided; /* The second try gives its clients another target. */
+    bool is_avoided; /* True: its clients' repeated SYNs go to another target, so only warn. */
 };
 
 static void report(const struct vips *vips, const struct vip *vip, const struct near_target *near)
@@ -156,7 +157,7 @@ static struct near_target describe(const struct vip *vip, const struct service_p
             ", or let the health check use that very port, so that the holder leaves it out";
         near.is_avoided = port->protocol == IPPROTO_TCP && port->first == port->last &&
                           check->has_second_try && plan_count_usable(vip->plan, port) > 1;
-    } else if (record != NULL && record->n_backends > 0) { /* A forward has no health checks. */
+    } else if (record != NULL && record->n_backends > 0) { /* A forward can't have checks. */
         near.further_advice =
             ", or check that port with healthcheck=true so that the holder leaves it out";
     }
@@ -225,8 +226,9 @@ static void check_barriers(const struct vips *vips)
     findings_set(vips->findings, OWNER_BARRIERS, codes[gap], FIELDS(.limit = BARRIERS_MAX));
 }
 
-/* Warns if a firewall reload flushes the rules and leaves no nat chain. The kernel then stops
- * translating open flows, takes a backend's packet for its own, and resets the connection. */
+/* Warns if a firewall reload has flushed all rules, and no other program has a nat chain. Without
+ * any nat chain, the kernel stops translating open flows. With traffic.source=node it then takes a
+ * backend's packet for its own, and resets the connection. */
 static void check_reloads(const struct round *round)
 {
     struct near_targets *near = round->near;
@@ -251,7 +253,7 @@ static void on_timer(uv_timer_t *timer)
     struct round round = {.near = near};
     uint64_t start_us = clock_thread_cpu_us();
 
-    /* Without lbstate's rules, the test packets of detours.h would reach their targets. */
+    /* Examine targets only while lbstate's rules are loaded, as only they drop the test packets. */
     if (vips->has_committed && vips->failure[0] == '\0') {
         HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
             visit_vip(&round, vip);

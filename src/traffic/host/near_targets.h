@@ -26,7 +26,7 @@ struct near_targets {
     struct detours detours;
     bool has_failed;
     unsigned n_flushes; /* forwarding_count_flushes() at the last round. */
-    bool was_flushed;   /* The rules were flushed while a record had traffic.source=node. */
+    bool was_flushed;   /* A flush may have reset the connections of traffic.source=node. */
 };
 
 /* VIPS is borrowed. */

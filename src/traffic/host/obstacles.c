@@ -56,7 +56,6 @@ static struct hop find_front(const struct obstacle_scene *scene)
     return route_lookup_find_interface(scene->route_lookup, scene->front);
 }
 
-/* Prepares next_path() to visit up to N_TARGETS targets of PORT_INDEX. */
 static struct path begin_paths(const struct obstacle_scene *scene, struct hop front,
                                size_t port_index, size_t n_targets)
 {
@@ -273,7 +272,7 @@ static bool foresee_path(const struct path *path, struct obstacle *obstacle)
             return blame_firewall(path, &verdict, is_answer, obstacle);
         }
     }
-    /* With --forwarding=own, don't blame forwarding: it is on only once the rules are loaded. */
+    /* With --forwarding=own, forwarding is off until the rules are loaded. That is no obstacle. */
     if (path->scene->has_own_forwarding && !path->back.host_forwards) {
         return false;
     }
@@ -290,7 +289,7 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
     size_t n_targets = 1; /* The targets examined for each port. */
     struct hop front;
 
-    /* Nothing to find: no firewall, and forwarding is never blamed with the listen source. */
+    /* Without a firewall only forwarding could be blamed, and never with traffic.source=listen. */
     if (firewall_is_empty(scene->firewall) && service->source == SOURCE_LISTEN) {
         return false;
     }
@@ -352,7 +351,8 @@ bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstac
                                          .protocol = IPPROTO_ICMPV6,
                                          .icmp_type = types[i],
                                          .is_local = true,
-                                         .is_floating = true, /* ND isn't translated. */
+                                         /* This means: no DNAT, as ND isn't translated. */
+                                         .is_floating = true,
                                          .front = back.interface};
         struct firewall_verdict verdict;
 
@@ -408,7 +408,7 @@ static bool blocks_sources(const struct path *path, struct firewall_way way, str
     return verdict.effect == FIREWALL_BLOCKS;
 }
 
-/* True if the firewall admits only some clients on WAY. IS_CLIENT tells which ranges count. */
+/* True if the firewall admits only some clients on WAY. IS_CLIENT becomes WAY's MAY_BE_CLIENT. */
 static bool admits_some(struct path *path, struct firewall_way way,
                         bool (*is_client)(void *, const struct ip *, const struct ip *))
 {
@@ -462,8 +462,8 @@ static struct firewall_way to_unused_port(struct firewall_way way)
     return way;
 }
 
-/* True if the clients FIRST to LAST pass the firewall only by a rule that names PATH's port. Each
- * call evaluates all rules again, so only the first CLIENT_LOOKUPS_MAX ranges count. */
+/* True if the clients FIRST to LAST pass the firewall at PATH's port, but not at an unused port.
+ * Returns false after CLIENT_LOOKUPS_MAX calls, because each evaluates all rules again. */
 static bool needs_rule_for_port(void *data, const struct ip *first, const struct ip *last)
 {
     struct path *path = data;
@@ -524,7 +524,8 @@ static bool explain_requests(struct path *path, const struct loss *loss, struct 
            name_loss(path, false, FINDING_WARNING, obstacle);
 }
 
-/* Looks for what drops a target's answers. Even rules for some clients count: none intends this. */
+/* Looks for what drops a target's answers. A firewall is blamed even if it drops only some clients'
+ * answers, because a deliberate ban would drop their requests instead. */
 static bool explain_answers(const struct path *path, const struct loss *loss,
                             struct obstacle *obstacle)
 {
@@ -537,7 +538,8 @@ static bool explain_answers(const struct path *path, const struct loss *loss,
     if (verdict.effect >= FIREWALL_ADMITS_SOME) {
         return blame_firewall(path, &verdict, true, obstacle);
     }
-    /* Blame rp_filter. An unnumbered uplink is strict by default, so only if answers may use it. */
+    /* Blame a strict rp_filter. On a front without an IPv4 address it is strict even in loose mode,
+     * so blame it there only if answers may arrive there. */
     if (((path->way.may_answer_at_front || !path->front.lacks_loose_mode) &&
          blame_filter(path, &path->front, true, obstacle)) ||
         blame_filter(path, &path->back, true, obstacle)) {
@@ -612,8 +614,8 @@ static bool explain_backends(const struct path *path, const struct loss *loss,
     return true;
 }
 
-/* Blames the local service of a floating address. Refused clients count only after a failed probe.
- * So that finding ends with the next good probe, or yields to that of the health check. */
+/* Blames the local service of a floating address. Refused clients are reported only while it fails
+ * probes and isn't offline yet. A good probe or the health check's finding then ends this one. */
 static bool explain_own_service(const struct path *path, const struct loss *loss,
                                 struct obstacle *obstacle)
 {
@@ -629,8 +631,8 @@ static bool explain_own_service(const struct path *path, const struct loss *loss
     return true;
 }
 
-/* Reports clients without a return route. A flood of forged sources looks the same while no real
- * client comes, so this causes no failover, and a port that has served clients gets more time. */
+/* Reports clients without a route back. A flood of forged sources looks the same, so this causes no
+ * failover. A port that has served clients gets only a warning, until DISTRUST_SAMPLES fail. */
 static bool name_unrouted(const struct path *path, const struct loss *loss,
                           struct obstacle *obstacle)
 {
@@ -697,8 +699,8 @@ static const char *get_further_remedy(const struct service *service, size_t port
                : "";
 }
 
-/* Looks for what drops one target's answers. Only a definite cause counts, as answers to forged
- * clients don't leave either. It causes no failover, because other targets serve their clients. */
+/* Looks for what drops one target's answers. Without a definite cause it reports nothing, as the
+ * clients may be forged. The finding causes no failover, because the other targets work. */
 static bool explain_answers_of_target(struct path *path, struct obstacle *obstacle)
 {
     struct firewall_verdict verdict;

@@ -20,7 +20,7 @@ struct obstacle_scene {
     struct route_lookup *route_lookup;
     const struct plan *plan;
     const char *front;     /* The interface on which the node answers for the address, or "". */
-    bool has_failed_probe; /* A floating address's service has failed a probe, but isn't offline. */
+    bool has_failed_probe; /* A floating address's service fails probes, so report its refusals. */
     /* No client uses the port (host_path_is_port_unused()), so blocking it gets only a warning. */
     bool is_port_unused;
     bool has_own_forwarding; /* The daemon runs with --forwarding=own. */
@@ -46,7 +46,7 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
 /* Looks for a firewall that drops neighbour discovery, if a port's IPv6 targets are all offline. */
 bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstacle *ret_obstacle);
 
-/* Looks for the cause of the certain LOSS at PORT_INDEX. Returns false if it may be intended. */
+/* Finds the cause of the certain LOSS at PORT_INDEX. False: it may be a ban or a closed port. */
 bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
                        const struct loss *loss, struct obstacle *ret_obstacle);
 
@@ -67,8 +67,8 @@ bool obstacles_admit_without_port(const struct obstacle_scene *scene, size_t por
  * sources may be forged, so the finding is an error only if the node once had one (HAD_ROUTE). */
 void obstacles_name_unrouted_clients(int family, bool had_route, struct obstacle *ret_obstacle);
 
-/* Reports the target of SUSPECT, whose loss is certain. Returns false if the target gets no
- * connections, or if nothing explains why its answers don't leave the node. */
+/* Reports SUSPECT, a single target whose clients certainly fail. Returns false if the target gets
+ * no connections, or if its answers don't leave the node and no cause is found. */
 bool obstacles_name_suspect(const struct obstacle_scene *scene, const struct suspect *suspect,
                             struct obstacle *ret_obstacle);
 

@@ -26,8 +26,8 @@ static bool is_tagged(const struct interface *interface)
     return interface->tag == INTERFACE_OWN_TAG;
 }
 
-/* True if lbtrafficd may set INTERFACE's forwarding. A new one must be up first: systemd-networkd
- * applies IPv4Forwarding= before that, and a write of the same value would go unnoticed. */
+/* True if lbtrafficd may set INTERFACE's forwarding. An untagged one must be up: by then
+ * systemd-networkd has applied any IPv4Forwarding=, which we couldn't later tell from ours. */
 static bool is_eligible(const struct interface *interface)
 {
     return !interface->host_forwards_ipv4 && !interface->is_loopback && !interface->is_port &&

@@ -37,7 +37,7 @@ bool own_forwarding_plan(struct own_forwarding *list, const struct interface *in
                          bool is_wanted);
 
 /* The following functions block, on any thread. They need CAP_NET_ADMIN, but no writable /proc/sys.
- * ERROR_UNAVAILABLE: the interfaces keep changing. ERROR_IO, ERROR_NO_MEMORY. */
+ * ERROR_UNAVAILABLE: the interfaces keep changing. ERROR_IO: netlink fails. ERROR_NO_MEMORY. */
 
 /* Switches forwarding on for the interfaces of LIST. The kernel must have their filter already. */
 MUST_CHECK int own_forwarding_switch_on(const struct own_forwarding *list, struct error *error);

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-/* A VIP's open ports. Allocated on demand: few have a range, a default target or a guessed port. */
+/* A VIP's open ports. Allocated on demand, as few VIPs need them; see shared_ports_concern(). */
 struct wide_ports {
     struct address_ports ports;
     struct host_path_vip *entry;

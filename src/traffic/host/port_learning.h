@@ -10,10 +10,9 @@
 /* Returns the ports of ENTRY. The first call allocates them; port_learning_forget() frees them. */
 struct address_ports *port_learning_get_ports(struct host_path_vip *entry);
 
-/* Returns the entry that owns PORTS, which is a result of port_learning_get_ports(). */
 struct host_path_vip *port_learning_get_entry(struct address_ports *ports);
 
-/* Starts or stops sharing ENTRY's ports after a change of its VIP. IS_EDITED: of its record. */
+/* Starts or stops sharing ENTRY's ports after its VIP changed. IS_EDITED: its record did, too. */
 void port_learning_follow(struct shared_ports *shared, struct host_path_vip *entry, bool is_edited);
 
 /* Stops sharing ENTRY's ports, and frees them. Call before ENTRY is freed. */

@@ -14,7 +14,7 @@ struct search {
     const char *const *names;
     struct sysctl_assignment by_name;
     struct sysctl_assignment by_pattern;
-    bool ignores_patterns; /* A line names the setting exactly, even if without a value. */
+    bool ignores_patterns; /* True once a line has the exact name: globs then don't apply to it. */
 };
 
 static void read_line(struct search *search, const char *path, const char *line)

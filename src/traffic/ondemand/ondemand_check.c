@@ -28,7 +28,7 @@ struct ondemand_check {
     int64_t revision; /* The record's revision when the check began. */
     uint64_t started_us;
     bool is_looked_up;
-    bool has_asked; /* The holder was asked whether real clients are served, if needed. */
+    bool has_asked; /* ask_about_clients() has run, which it does once, after all other parts. */
     bool was_ready;
     bool announced; /* The node offered the address through BGP at the start. */
     bool stood_in;
@@ -109,7 +109,7 @@ static void write_answer(const struct ondemand_check *e)
     json_write_array_end(w);
 }
 
-/* Asks whether real clients are served where the visit has failed. True: on_visited() follows. */
+/* Asks the holder if it serves real clients where the visit failed. True: on_visited() follows. */
 static bool ask_about_clients(struct ondemand_check *e)
 {
     const struct ip *address = &e->options.address;
@@ -145,7 +145,7 @@ static void on_looked_up(struct lookup *lookup)
     release(e);
 }
 
-/* An answered visit proves, as a self-test does, that a BGP session carries the address' family. */
+/* Ends the visit. Behind BGP, an answered one shows that BGP works for the address's IP family. */
 static void on_visited(void *data)
 {
     struct ondemand_check *e = data;
@@ -157,8 +157,8 @@ static void on_visited(void *data)
     release(e);
 }
 
-/* True: VIP's findings reflect this check. If another machine has answered the ARP lookup, conflict
- * detection needs about a second to tell whether it is only a proxy. */
+/* True if VIP's findings are recent enough to report. If another machine has answered ARP for VIP,
+ * this also waits until it is classified as a conflict or a backend, which takes about a second. */
 static bool are_findings_current(const struct ondemand_check *e, const struct vip *vip)
 {
     return host_path_catch_up(vip, e->started_us) && e->is_looked_up &&
@@ -239,7 +239,7 @@ static int probe_targets(struct ondemand_check *e, const struct vip *vip,
     return rv;
 }
 
-/* Probes this node's own service. A socket bound to the floating address needs the holder. */
+/* Probes this node's own service; only on the holder if it's bound to the floating address. */
 static int probe_floating(struct ondemand_check *e, const struct vip *vip,
                           const struct catalog_record *record, struct error *error)
 {

@@ -52,7 +52,6 @@ static void add_probe(struct ondemand_probes *probes, const struct ondemand_prob
     }
 }
 
-/* Lists the probes for TARGET. PORT is the result of plan_port_in_use(). */
 static void add_target(struct ondemand_probes *probes, const struct plan *plan,
                        const struct service_port *port, const struct target *target,
                        const struct catalog_backend *backends)

@@ -25,9 +25,9 @@ struct ondemand_probe {
     bool is_single;  /* Its port has the balancing method `single`. */
     bool is_checked;
     bool is_default; /* A default target gets all ports, so PORT is only an example. */
-    /* The health check; NULL: only the port is probed. Borrowed, and valid only at the start. */
+    /* The health check, or NULL to test only that the port is open. Valid only at the start. */
     const struct service_check *check;
-    uint16_t keys_port; /* Copies of CHECK's LISTEN_PORT and IS_ELSEWHERE. */
+    uint16_t keys_port; /* CHECK's LISTEN_PORT. It and IS_ELSEWHERE are copied for later use. */
     bool is_elsewhere;
     bool asks_role;
     bool has_payload; /* The check has healthcheck.send. */
@@ -49,7 +49,7 @@ struct ondemand_probes {
     bool is_direct;
     size_t n_closed_ports;           /* Listen ports without a usable target. */
     struct service_port closed_port; /* The first such port, without its targets. */
-    bool lacks_role; /* An active target of that port fails the role check, e.g. as a replica. */
+    bool lacks_role; /* That port has an active target, but with the wrong role, such as replica. */
 };
 
 void ondemand_probes_close(struct ondemand_probes *probes);

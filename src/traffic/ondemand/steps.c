@@ -14,7 +14,8 @@
 #define FAILED  "failed"
 #define UNKNOWN "unknown"
 
-/* "Unreachable" sooner than this is a firewall's rejection; later, a host that ignores ARP. */
+/* If a probe gets "unreachable" sooner than this, a firewall has rejected it. If later, the host
+ * hasn't answered ARP. */
 #define REJECTION_MS 2500
 
 #define SUBJECT_SIZE 240
@@ -23,9 +24,9 @@
 struct step {
     struct json_writer *w;
     const char *name;
-    const char *subject; /* NULL: none. */
-    const char *code;    /* NULL: RPC_STEP_OTHER. */
-    const char *port;    /* Only with RPC_STEP_TRIED_PORT. */
+    const char *subject; /* What the step is about, such as a backend, or NULL. */
+    const char *code;    /* A code of base/traffic_rpc.h. NULL stands for RPC_STEP_OTHER. */
+    const char *port;    /* Such as "tcp/80" if CODE is RPC_STEP_TRIED_PORT; else NULL. */
 };
 
 __attribute__((format(printf, 4, 5))) static void say(const struct step *step, const char *result,
@@ -48,7 +49,6 @@ __attribute__((format(printf, 4, 5))) static void say(const struct step *step, c
     json_write_object_end(step->w);
 }
 
-/* Writes FINDING as a step. Returns false, and writes nothing, if FINDING is NULL. */
 static bool say_finding(const struct step *step, const struct finding *finding)
 {
     if (finding != NULL) {
@@ -125,7 +125,7 @@ static void write_link(struct json_writer *w, const struct vip *vip, const struc
     }
     say_topic(&step, vip, FINDING_LINK);
     say_topic(&step, vip, FINDING_ROUTER);
-    /* If a backend answers ARP for the address, the step `backend` says so. */
+    /* Warn of another machine with the address, unless a conflict or `backend` step names it. */
     if (!has_conflict && lookup->n_macs > 0 && vip->reach.arp_backend.family == 0) {
         format_macs(lookup, macs);
         say(&step, WARNING, "Unless that is a router with proxy ARP, take the address from it",
@@ -247,7 +247,7 @@ void steps_write_holder(struct json_writer *w, const struct vips *vips, const st
                 findings_get(vip->findings, FINDING_BACKENDS));
     say_topic(&(struct step){w, .name = "connection"}, vip, FINDING_REPLIES);
     say_topic(&(struct step){w, .name = "connection"}, vip, FINDING_TRANSFERS);
-    /* write_ports() reports closed ports, so only warnings are written here. */
+    /* Write only a warning about ports here, because write_ports() reports the closed ones. */
     if (of_ports != NULL && of_ports->severity == FINDING_WARNING) {
         say_finding(&(struct step){w, .name = "port"}, of_ports);
     }
@@ -387,8 +387,8 @@ void steps_write_targets(struct json_writer *w, const struct ondemand_probes *pr
 
 /* -- A visit --------------------------------------------------------------- */
 
-/* Returns why failed test connections may not affect real clients. A finding of the self-test
- * overrules that, as it rests on more trials. TALLY is NULL for the step `link`. */
+/* Returns why failed test connections may not affect real clients. There is no excuse while the
+ * self-test reports an error, as that rests on more trials. TALLY is NULL for the step `link`. */
 static enum trial_excuse find_excuse(const struct vips *vips, const struct ip *address,
                                      const struct real_clients *real,
                                      const struct trial_tally *tally)
@@ -433,7 +433,7 @@ void steps_write_heard(struct json_writer *w, const struct vips *vips, const str
 }
 
 /* Writes the step for one visited port. SERVICE is NULL for a floating address. Failures are only a
- * warning if there is an EXCUSE, or if this member IS_UNUSUAL: unlike real clients. */
+ * warning with an EXCUSE, or if IS_UNUSUAL: real clients may succeed where this member fails. */
 static void write_connection(const struct step *step, const struct visited_port *visited,
                              const struct service *service, enum trial_excuse excuse,
                              bool is_unusual)

@@ -6,7 +6,7 @@
 
 #include <sys/param.h>
 
-/* Test connections per target, so that at most 1% of visits miss one of a few equal targets. */
+/* Test connections for each target. With a few equal targets, each is hit in 99% of visits. */
 #define TRIALS_PER_TARGET 4
 
 static void on_part_done(void *data)
@@ -116,7 +116,7 @@ bool visit_ask_about_clients(struct visit *visit, struct client_evidence *client
     struct client_evidence_question question = {.address = *address, .member_id = member_id};
 
     visit->client_evidence = client_evidence;
-    visit->n_open++; /* Keeps DONE from being called if the member answers at once. */
+    visit->n_open++; /* Held during this call, so that an immediate answer doesn't call DONE. */
     if (is_unheard) {
         ask(visit, &visit->at_any_port, question);
     }

@@ -44,8 +44,8 @@ struct visit {
 bool visit_start(struct visit *visit, struct trials *trials, const struct vip *vip,
                  const struct catalog_record *record);
 
-/* Asks MEMBER_ID whether real clients are served at each port that failed the visit; if nobody
- * answered ARP for ADDRESS (IS_UNHEARD), also at any port. True: DONE is called again. */
+/* Asks MEMBER_ID whether it serves real clients at each port whose test failed. If nobody answered
+ * ARP for ADDRESS (IS_UNHEARD), it also asks about all ports. True: DONE follows the answers. */
 bool visit_ask_about_clients(struct visit *visit, struct client_evidence *client_evidence,
                              const struct ip *address, uint64_t member_id, bool is_unheard);
 

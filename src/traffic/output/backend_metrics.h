@@ -8,7 +8,7 @@
 /* The most backends in the metrics. Each takes about 700 bytes, which the loop must write. */
 #define BACKEND_METRICS_MAX 10000
 
-/* Appends the metrics to OUT. Above the limit, the lowest addresses win. False: out of memory. */
+/* Appends the metrics to OUT. At the limit it omits the highest addresses. False: out of memory. */
 bool backend_metrics_write(struct buffer *out, const struct vips *vips,
                            const struct counts *counts);
 

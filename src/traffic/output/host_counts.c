@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* Far below the 1 MiB that lbstated accepts, as a page ends only between listen addresses. */
+/* A page ends at the next listen address after this size, well below lbstated's limit of 1 MiB. */
 #define PAGE_SIZE_MAX (256 * 1024)
 
 /* Compares addresses by their bytes, which is how struct counts is sorted. */

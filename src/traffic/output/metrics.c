@@ -43,7 +43,8 @@ static void write_counter(struct buffer *out, const struct catalog *catalog,
     }
 }
 
-/* One series for each cause, as only the kernel's count of refusals survives a restart. */
+/* Writes a series for each cause. Their sum wouldn't be a valid counter: a restart of the daemon
+ * resets "unanswered", but not "refused", which the kernel counts. */
 static void write_second_tries(struct buffer *out, const struct vips *vips,
                                const struct counts *counts)
 {
@@ -89,7 +90,6 @@ static void write_source_ports(struct buffer *out, const struct counts *counts)
     }
 }
 
-/* Writes a gauge for a sysctl. A negative VALUE means an unreadable sysctl, and gets no sample. */
 static void write_setting(struct buffer *out, const char *name, const char *help, long value)
 {
     prometheus_family(out, name, PROMETHEUS_GAUGE, help);

@@ -10,13 +10,13 @@
 
 #define SECOND_US UINT64_C(1000000)
 
-/* How long the event `held`, which lists all addresses, waits until the node has verified that it
- * still has them. That takes seconds with thousands. A repeated `held` waits less, because the
- * program may take its absence for the daemon's death. */
+/* The event `held` lists all addresses, so it waits up to this long for the node to verify that it
+ * still has them. With thousands of addresses that takes seconds. A repeated `held` waits less,
+ * because the program may take a missing one for the daemon's death. */
 #define FIRST_VERIFICATION_US (5 * SECOND_US)
 #define LATER_VERIFICATION_US SECOND_US
 
-/* At a stop, the time limit for the event `stopping`, and for all calls before it together. */
+/* At a stop, the remaining calls together get this time, and then the event `stopping` as much. */
 #define STOP_US SECOND_US
 
 #define WARNING_GAP_US (10 * SECOND_US)
@@ -26,7 +26,7 @@ _Static_assert(2 * STOP_US < FAILOVER_STOPPING_MS * UINT64_C(1000) / 2,
 
 static const char held_event[] = "held";
 
-/* An address that the node HAS, or that the program IS_TOLD of. If they differ, it is queued. */
+/* One address. It is queued while what the node HAS differs from what the program IS_TOLD. */
 struct notice {
     struct hash_entry entry;
     struct ip address;
@@ -115,7 +115,8 @@ static void tell_changes(struct notifier *notifier, const char *event, struct qu
     call(notifier, event, &addresses);
 }
 
-/* Calls the program with all addresses that it knows of; at the first call, all of this node's. */
+/* Calls the program with every address that it has been told this node has. The first call lists
+ * all addresses of this node. */
 static void tell_all(struct notifier *notifier, const char *event)
 {
     struct buffer addresses = {0};
@@ -145,7 +146,8 @@ static bool is_held_due(struct notifier *notifier, bool is_unverified, uint64_t 
     return !is_unverified || now_us >= notifier->wait_end_us;
 }
 
-/* Schedules the next event `held`, again when one ends: a slow program must get other events. */
+/* Schedules the next event `held`. That is done again when the program has handled `held`, or a
+ * slow program would get no other event. */
 static void plan_held(struct notifier *notifier, uint64_t now_us)
 {
     unsigned repeat_s = notifier->options.repeat_s;

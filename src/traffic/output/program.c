@@ -89,7 +89,7 @@ static int await_end(struct program *program, pid_t pid, struct error *error)
     while ((ended = waitpid(pid, &status, WNOHANG)) == 0) {
         if (clock_monotonic_us() >= program->deadline_us) {
             kill(-pid, SIGKILL);
-            kill(pid, SIGKILL); /* The process may have left its process group. */
+            kill(pid, SIGKILL); /* Also kill the process itself, which may have left its group. */
             waitpid(pid, NULL, 0);
             return error_set(error, ERROR_IO, "It took too long, and was killed");
         }

@@ -48,8 +48,8 @@ struct rpcs {
     size_t n_open;
 };
 
-/* SOCKET and each source are borrowed. RPCS must be closed after an error, too. ERROR_IO,
- * ERROR_NO_MEMORY. */
+/* SOCKET and each source are borrowed. RPCS must be closed after an error, too. The errors are
+ * those of caller_open(). */
 MUST_CHECK int rpcs_open(struct rpcs *rpcs, uv_loop_t *loop, const char *socket,
                          const struct rpc_sources *sources, struct error *error);
 

@@ -19,7 +19,7 @@ struct figures {
     uint64_t *n_resets; /* For each health check: the connections that its target has refused. */
 };
 
-/* Reads N_RESETS from the kernel. That blocks the loop, so it skips rows that can't fit anyway. */
+/* Reads N_RESETS from the kernel. That blocks the loop, so it skips targets beyond SIZE_LIMIT. */
 static int read_resets(const struct figures *figures, struct error *error)
 {
     const struct service *service = figures->health->service;
@@ -128,7 +128,7 @@ int target_figures_write(struct json_writer *w, const struct health *health,
     }
     json_write_key(w, "targets");
     json_write_array_begin(w);
-    /* A forward has no backends. */
+    /* The list stays empty for a forward, as its targets have no backend names. */
     for (size_t i = 0; i < service->n_ports && record->n_backends > 0; i++) {
         if (!service->ports[i].continues) {
             write_port(w, &figures, &service->ports[i]);

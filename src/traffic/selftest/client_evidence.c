@@ -155,7 +155,7 @@ uint64_t client_evidence_choose_member(const struct vip *vip, const struct catal
                                                                      : record->holder;
 }
 
-/* Asks the member, unless this node's kernel shows a served client, as it may behind BGP. */
+/* Asks the member only if this node has served no such client itself. With BGP, several serve. */
 void client_evidence_ask(struct client_evidence *client_evidence,
                          struct client_evidence_question *question)
 {

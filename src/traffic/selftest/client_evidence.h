@@ -7,7 +7,7 @@
 #include "traffic/core/vips.h"
 #include "traffic/session/caller.h"
 
-/* Asks a member whether real clients are served. The caller owns it, and sets ADDRESS to DONE. */
+/* Asks a member whether real clients are served. The caller owns it, and sets fields up to DONE. */
 struct client_evidence_question {
     struct ip address;
     uint64_t member_id; /* The member that is asked. */

@@ -9,7 +9,7 @@
 #define TRIALS_PER_SERIES 8
 
 enum failure_level {
-    FAILURE_LEVEL_NONE,    /* The port works, and gets one trial a round. */
+    FAILURE_LEVEL_NONE,    /* The port works, so it gets single trials and no series. */
     FAILURE_LEVEL_RAISED,  /* One trial has failed, maybe by packet loss, a move or an edit. */
     FAILURE_LEVEL_TOTAL,   /* All trials fail. This and the later levels are faults. */
     FAILURE_LEVEL_PARTIAL, /* Some trials fail. */
@@ -25,10 +25,8 @@ static inline bool failure_level_is_fault(enum failure_level failure_level)
  * ends a fault. Otherwise the last port's finding would outlast the repair by most of a minute. */
 #define MANY_FAILING_PORTS 50
 
-/* Returns how many trials the next series needs. */
 unsigned failure_level_count_trials(enum failure_level failure_level, size_t n_failing_ports);
 
-/* Returns the level after a series with the results in TALLY. */
 enum failure_level failure_level_advance(enum failure_level failure_level,
                                          const struct trial_tally *tally);
 

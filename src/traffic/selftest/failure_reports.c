@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 
-/* A report's finding lasts this long. Reports come up to 5 s apart: trials, pause and RPC. */
+/* A finding ends this long after its last report. A failing node repeats that within 5 s. */
 #define MEMORY_US UINT64_C(7000000)
 
 /* True if the reporting node TESTER has the current record. An old one may list a closed port. */

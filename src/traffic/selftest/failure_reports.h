@@ -1,7 +1,7 @@
-/* failure_reports.h - receives, on the holder, the failed trials of a node that can't reach the
- * holder through lbstated. The status read on the holder then lacks that node's findings, so the
- * node sends its failures in frames on the link. One address at a time gets a finding of the topic
- * `self_test`, which is enough to fail the status. Runs on the loop. */
+/* failure_reports.h - lets the holder show the failed trials of a node that can't reach it through
+ * lbstated. `lbctl status` on the holder lacks that node's findings, so the node reports its
+ * failures in frames on the link. The holder then sets a finding of the topic `self_test`. It does
+ * so for one address at a time, as one makes `lbctl status` fail. Runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_FAILURE_REPORTS_H
 #define LBSTATE_TRAFFIC_FAILURE_REPORTS_H
 
@@ -15,7 +15,6 @@ struct failure_reports {
     uint64_t until_us; /* When the finding on ADDRESS expires, or 0 without a finding. */
 };
 
-/* Handles a FRAME_FAILURE_REPORT about VIP. */
 void failure_reports_hear(struct failure_reports *failure_reports, const struct vip *vip,
                           const struct frame *frame);
 

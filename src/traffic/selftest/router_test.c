@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The pause between trials. Each trial makes the router and a backend send an ARP request. */
+/* The pause between trials. It's long, as each makes the router and a backend send ARP requests. */
 #define PAUSE_MS 1000
 
 #define REPORT_MS 1000 /* The pause between router reports (router_reports.h), for any address. */
@@ -24,11 +24,11 @@
 struct tried_address {
     struct hash_entry entry;
     struct ip address;
-    uint8_t protocol; /* The port that is tried. A change resets the members below. */
+    uint8_t protocol; /* With PORT, where the trials go. A change resets the fields below. */
     uint16_t port;
     struct router_way way;
     bool has_passed;           /* The router has delivered a trial of this node. */
-    bool has_passed_as_holder; /* It has done so since this node last became the holder. */
+    bool has_passed_as_holder; /* As HAS_PASSED, but since this node last became the holder. */
     uint64_t suspected_ms;     /* When WAY last became ROUTER_SUSPECT. */
 };
 
@@ -43,7 +43,8 @@ struct subject {
 
 static void on_tick(uv_timer_t *timer);
 
-/* Finds the way to VIP via the gateway. The holder ignores traffic.allow: it needs no answer. */
+/* Finds the way for trials to VIP through the default gateway; false if there is none. The holder
+ * needn't be in traffic.allow, since its trial passes as soon as the router sends it back. */
 static bool find_way(const struct vip *vip, struct trial_way *ret_way)
 {
     const struct interface *front = host_path_get_front(vip);
@@ -60,7 +61,8 @@ static bool find_way(const struct vip *vip, struct trial_way *ret_way)
            trial_ways_find_other_way(vip, &way, ret_way);
 }
 
-/* Finds a TCP port without a health check, for the holder, whose trial need only come back. */
+/* Finds a TCP port without a health check, but only on the holder. The holder's trial passes as
+ * soon as the router sends it back, so it needs no working backend. */
 static bool find_unchecked_port(const struct vip *vip, const struct catalog_record *record,
                                 struct trial_port *ret_port)
 {
@@ -98,7 +100,7 @@ static void list_tcp_ports(struct subject *subject, const struct catalog_record 
     }
 }
 
-/* Sets RET_SUBJECT except for its WAY, which is costly. False if ADDRESS has no port to try. */
+/* Fills RET_SUBJECT, except for WAY, which is slow to find. False: ADDRESS has no port to try. */
 static bool find_ports(const struct router_test *test, const struct ip *address,
                        struct subject *ret_subject)
 {
@@ -227,7 +229,7 @@ static bool report(struct router_test *test, const struct tried_address *tried,
     return !is_harmless;
 }
 
-/* Applies EVENT to the address being tried. It stays CURRENT while it is suspect or failing. */
+/* Applies EVENT to TEST->current. Moves on to other addresses unless it is suspect or failing. */
 static void note(struct router_test *test, enum router_event event)
 {
     struct tried_address *tried = test->current;
@@ -248,8 +250,9 @@ static void note(struct router_test *test, enum router_event event)
     }
 }
 
-/* Returns the event for a failed trial. The trial is void if this node isn't the holder, or if the
- * router is dead. The first failure makes the kernel probe the router, to find that out. */
+/* Returns the event for a failed trial. After a passed trial, a failure is ignored if this node
+ * isn't the holder, or if the router is dead. To learn that, the first failure makes the kernel
+ * probe the router. */
 static enum router_event judge_failure(const struct router_test *test,
                                        const struct subject *subject)
 {
@@ -269,8 +272,8 @@ static enum router_event judge_failure(const struct router_test *test,
     return ROUTER_TRIAL_FAILED;
 }
 
-/* True if routed clients are served although trials fail. A filter may stop a single port, so only
- * the tried port counts. If no trial has ever passed, trials prove little, and any counts. */
+/* True if routed clients are served although trials fail. Once a trial has passed, only the tried
+ * port's clients count, as a filter may block that one port. Until then any port's count. */
 static bool contradicts_trials(struct router_test *test, const struct subject *subject)
 {
     if (test->current->has_passed) {
@@ -286,7 +289,8 @@ static void take_failure(struct router_test *test, const struct subject *subject
     const struct tried_address *tried = test->current;
 
     if (tried->way.state >= ROUTER_SUSPECT && contradicts_trials(test, subject)) {
-        /* Wait SERVED_MEMORY_MS: until then the client may have been served before the fault. */
+        /* Believe the served client only SERVED_MEMORY_MS after the first failed trial. Until then,
+         * the kernel may remember a client from before the fault. */
         if (tried->way.state == ROUTER_FAILS ||
             uv_now(test->timer.loop) - tried->suspected_ms >= SERVED_MEMORY_MS) {
             note(test, ROUTER_CLIENT_SERVED);
@@ -411,9 +415,9 @@ static struct tried_address *get_tried(struct router_test *test, const struct su
     return tried;
 }
 
-/* Returns the state of ADDRESS if it is due for a trial, or NULL. Served routed clients replace the
- * trials, as they prove more, and the open trial socket slows their packets. But one trial must
- * have passed first, because the holder needs that for its router report. */
+/* Returns the state of ADDRESS if it is due for a trial, or NULL. The holder sends no trials while
+ * it serves routed clients: they show that the router works, and the trials' socket would slow
+ * their packets. But it first needs one passed trial, for its router report. */
 static struct tried_address *find_due(struct router_test *test, const struct ip *address)
 {
     struct tried_address *tried = find_tried(test, address);
@@ -435,7 +439,6 @@ static struct tried_address *find_due(struct router_test *test, const struct ip 
     return find_way(subject.vip, &subject.way) ? tried : NULL;
 }
 
-/* Sets CURRENT to the next address that is due, if there is one. */
 static void choose(struct router_test *test)
 {
     if (test->next == count_addresses(test)) {
@@ -466,8 +469,8 @@ static void on_tick(uv_timer_t *timer)
     uv_timer_start(timer, on_tick, PAUSE_MS, 0);
 }
 
-/* Renews VIP's router report if VIP has routed clients; any UDP client may be routed. Returns
- * false, without a request to the kernel, if this node can't judge the address. */
+/* Renews VIP's router report if VIP has routed clients, or any UDP clients. Returns false, without
+ * asking the kernel, unless this node is the holder and its trials pass the router. */
 static bool renew_report(struct router_test *test, const struct vip *vip)
 {
     const struct tried_address *tried = find_tried(test, &vip->address);
@@ -486,7 +489,6 @@ static bool renew_report(struct router_test *test, const struct vip *vip)
     return true;
 }
 
-/* Sends VIP's router report on its link. Returns false if there is none to send. */
 static bool send_report(const struct vip *vip)
 {
     const struct frame frame = router_reports_make(vip, clock_monotonic_us());
@@ -499,7 +501,8 @@ static bool send_report(const struct vip *vip)
     return true;
 }
 
-/* Renews and sends the next address's router report. The trials' timer stays at a failing one. */
+/* Renews and sends the router report of the next address. This has its own timer, because on_tick()
+ * keeps trying one address for as long as that one fails. */
 static void on_report_tick(uv_timer_t *timer)
 {
     struct router_test *test = timer->data;

@@ -19,20 +19,21 @@ enum router_event {
     ROUTER_TRIAL_PASSED,
     ROUTER_TRIAL_FAILED,
     ROUTER_CLIENT_SERVED, /* A routed client was served, so the router drops only the trials. */
-    ROUTER_TRIALS_VOID,   /* No verdict: the router is silent, or this node isn't the holder. */
-    ROUTER_REPORTED, /* This node holds the address, and has a valid report (router_reports.h). */
+    /* The failed trials prove nothing: the router is dead, or this node isn't the holder. */
+    ROUTER_TRIALS_VOID,
+    ROUTER_REPORTED, /* A report (router_reports.h) tells the holder that trials have passed. */
 };
 
 /* Starts zeroed, in the state ROUTER_UNPROVEN. */
 struct router_way {
     uint8_t state;     /* An enum router_state. */
-    uint8_t n_refuted; /* Failed trials while none passes, capped. Each halves the trial rate. */
+    uint8_t n_refuted; /* Failed trials before one passes, up to 8. Each halves the trial rate. */
 };
 
 struct router_way router_way_advance(struct router_way way, enum router_event event);
 
-/* True if WAY gets a trial in ROUND. Once trials pass, only the holder goes on. Until then they get
- * rarer with each failure, because a router may log what it drops. */
+/* True if WAY gets a trial in ROUND. After a passed trial, only the holder sends further ones.
+ * Before that, trials get rarer with each failure, because a router may log what it drops. */
 bool router_way_is_due(struct router_way way, bool is_holder, unsigned round);
 
 #endif

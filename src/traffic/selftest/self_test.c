@@ -18,12 +18,13 @@
 
 #define ROUND_US (2 * 1000 * 1000) /* The shortest time for one trial of each port. */
 
-/* The budgets of a tick: a round gets 25 addresses and 100 trials a second, and series 100 more. */
+/* Limits for one tick. Single trials and repeated series each get their own TRIALS_PER_TICK. */
 #define ADDRESSES_PER_TICK 5
 #define TRIALS_PER_TICK    20
 
-/* A trial of a listen address that sends no health checks makes the backend ask for it by ARP. So
- * such an address counts this many times against ADDRESSES_PER_TICK, and one a second is tried. */
+/* With more than PROBER_SOURCES_MAX listen addresses, not all are sources of probes. A trial of one
+ * that isn't makes the backend send an ARP request. So an address with traffic.source=listen then
+ * counts this many times against ADDRESSES_PER_TICK, which allows one a second. */
 #define NEIGHBOUR_COST 25
 
 #define SERIES_PAUSE_US   (1000 * 1000)
@@ -34,21 +35,21 @@
 #define LOOKUP_REPEAT_US   (800 * 1000)
 #define LOOKUPS_MISSED_MAX 6
 
-/* How often look_for_clients() runs, and how recent a client must be. A lost BGP session is
- * reported later than CLIENT_AGE_MS, so a client that counts then has come without that session. */
+/* How often look_for_clients() runs, and how recently a client must have been served. The loss of a
+ * BGP session takes longer to be reported, so such a client can't have come by the lost session. */
 #define CLIENTS_PAUSE_US (2 * 1000 * 1000)
 #define CLIENT_AGE_MS    3000
 
-/* If this node's trials have never passed, while the holder said this many times that it serves
- * real clients, something bans this node. Its failures then stay warnings even without clients. */
+/* If no trial of this node has ever passed, while the holder has said this many times that it
+ * serves real clients, something bans this node. Its failed trials then give only a warning. */
 #define LASTING_EXCUSES 16
 
-/* If only some trials through one router fail, that router sends real clients over bad paths, too.
- * The port then has no excuse for this many failed series, since the next ones may miss the good
- * paths by chance. A route change during a series looks the same, but only once. */
+/* If only some trials through one router fail, that router has bad paths, which real clients take
+ * too. So this many failed series are then errors even if clients are served, as the next ones may
+ * hit only bad paths by chance. A route change during a series looks the same, but only once. */
 #define SPLIT_SERIES 3
 
-/* The holder's last answer about its clients counts this long, to cover a daemon's restart. */
+/* If the holder doesn't answer, as during a restart, its last answer is used for this long. */
 #define LAST_ANSWER_US (30 * 1000 * 1000)
 
 /* Tests stop once the holder's daemon is silent for this long. The status reports that anyway. */
@@ -63,11 +64,11 @@ struct answer {
     uint64_t time_us;
 };
 
-/* The state behind a finding: of a port whose trials fail, or of unanswered ARP or ND lookups. */
+/* A port whose trials fail, or an address that doesn't answer ARP or ND. */
 struct fault {
     bool is_set;
     enum trial_excuse excuse; /* An excuse turns the finding into a warning. */
-    unsigned n_inexcusable;   /* How many more failed series can't be excused; see SPLIT_SERIES. */
+    unsigned n_inexcusable;   /* This many more failed series get no excuse; see SPLIT_SERIES. */
     bool has_other_way;       /* The trials fail, but one on another way was answered. */
     bool has_wrong_source;
     /* Behind BGP: the way whose source address gets no answers. Its interface is 0 if none. */
@@ -78,7 +79,7 @@ struct fault {
     struct answer last_answer;
     enum finding_code code;
     struct finding_fields fields;
-    char text[160]; /* Storage for one text in FIELDS. */
+    char text[160]; /* The reason or the interface name that FIELDS points to. */
 };
 
 /* The test of one port. Exists only while the port has an open trial, or has lately failed. */
@@ -116,10 +117,11 @@ struct self_test {
     size_t next;
     unsigned n_rounds;
     uint64_t next_round_us;
-    /* Too many listen addresses for all to send probes; see NEIGHBOUR_COST. */
+    /* True: too many addresses have traffic.source=listen, so NEIGHBOUR_COST slows their trials. */
     bool lacks_neighbours;
 
-    /* What this tick may still start. An overdraft is deducted from the next tick. */
+    /* How many addresses and trials this tick may still start. If it starts more, the next tick may
+     * start that many fewer. */
     int address_credit;
     int round_credit;
     int series_credit;
@@ -140,8 +142,8 @@ struct subject {
     struct trial_plan plan;
 };
 
-/* True if the daemon that answers for VIP runs without records. It checks no backend, so it can't
- * report a port without a usable one. It may not know its member id either. */
+/* True if the daemon that answers for VIP has loaded no records. It then checks no backend, so this
+ * node also tests the ports without a usable one. That daemon may not know its member id. */
 static bool is_served_without_records(const struct vip *vip)
 {
     struct silence silence;
@@ -161,7 +163,7 @@ static bool is_tester(const struct vip *vip)
     if (vip->advertisement.is_bgp) {
         return !vip->is_assigned;
     }
-    /* A holder that has yielded VIP tests, too: of two nodes, no other can test the stand-in. */
+    /* A node that has given VIP up to a stand-in tests it, too: with two nodes, nobody else can. */
     return (vip->state == VIP_BACKUP ||
             (vip->state == VIP_YIELDED &&
              (liveness_is_member(vip->failover.successor) || is_served_without_records(vip)))) &&
@@ -259,8 +261,8 @@ static void end_fault(struct self_test *test, struct fault *fault, const struct 
     }
 }
 
-/* True if a trial on another way was answered, so that routed clients get through. Behind BGP they
- * don't if the holder's default gateway is on the link where the answers are lost. */
+/* True if routed clients get through, as shown by an answered trial on the other way. Behind BGP
+ * that shows nothing if the holder's default gateway is on the link that loses the answers. */
 static bool passes_routed_clients(const struct fault *fault, const struct vip *vip)
 {
     const struct ip *gateway = &fault->question.gateway;
@@ -284,9 +286,9 @@ static enum trial_excuse find_excuse(const struct fault *fault, const struct vip
                                  .hits_clients = fault->n_inexcusable > 0});
 }
 
-/* Sets FAULT's finding once the holder has been asked about real clients. PORT is 0 for a fault of
- * ARP or ND. If the holder doesn't answer, as while a daemon restarts, its last answer counts. The
- * holder then also gets a failure report on the link, and judges for itself. */
+/* Sets FAULT's finding after the holder was asked whether it serves real clients. PORT is 0 for a
+ * fault of ARP or ND. If the holder hasn't answered, this uses its previous answer, and sends it a
+ * failure report on the link (failure_reports.h), so that the holder can show the fault itself. */
 static void take_testimony(struct self_test *test, struct fault *fault, enum clients clients,
                            uint8_t protocol, uint16_t port)
 {
@@ -342,7 +344,7 @@ static void end_port(struct port_test *port)
     free(port);
 }
 
-/* Returns the plan's entry for PORT, or NULL if this node no longer tests PORT. */
+/* Returns how to send trials to PORT under the current record, or NULL if it gets none any more. */
 static const struct trial_port *find_planned(const struct port_test *port,
                                              struct subject *ret_subject)
 {
@@ -358,7 +360,7 @@ static void on_port_testimony(void *data, enum clients clients)
     take_testimony(port->test, &port->fault, clients, port->protocol, port->number);
 }
 
-/* False if a backend may ban this node: it sees real source addresses, and fails our probes. */
+/* False if a backend may have banned this node: it's offline, and sees the trials' real source. */
 static bool admits_this_node(const struct health *health)
 {
     const struct service *service = health->service;
@@ -395,7 +397,8 @@ static void blame_port(struct port_test *port, const struct subject *subject)
     ask_for_client_evidence(port->test, &port->fault, subject);
 }
 
-/* Makes room for another failing port, by ending the test of an excused one. False if none is. */
+/* If FAILING_PORTS_MAX ports fail, makes room for another one: stops testing a port whose failure
+ * has an excuse. Returns false if there is no such port. */
 static bool make_room(struct self_test *test)
 {
     if (test->n_failing_ports < FAILING_PORTS_MAX) {
@@ -410,7 +413,7 @@ static bool make_room(struct self_test *test)
     return false;
 }
 
-/* Tells the uplinks that BGP delivers this IP family, if a trial through a router was answered. */
+/* If a router has delivered a trial of SERIES, records that BGP works for its IP family. */
 static void note_delivery(const struct self_test *test, const struct trial_series *series)
 {
     struct uplinks *uplinks = test->vips->advertisements.uplinks;
@@ -506,7 +509,8 @@ static bool is_under_test(const struct self_test *test, const struct ip *address
     return false;
 }
 
-/* Starts a trial of each port. A series follows a failure only later, to skip a brief refusal. */
+/* Starts one trial of each port. If it fails, a series follows only TRIAL_LIMIT_MS after its start,
+ * so that a brief refusal is over by then. */
 static void trial_address(struct self_test *test, const struct subject *subject, uint64_t now_us)
 {
     for (size_t i = 0; i < subject->plan.n_ports; i++) {
@@ -616,7 +620,7 @@ static void on_looked_up(struct lookup *lookup)
     }
 }
 
-/* Checks that the holders answer ARP or ND. Trials don't: they go to a known MAC address. */
+/* Checks that the holders answer ARP or ND. Trials can't, as they go to a known MAC address. */
 static void test_link(struct self_test *test, uint64_t now_us)
 {
     struct link_test *link = &test->link;
@@ -646,7 +650,7 @@ static void test_link(struct self_test *test, uint64_t now_us)
     }
 }
 
-/* Tells the uplinks that BGP delivers an IP family, if a real client behind BGP was served. */
+/* Records that BGP works for an IP family, if a real client of an address behind BGP was served. */
 static void look_for_clients(struct self_test *test, uint64_t now_us)
 {
     struct uplinks *uplinks = test->vips->advertisements.uplinks;

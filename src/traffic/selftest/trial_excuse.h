@@ -20,8 +20,8 @@ struct trial_evidence {
     bool is_unused;        /* No client is known to use this port of a floating address. */
     bool has_wrong_source; /* Answers come from another address, which is never on purpose. */
     bool has_other_way;
-    bool was_singled_out; /* Earlier clients were served while this node never got through. */
-    bool hits_clients;    /* Some real clients must be failing, even if others are served. */
+    bool was_singled_out; /* No trial ever passed while clients were served: this node is banned. */
+    bool hits_clients; /* Other evidence shows that some real clients fail, so no excuse holds. */
 };
 
 enum trial_excuse trial_excuse_find(const struct trial_evidence *evidence);

@@ -28,10 +28,10 @@ struct trial_plan {
     size_t n_ports;
 };
 
-/* Lists the first checked ports of RECORD that have a usable target, or any target if WITH_CLOSED.
- * A range gives its first port, and a floating address those of own_service_list_ports(). A UDP
- * port needs a check of that very port which expects an answer. PLAN is RECORD's plan with the
- * conditions of its targets, or NULL if RECORD has none. */
+/* Lists the ports of RECORD that get trials: the first ones with a health check and a usable
+ * target. WITH_CLOSED also lists those whose targets are all unusable. Of a range only the first
+ * port is listed; of a floating address, those of own_service_list_ports(). A UDP port is listed
+ * only if its check uses that very port, and expects an answer. PLAN is RECORD's, or NULL. */
 void trial_plan_make(const struct catalog_record *record, const struct plan *plan, bool with_closed,
                      struct trial_plan *ret_plan);
 

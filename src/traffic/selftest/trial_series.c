@@ -24,8 +24,8 @@ static bool loses_only_source(const struct trial_series *series)
     return true;
 }
 
-/* Completes the tally, and calls DONE. Doesn't await the trial on the other way: that one matters
- * only if trials were silent, and then it has had the full time. */
+/* Completes the tally, and calls DONE. A trial on the other way that is still open is cancelled.
+ * Its result matters only if trials have timed out, and then it has had as much time as they. */
 static void finish(struct trial_series *series)
 {
     struct trial_tally *tally = &series->tally;
@@ -87,8 +87,8 @@ static int start_one(struct trial_slot *slot, struct trials *trials, const struc
     return trials_start(trials, &options, &slot->trial, error);
 }
 
-/* True if a trial that returns to this node is forwarded to a backend, and its answer can be seen.
- * With NAT or a local backend, the answer would bypass the packet socket. */
+/* True if this node forwards its own trial to a backend when a router sends it back, and sees the
+ * answer. That needs direct return and remote backends, or the answer bypasses the socket. */
 static bool passes_on(const struct vip *vip)
 {
     return vip->is_direct && vip->health != NULL && !vip->plan->node.has_own_target;
@@ -109,7 +109,8 @@ int trial_series_start(struct trial_series *series, struct trials *trials, const
                        const struct trial_port *port, unsigned n, unsigned turn,
                        struct error *error)
 {
-    const struct ip suspected_router = series->tally.router; /* Where the last series failed. */
+    /* The router of a trial that failed in the previous series. Zeroed if there was none. */
+    const struct ip suspected_router = series->tally.router;
     int rv = ERROR_NONE;
 
     assert(series->n_open == 0 && n > 0 && n <= TRIAL_SERIES_MAX);
@@ -123,7 +124,8 @@ int trial_series_start(struct trial_series *series, struct trials *trials, const
         .n_open = n,
         .may_refuse = port->may_refuse,
         .is_passed_on = passes_on(vip),
-        /* Not for UDP: old flows may make the holder change each trial's port, so none is seen. */
+        /* With UDP, silence proves nothing: the holder's NAT may change a trial's source port
+         * because of an old flow, and a backend's direct answer then matches no trial. */
         .expects_answer = port->protocol == IPPROTO_TCP && vip->notes->was_heard,
         .other_way.series = series};
     for (unsigned i = 0; i < n && rv == ERROR_NONE; i++) {

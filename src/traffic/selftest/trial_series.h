@@ -12,14 +12,15 @@ struct trial_tally {
     unsigned n_answered;
     unsigned n_silent;
     unsigned n_failed;
-    /* The result of a failed trial, or else of an unanswered one; preferably with a sender. */
+    /* The result of one trial that wasn't answered. A failed trial is preferred, and among those
+     * one that got a packet, such as a reset. */
     struct trial_result result;
-    struct ip router; /* The router that RESULT's trial has taken, as in struct trial_way. */
+    struct ip router; /* The router through which RESULT's trial went; zeroed if it used none. */
     /* The default gateway, if all trials to the holder were silent, but one through the gateway was
      * answered, as with a stateful router. Routed clients then get through. Else zeroed. */
     struct ip gateway;
-    /* Behind BGP: this node's source address, if only the trials from it were silent, while their
-     * router passed one from another source. The way back to one link is broken. Else zeroed. */
+    /* Behind BGP: this node's source address whose trials all timed out, while the same router
+     * passed one from another source. The route back to this address is broken. Else zeroed. */
     struct ip lost_source;
 };
 
@@ -40,14 +41,14 @@ struct trial_series {
     bool is_bgp;       /* The address is behind BGP, so trials go to routers. */
     bool has_shortcut; /* A backend may answer trials directly, and not through the holder. */
     bool has_other_way;
-    struct trial_way suspected_way; /* The way that failed last; the extra trial varies it. */
+    struct trial_way suspected_way; /* The way of the last series' failure, or else the first. */
     struct trial_tally tally;
     unsigned n_open;
 
     /* Private. */
     bool may_refuse;
-    bool is_passed_on;   /* This node forwards a trial that a router sends back. */
-    bool expects_answer; /* A wholly silent series fails, even if backends bypass the holder. */
+    bool is_passed_on;   /* As in struct trial_options. */
+    bool expects_answer; /* If all trials time out, the series fails even with HAS_SHORTCUT. */
     struct trial_slot {
         struct trial_series *series;
         struct trial *trial;
@@ -57,9 +58,10 @@ struct trial_series {
     } slots[TRIAL_SERIES_MAX], other_way;
 };
 
-/* Starts N trials of PORT at VIP. TURN, TURN + 1, ... choose their source ports and routers. SERIES
- * must have no open trial. After an error it has none, and DONE isn't called. ERROR_UNAVAILABLE:
- * the node can't be a client now. Other errors are those of trials_start(). */
+/* Starts N trials of PORT at VIP. TURN is a counter that rotates the source ports and routers: the
+ * trials use TURN, TURN + 1 and so on. SERIES must have no open trial. After an error it has none,
+ * and DONE isn't called. ERROR_UNAVAILABLE: the node can't be a client now. Other errors are those
+ * of trials_start(). */
 MUST_CHECK int trial_series_start(struct trial_series *series, struct trials *trials,
                                   const struct vip *vip, const struct trial_port *port, unsigned n,
                                   unsigned turn, struct error *error);

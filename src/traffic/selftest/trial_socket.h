@@ -10,7 +10,7 @@
 
 /* The socket receives the first TRIAL_PACKET_READ_SIZE bytes of each packet that may concern a
  * trial. A packet arrives before the rules of direct return see it, and once more for each bond,
- * VLAN and bridge that it passes. Fails with ERROR_IO. */
+ * VLAN and bridge that it passes. ERROR_IO: the kernel refuses the socket or its filter. */
 MUST_CHECK int trial_socket_open(int *ret_fd, struct error *error);
 
 /* Ignores errors: a packet that can't be sent counts as lost on the link. */

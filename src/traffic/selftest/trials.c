@@ -66,8 +66,9 @@ static void end(struct trial *trial)
     free(trial);
 }
 
-/* Gives a received PACKET to its trial. A datagram from an unexpected address may be stray, so it
- * counts as TRIAL_WRONG_SOURCE only if no other trial expects it, and nothing better follows. */
+/* Gives a received PACKET to its trial. A UDP datagram from another address than the trial's
+ * destination may be unrelated. So it doesn't end the trial: it sets the result TRIAL_WRONG_SOURCE
+ * for now, and only if it answers no other trial. */
 static void take_packet(struct trials *trials, const struct ip_packet *packet)
 {
     QUEUE_FOR_EACH(struct trial, trial, &trials->open, link) {
@@ -167,9 +168,9 @@ void trials_close(struct trials *trials)
     }
 }
 
-/* Returns a source port for a trial, or 0 if all are in use for its destination. Prefers one that
- * no trial uses: only the port identifies an answer from another address, and a holder's NAT
- * changes a port that two trials use towards one backend. */
+/* Returns a source port for a trial, or 0 if all are in use for its destination. Prefers a port
+ * that no other trial uses, for two reasons. An answer from a wrong address is recognized only by
+ * its port. And the holder's NAT changes the port if two trials with it reach the same backend. */
 static uint32_t choose_port(const struct trials *trials, const struct trial_options *options)
 {
     bool is_taken[TRIAL_PORTS] = {false};

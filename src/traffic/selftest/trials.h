@@ -24,7 +24,7 @@ struct trial_way {
     uint32_t interface; /* The interface's index. */
     struct mac receiver;
     struct ip source;
-    struct ip router; /* Its family is 0 if RECEIVER is the holder and no router. */
+    struct ip router; /* The router whose MAC address is RECEIVER; zeroed if that's the holder's. */
 };
 
 struct trial_options {
@@ -37,7 +37,8 @@ struct trial_options {
     /* Chooses the source port. The caller increments TURN for each trial: conntrack sends a UDP
      * flow whose port is reused within two minutes to the same backend as before. */
     unsigned turn;
-    /* If a router sends the request back, this node forwards it, so wait for a backend's answer. */
+    /* True: a request that a router sends back doesn't end the trial, as this node forwards it to a
+     * backend, whose answer follows. */
     bool is_passed_on;
 
     void *data;
@@ -53,7 +54,7 @@ struct trials *trials_open(uv_loop_t *loop);
 void trials_close(struct trials *trials);
 
 /* Starts a trial. ERROR_UNAVAILABLE: all source ports are in use for that destination.
- * ERROR_INVALID: the check's request is invalid. Also ERROR_IO and ERROR_NO_MEMORY. */
+ * ERROR_INVALID: the check's request is bad. ERROR_IO: a system call failed. ERROR_NO_MEMORY. */
 MUST_CHECK int trials_start(struct trials *trials, const struct trial_options *options,
                             struct trial **ret_trial, struct error *error);
 

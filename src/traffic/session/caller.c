@@ -15,9 +15,9 @@
 /* Failures are logged only after this time, because elections and restarts cause shorter ones. */
 #define QUIET_US (2 * 1000 * 1000)
 
-/* The least time limit of a request after QUIET_US of failures, until a response is fast again. A
- * timeout closes lbstated's connection to the leader. If each retry timed out during the new TLS
- * handshake, a slow leader would spend its time on abandoned handshakes. */
+/* After QUIET_US of failures, requests get at least this time limit, until a response is fast
+ * again. The reason: each timeout closes lbstated's connection to the leader. With a short limit, a
+ * slow leader would spend its time on TLS handshakes that time out, too. */
 #define SLOW_TIMEOUT_MS 1000
 
 static int connect_socket(void *data, uint64_t member_id, int *ret_fd, struct error *error)

@@ -41,7 +41,7 @@ struct caller {
     bool is_slow; /* Requests get a longer time limit, until one takes under half the usual. */
 };
 
-/* OPTIONS is copied. ERROR_NO_MEMORY, ERROR_IO. */
+/* OPTIONS is copied. ERROR_IO: libuv can't make a handle. ERROR_NO_MEMORY. */
 MUST_CHECK int caller_open(struct caller *caller, const struct caller_options *options,
                            struct error *error);
 

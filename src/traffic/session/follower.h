@@ -29,7 +29,8 @@ struct follower {
     struct error failure;
 };
 
-/* Starts the watch. Close FOLLOWER also on errors: ERROR_INVALID, ERROR_IO, ERROR_NO_MEMORY. */
+/* Starts the watch. Close FOLLOWER after an error, too. ERROR_INVALID: the socket's path is
+ * invalid. ERROR_IO: the loop can't poll the watch. ERROR_NO_MEMORY. */
 MUST_CHECK int follower_open(struct follower *follower, const struct follower_options *options,
                              struct error *error);
 

@@ -18,7 +18,7 @@ struct own_copy {
     bool has_followed;
 };
 
-/* SOCKET is borrowed. COPY must be closed after an error, too. ERROR_IO, ERROR_NO_MEMORY. */
+/* SOCKET is borrowed. Close COPY after an error, too. The errors are those of caller_open(). */
 MUST_CHECK int own_copy_open(struct own_copy *copy, uv_loop_t *loop, const char *socket,
                              struct vips *vips, struct error *error);
 
@@ -28,8 +28,8 @@ void own_copy_close(struct own_copy *copy);
 /* Call it after each request for a lease. IS_REFUSED: lbstated has answered with an error. */
 void own_copy_note_lease(struct own_copy *copy, bool is_refused);
 
-/* Once leases have been refused for a second, reads the member id and the records, if missing. Call
- * it whenever the loop is about to wait. The errors are those of follower_open(). */
+/* Once lbstated has refused leases for a second, reads the member id and the records from the local
+ * replica, unless they are known. Call it before the loop waits. Errors: as follower_open(). */
 MUST_CHECK int own_copy_advance(struct own_copy *copy, struct error *error);
 
 #endif

@@ -53,7 +53,6 @@ static size_t count_answered(const struct vips *vips)
            liveness_count_yielded(&vips->liveness, vips->link);
 }
 
-/* Returns why the node can serve no address at all, or NULL. */
 static const char *find_failure(const struct vips *vips)
 {
     if (vips->catalog.is_emptied) {
@@ -84,7 +83,7 @@ uint64_t reports_write_lease(const struct vips *vips, const char *phase, struct 
     findings_write(vips->findings, &w);
     advertisement_write(vips, &w);
     json_write_integer_member(&w, "revision", vips->catalog.revision);
-    /* The JSON key keeps the name that earlier releases use. */
+    /* "patience_ms" is the name that earlier releases expect for this value. */
     json_write_integer_member(&w, "patience_ms", vips->liveness.extra_failover_ms);
     json_write_object_end(&w);
     return left_ms;

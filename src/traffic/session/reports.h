@@ -17,17 +17,17 @@
 
 #define REPORTS_REFUSED_MAX 256
 #define REPORTS_BATCH_MAX   1000
-/* A batch ends with the report that passes this size, so that a body stays under 1 MiB. */
+/* A batch takes no further health report once it has this size, so that it stays under 1 MiB. */
 #define REPORTS_BATCH_SIZE ((size_t)256 * 1024)
 
-/* The answer to RPC_HEALTH ends with the report that passes this size. */
+/* The answer to RPC_HEALTH takes no further report once it has this size. */
 #define REPORTS_UNSTORED_SIZE ((size_t)896 * 1024)
 
-/* Writes a lease request. Returns the milliseconds until a silent holder reaches its limit. */
+/* Writes a lease request. Returns the milliseconds until a silent other holder counts as lost. */
 uint64_t reports_write_lease(const struct vips *vips, const char *phase, struct buffer *body);
 
-/* Writes health reports for the first VIPs in DUE (vips->reports), and moves them to SENT. A VIP
- * that changes leaves SENT, and is due again if its health differs from the stored health. */
+/* Writes health reports for the first VIPs in DUE (vips->reports), and moves those VIPs to SENT.
+ * One that changes later leaves SENT, and returns to DUE if the stored health is out of date. */
 void reports_write_health(const struct vips *vips, struct queue *due, struct queue *sent,
                           struct buffer *body);
 

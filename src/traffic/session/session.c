@@ -107,7 +107,8 @@ static void on_lease_done(void *data, const json_t *metadata)
                   LOG_TEXT("member", json_string_value(json_object_get(metadata, "member"))));
         vips_set_member(session->vips, member_id);
     }
-    /* Keep a lease that still awaits its revision, or a lagging watch would never confirm one. */
+    /* Don't replace a lease that still waits for the watch to reach its revision. Otherwise a watch
+     * that lags would never reach the newest lease's revision, and no lease would take effect. */
     if (session->confirms_until_us <= clock_monotonic_us()) {
         session->confirms_until_us = after_ms(session->lease.sent_us, LEASE_FRESH_MS);
         session->confirms_revision = json_integer_value(json_object_get(metadata, "revision"));
@@ -134,8 +135,8 @@ static int confirm(struct session *session, uint64_t now_us, struct error *error
         !session->vips->catalog.is_loaded || session->revision < session->confirms_revision) {
         return ERROR_NONE;
     }
-    /* A restarted stand-in accepts no addresses until its rules are loaded. With a valid lease,
-     * that would look like an evacuation, and the holder would take its addresses back. */
+    /* A restarted stand-in accepts no addresses until its rules are loaded. Delay the lease until
+     * then, or it would seem evacuated, and the old holder would take the addresses back. */
     if (!session->vips->has_committed && session->vips->states.counts[VIP_STAND_IN] > 0) {
         return ERROR_NONE;
     }
@@ -175,7 +176,7 @@ static int renew_lease(struct session *session, uint64_t now_us, struct error *e
     } else if (session->stop == SESSION_LEAVE_WANTED) {
         session->stop = SESSION_LEAVE_SENT;
     }
-    /* Renew early if another holder's silence reaches its limit, so that the leader hears of it. */
+    /* Send the next lease early if a silent holder then counts as lost, to tell the leader. */
     left_ms = reports_write_lease(session->vips, phase_of(session), &session->lease.body);
     session->vips->has_news = false;
     session->lease_due_us = after_ms(now_us, MIN(left_ms + 1, LEASE_INTERVAL_MS));

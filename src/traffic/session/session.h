@@ -22,7 +22,7 @@ struct session {
     /* Private. */
     struct vips *vips;
     enum session_ending stop;
-    uint64_t leaves_us;    /* A stop's deadline for the addresses' moves and the last rules. */
+    uint64_t leaves_us;    /* When a stop no longer waits for addresses to move or rules to load. */
     int64_t left_revision; /* From this revision on, the leader gives this node no address. */
     bool has_left;
     uv_timer_t timer; /* Only wakes the loop. */
@@ -47,16 +47,16 @@ struct session {
     struct queue reported; /* The VIPs whose health reports are being sent. */
 };
 
-/* SOCKET is borrowed. SESSION must be closed after an error, too. ERROR_INVALID, ERROR_IO,
- * ERROR_NO_MEMORY. */
+/* SOCKET is borrowed. SESSION must be closed after an error, too. The errors are those of
+ * caller_open() and follower_open(). */
 MUST_CHECK int session_open(struct session *session, uv_loop_t *loop, const char *socket,
                             struct vips *vips, struct error *error);
 
 /* SESSION may be zeroed. It must live until the loop has ended. */
 void session_close(struct session *session);
 
-/* Settles the VIPs, and sends what is due. To be called whenever the loop is about to wait. After
- * ERROR_NO_MEMORY the session can only be closed. */
+/* Updates the changed VIPs (vips_settle()), and sends the lease and health reports that are due.
+ * Call it before the loop waits. After ERROR_NO_MEMORY the session can only be closed. */
 MUST_CHECK int session_advance(struct session *session, struct error *error);
 
 /* Begins a stop that moves no address: tells the leader that this node will be back, within 1 s. */
