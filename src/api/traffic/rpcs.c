@@ -251,12 +251,6 @@ static void on_relayed(struct peer_request *request)
         respond_unanswered(call, RPC_CODE_OTHER, cause.message, "See `lbctl status`");
     } else if (request->status == 200) {
         http_respond(call->http, 200, &header, 1, request->response_body, request->response_size);
-    } else if (request->status == 404) {
-        respond_unanswered(call, RPC_CODE_OTHER,
-                           strcmp(rpc->question, RPC_CONNECTIONS) == 0
-                               ? "Its lbstated is of release 0.3.0 or older"
-                               : "Its lbstated is of release 0.2.0 or older",
-                           "Upgrade its packages");
     } else {
         respond_unanswered(call, RPC_CODE_BUSY, "Its lbstated is starting, stopping or busy",
                            RPC_BUSY_REMEDY);
