@@ -1,7 +1,6 @@
 #include "traffic/balance/affinity_groups.h"
 
 #include "base/fnv.h"
-#include "traffic/balance/single_port.h"
 #include "traffic/plan/diversion.h"
 
 #include <assert.h>
@@ -97,7 +96,7 @@ static bool form_groups(struct affinity_groups *groups, const struct plan *plan)
             continue;
         }
         while (group < n_groups &&
-               !single_ports_have_same_hosts(&plan->service->ports[first_ports[group]], port)) {
+               !service_ports_have_same_hosts(&plan->service->ports[first_ports[group]], port)) {
             group++;
         }
         n_translations += count_translations(port);

@@ -231,20 +231,10 @@ enum single_action single_port_join(struct single_port *single, const struct sin
                : SINGLE_NOTHING;
 }
 
-bool single_ports_have_same_hosts(const struct service_port *a, const struct service_port *b)
-{
-    bool is_same = a->n_targets == b->n_targets;
-
-    for (size_t i = 0; is_same && i < a->n_targets; i++) {
-        is_same = ip_compare(&a->targets[i].address, &b->targets[i].address) == 0;
-    }
-    return is_same;
-}
-
 bool single_ports_belong_together(const struct service *service, const struct service_port *a,
                                   const struct service_port *b)
 {
-    return a->n_targets > 0 && single_ports_have_same_hosts(a, b) && !asks_role(service, a) &&
+    return a->n_targets > 0 && service_ports_have_same_hosts(a, b) && !asks_role(service, a) &&
            !asks_role(service, b);
 }
 

@@ -78,8 +78,6 @@ const struct target *single_port_find_at_host(const struct single_facts *facts,
 enum single_action single_port_join(struct single_port *single, const struct single_facts *facts,
                                     const struct ip *host);
 
-bool single_ports_have_same_hosts(const struct service_port *a, const struct service_port *b);
-
 /* True: the single ports A and B should lead to the same host, because they have the same hosts.
  * False if either has a role check: the servers' roles then decide each port's host. */
 bool single_ports_belong_together(const struct service *service, const struct service_port *a,

@@ -313,7 +313,7 @@ static const struct ip *find_preferred(const struct vip_single_ports *own,
         if (other->single.state != SINGLE_SEARCHING && other->single.state != SINGLE_WAITING &&
             choice->generation != 0 &&
             ip_compare(&choice->target, &port->single.choice.target) != 0 &&
-            single_ports_have_same_hosts(&ports[other->index], &ports[port->index])) {
+            service_ports_have_same_hosts(&ports[other->index], &ports[port->index])) {
             return &choice->target;
         }
     }

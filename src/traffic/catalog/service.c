@@ -223,3 +223,13 @@ const char *service_state_name(enum target_state state)
 {
     return state == TARGET_ACTIVE ? "active" : state == TARGET_DRAIN ? "drain" : "off";
 }
+
+bool service_ports_have_same_hosts(const struct service_port *a, const struct service_port *b)
+{
+    bool is_same = a->n_targets == b->n_targets;
+
+    for (size_t i = 0; is_same && i < a->n_targets; i++) {
+        is_same = ip_compare(&a->targets[i].address, &b->targets[i].address) == 0;
+    }
+    return is_same;
+}

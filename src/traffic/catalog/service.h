@@ -163,4 +163,7 @@ static inline bool service_trusts_checks(const struct service *service)
            (service->source != SOURCE_CLIENT || service->is_direct);
 }
 
+/* True: the targets of the two ports have the same addresses, whatever their ports are. */
+bool service_ports_have_same_hosts(const struct service_port *a, const struct service_port *b);
+
 #endif

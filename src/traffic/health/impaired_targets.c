@@ -3,28 +3,28 @@
 #include "traffic/plan/diversion.h"
 
 /* How much a target's condition affects clients, from least to most. */
-enum weight { WEIGHT_NONE, WEIGHT_SLOW, WEIGHT_DIVERTED, WEIGHT_DELAYING, WEIGHT_FAILING };
+enum impact { IMPACT_NONE, IMPACT_SLOW, IMPACT_DIVERTED, IMPACT_DELAYING, IMPACT_FAILING };
 
-/* Returns how much TARGET harms clients. WEIGHT_NONE also if the target is shown as offline, or if
+/* Returns how much TARGET harms clients. IMPACT_NONE also if the target is shown as offline, or if
  * its failed probes don't prove that clients fail (service_trusts_checks()). IS_SPARED: a client's
  * repeated SYN avoids the silent targets, so they only delay the client. */
-static enum weight weigh(const struct plan *plan, const bool *is_too_slow,
-                         const struct target *target, bool is_spared)
+static enum impact get_impact(const struct plan *plan, const bool *is_too_slow,
+                              const struct target *target, bool is_spared)
 {
     const enum target_condition condition = plan_condition(plan, target);
     const bool is_diverted = plan_is_diverted(plan, target);
 
     if (condition < CONDITION_SLOW || !target_is_usable(plan->conditions, target) ||
         (is_diverted && is_too_slow[target->check])) {
-        return WEIGHT_NONE;
+        return IMPACT_NONE;
     }
     if (condition == CONDITION_SLOW || is_diverted) {
-        return condition == CONDITION_SLOW ? WEIGHT_SLOW : WEIGHT_DIVERTED;
+        return condition == CONDITION_SLOW ? IMPACT_SLOW : IMPACT_DIVERTED;
     }
     if (condition_is_silent(condition) && is_spared) {
-        return WEIGHT_DELAYING;
+        return IMPACT_DELAYING;
     }
-    return service_trusts_checks(plan->service) ? WEIGHT_FAILING : WEIGHT_NONE;
+    return service_trusts_checks(plan->service) ? IMPACT_FAILING : IMPACT_NONE;
 }
 
 static const enum finding_code codes[] = {
@@ -50,7 +50,7 @@ static bool do_all_fail(const struct plan *plan, const struct service_port *port
 }
 
 static void blame(const struct plan *plan, const struct service_port *port,
-                  const struct target *target, enum weight weight, struct obstacle *obstacle)
+                  const struct target *target, enum impact impact, struct obstacle *obstacle)
 {
     const struct service_check *check = service_check_of(plan->service, target);
     const enum target_condition condition = plan_condition(plan, target);
@@ -62,7 +62,7 @@ static void blame(const struct plan *plan, const struct service_port *port,
             ? "keeps all clients until it is offline, because traffic.balance is single"
         : do_all_fail(plan, port)
             ? "still gets clients, because all other backends of the port fail, too"
-        : weight == WEIGHT_DELAYING
+        : impact == IMPACT_DELAYING
             ? "delays its clients by a second, because too few others are left"
             : "still gets clients, because too few others are left";
 
@@ -74,7 +74,7 @@ static void blame(const struct plan *plan, const struct service_port *port,
         &obstacle->finding);
     obstacle->is_firewall = false;
     obstacle->blames_listen = blames_listen;
-    obstacle->finding.severity = weight == WEIGHT_FAILING ? FINDING_UNSERVED : FINDING_WARNING;
+    obstacle->finding.severity = impact == IMPACT_FAILING ? FINDING_UNSERVED : FINDING_WARNING;
     obstacle->is_at_backends = true;
 }
 
@@ -84,24 +84,24 @@ bool impaired_targets_name_worst(const struct plan *plan, const bool *is_too_slo
     const struct service *service = plan->service;
     const struct service_port *worst_port = NULL;
     const struct target *worst = NULL;
-    enum weight worst_weight = WEIGHT_NONE;
+    enum impact worst_impact = IMPACT_NONE;
 
     for (size_t i = 0; i < service->n_ports && service->n_checks > 0; i++) {
         const struct service_port in_use = plan_port_in_use(plan, &service->ports[i]);
         bool is_spared = !service->is_direct && diversion_leaves_some(plan, &in_use);
 
         for (size_t k = 0; k < in_use.n_targets; k++) {
-            enum weight weight = weigh(plan, is_too_slow, &in_use.targets[k], is_spared);
+            enum impact impact = get_impact(plan, is_too_slow, &in_use.targets[k], is_spared);
 
-            if (weight > worst_weight) {
+            if (impact > worst_impact) {
                 worst_port = &service->ports[i];
                 worst = &in_use.targets[k];
-                worst_weight = weight;
+                worst_impact = impact;
             }
         }
     }
     if (worst != NULL) {
-        blame(plan, worst_port, worst, worst_weight, ret_obstacle);
+        blame(plan, worst_port, worst, worst_impact, ret_obstacle);
     }
     return worst != NULL;
 }

@@ -198,7 +198,7 @@ static void on_events(uv_poll_t *handle, int status, int events)
     }
 }
 
-/* Reads the addresses that the previous daemon held into HELD. Each gets a frontend, so that its
+/* Reads the addresses that the previous daemon held into HELD. Each gets an entry in the queue, so that its
  * flows are deleted if its record is gone. */
 static int adopt(struct forwarding *forwarding, struct elements *held, struct error *error)
 {
@@ -206,13 +206,13 @@ static int adopt(struct forwarding *forwarding, struct elements *held, struct er
 
     elements_sort(held);
     for (size_t i = 0; code == ERROR_NONE && i < elements_count(held); i++) {
-        struct frontend *frontend;
+        struct ruleset_entry *entry;
 
         if (elements_at(held, i)->set != SET_HELD) {
             continue;
         }
-        frontend = ruleset_queue_get(&forwarding->queue, &elements_at(held, i)->address);
-        frontend->loaded.is_held = true;
+        entry = ruleset_queue_get(&forwarding->queue, &elements_at(held, i)->address);
+        entry->loaded.is_held = true;
         forwarding->trusts_adopted = true;
     }
     return code;
@@ -343,27 +343,27 @@ void forwarding_unobserve(struct forwarding *forwarding)
     release(forwarding);
 }
 
-/* Queues STATE as FRONTEND's state for the next commit. The first floating address causes a rebuild
+/* Queues STATE as ENTRY's state for the next commit. The first floating address causes a rebuild
  * that adds the rules to watch its clients, and removing the last one takes them out. */
-static void note(struct forwarding *forwarding, struct frontend *frontend,
+static void note(struct forwarding *forwarding, struct ruleset_entry *entry,
                  struct address_state state)
 {
-    forwarding->n_floating -= address_state_is_floating(&frontend->noted);
+    forwarding->n_floating -= address_state_is_floating(&entry->noted);
     forwarding->n_floating += address_state_is_floating(&state);
     if (forwarding->needed.has_floating != (forwarding->n_floating > 0)) {
         forwarding->needed.has_floating = forwarding->n_floating > 0;
         request_rebuild(forwarding);
     }
-    ruleset_queue_assign(&frontend->noted, state);
-    ruleset_queue_note(&forwarding->queue, frontend);
+    ruleset_queue_assign(&entry->noted, state);
+    ruleset_queue_note(&forwarding->queue, entry);
 }
 
 void forwarding_set(struct forwarding *forwarding, const struct plan *plan)
 {
     const struct service *service = plan->service;
-    struct frontend *frontend = ruleset_queue_get(&forwarding->queue, &service->address);
+    struct ruleset_entry *entry = ruleset_queue_get(&forwarding->queue, &service->address);
 
-    note(forwarding, frontend, (struct address_state){plan, frontend->noted.is_held});
+    note(forwarding, entry, (struct address_state){plan, entry->noted.is_held});
     if (needed_rules_add(&forwarding->needed, plan)) {
         request_rebuild(forwarding);
     }
@@ -380,30 +380,30 @@ void forwarding_set_weights(struct forwarding *forwarding, const struct plan *pl
 
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address)
 {
-    struct frontend *frontend = ruleset_queue_find(&forwarding->queue, address);
+    struct ruleset_entry *entry = ruleset_queue_find(&forwarding->queue, address);
 
-    if (frontend != NULL) {
-        frontend->has_loss = true;
-        ruleset_queue_note(&forwarding->queue, frontend);
+    if (entry != NULL) {
+        entry->has_loss = true;
+        ruleset_queue_note(&forwarding->queue, entry);
     }
 }
 
 void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held)
 {
-    struct frontend *frontend = ruleset_queue_find(&forwarding->queue, address);
+    struct ruleset_entry *entry = ruleset_queue_find(&forwarding->queue, address);
 
-    if (frontend != NULL && frontend->noted.plan != NULL && frontend->noted.is_held != is_held) {
-        frontend->noted.is_held = is_held;
-        ruleset_queue_note(&forwarding->queue, frontend);
+    if (entry != NULL && entry->noted.plan != NULL && entry->noted.is_held != is_held) {
+        entry->noted.is_held = is_held;
+        ruleset_queue_note(&forwarding->queue, entry);
     }
 }
 
 void forwarding_remove(struct forwarding *forwarding, const struct ip *address)
 {
-    struct frontend *frontend = ruleset_queue_find(&forwarding->queue, address);
+    struct ruleset_entry *entry = ruleset_queue_find(&forwarding->queue, address);
 
-    if (frontend != NULL) {
-        note(forwarding, frontend, (struct address_state){0});
+    if (entry != NULL) {
+        note(forwarding, entry, (struct address_state){0});
     }
 }
 
@@ -506,51 +506,48 @@ static void run_job(uv_work_t *work)
 static int finish_change(struct forwarding *forwarding, const struct load_change *change,
                          struct error *error)
 {
-    struct frontend *frontend = ruleset_queue_find(&forwarding->queue, &change->address);
-    bool was_refused = frontend->is_refused;
+    struct ruleset_entry *entry = ruleset_queue_find(&forwarding->queue, &change->address);
+    bool was_refused = entry->is_refused;
     int code = ERROR_NONE;
 
-    if (frontend->loads_weights && change->refusal == NULL) {
-        ruleset_queue_assign(&frontend->loaded, frontend->loading);
+    if (entry->loads_weights && change->refusal == NULL) {
+        ruleset_queue_assign(&entry->loaded, entry->loading);
         return ERROR_NONE;
     }
-    frontend->is_refused = change->refusal != NULL;
-    if (frontend->is_refused) {
+    entry->is_refused = change->refusal != NULL;
+    if (entry->is_refused) {
         /* Count a refused service as not held, so its flows stay for another node to take over. */
-        frontend->loading.is_held = false;
+        entry->loading.is_held = false;
     }
     for (enum sweeper_job job = 0; job < N_SWEEPER_JOBS && code == ERROR_NONE; job++) {
         const enum sweep_need need =
-            job == SWEEPER_GENERAL && frontend->has_loss
+            job == SWEEPER_GENERAL && entry->has_loss
                 ? SWEEP_URGENT
-                : sweep_need_get(job, &frontend->loaded, &frontend->loading,
-                                 forwarding->job.rebuilds);
+                : sweep_need_get(job, &entry->loaded, &entry->loading, forwarding->job.rebuilds);
 
-        code = sweeper_resume(forwarding->sweepers[job], &frontend->address,
-                              address_state_get_translated(&frontend->loading),
-                              frontend->loading.is_held, need, error);
+        code = sweeper_resume(forwarding->sweepers[job], &entry->address,
+                              address_state_get_translated(&entry->loading), entry->loading.is_held,
+                              need, error);
     }
-    if (code == ERROR_NONE && frontend->has_loss) {
-        frontend->has_loss = false;
-        sweeper_note_loss(forwarding->sweepers[SWEEPER_GENERAL], &frontend->address);
+    if (code == ERROR_NONE && entry->has_loss) {
+        entry->has_loss = false;
+        sweeper_note_loss(forwarding->sweepers[SWEEPER_GENERAL], &entry->address);
     }
-    if (code == ERROR_NONE && frontend->loading.is_held && !frontend->loaded.is_held) {
-        sweeper_note_takeover(forwarding->sweepers[SWEEPER_GENERAL], &frontend->address);
+    if (code == ERROR_NONE && entry->loading.is_held && !entry->loaded.is_held) {
+        sweeper_note_takeover(forwarding->sweepers[SWEEPER_GENERAL], &entry->address);
     }
     if (code == ERROR_NONE && forwarding->observer.on_loaded != NULL) {
-        code = forwarding->observer.on_loaded(forwarding->observer.data, &frontend->address,
-                                              frontend->loading.plan, frontend->loading.is_held,
-                                              error);
+        code = forwarding->observer.on_loaded(forwarding->observer.data, &entry->address,
+                                              entry->loading.plan, entry->loading.is_held, error);
     }
-    ruleset_queue_assign(&frontend->loaded,
-                         frontend->is_refused ? (struct address_state){0} : frontend->loading);
-    if ((frontend->is_refused || was_refused) && change->new_plan != NULL) {
-        forwarding->options.on_refused(forwarding->options.data, &frontend->address,
-                                       change->refusal);
+    ruleset_queue_assign(&entry->loaded,
+                         entry->is_refused ? (struct address_state){0} : entry->loading);
+    if ((entry->is_refused || was_refused) && change->new_plan != NULL) {
+        forwarding->options.on_refused(forwarding->options.data, &entry->address, change->refusal);
     }
-    if (code == ERROR_NONE && frontend->committed.plan == NULL && frontend->loaded.plan == NULL &&
-        queue_empty(&frontend->noted_link) && queue_empty(&frontend->committed_link)) {
-        ruleset_queue_remove(&forwarding->queue, frontend);
+    if (code == ERROR_NONE && entry->committed.plan == NULL && entry->loaded.plan == NULL &&
+        queue_empty(&entry->noted_link) && queue_empty(&entry->committed_link)) {
+        ruleset_queue_remove(&forwarding->queue, entry);
     }
     return code;
 }
@@ -630,25 +627,25 @@ static void finish_job(uv_work_t *work, int status)
     release(forwarding);
 }
 
-static void add_change(struct forwarding *forwarding, struct frontend *frontend)
+static void add_change(struct forwarding *forwarding, struct ruleset_entry *entry)
 {
     struct ruleset_job *job = &forwarding->job;
 
-    queue_remove(&frontend->committed_link);
-    ruleset_queue_assign(&frontend->loading, frontend->committed);
-    frontend->loads_weights = frontend->commits_weights && !job->rebuilds && !frontend->is_refused;
-    for (size_t i = 0; i < N_SWEEPER_JOBS && !frontend->loads_weights; i++) {
-        sweeper_pause(forwarding->sweepers[i], &frontend->address);
+    queue_remove(&entry->committed_link);
+    ruleset_queue_assign(&entry->loading, entry->committed);
+    entry->loads_weights = entry->commits_weights && !job->rebuilds && !entry->is_refused;
+    for (size_t i = 0; i < N_SWEEPER_JOBS && !entry->loads_weights; i++) {
+        sweeper_pause(forwarding->sweepers[i], &entry->address);
     }
-    if (forwarding->observer.on_loading != NULL && !frontend->loads_weights) {
-        forwarding->observer.on_loading(forwarding->observer.data, &frontend->address);
+    if (forwarding->observer.on_loading != NULL && !entry->loads_weights) {
+        forwarding->observer.on_loading(forwarding->observer.data, &entry->address);
     }
     job->changes[job->n_changes++] = (struct load_change){
-        .address = frontend->address,
-        .old_plan = frontend->loaded.plan,
-        .was_held = frontend->loaded.is_held,
-        .new_plan = frontend->loading.plan,
-        .is_held = frontend->loading.is_held,
+        .address = entry->address,
+        .old_plan = entry->loaded.plan,
+        .was_held = entry->loaded.is_held,
+        .new_plan = entry->loading.plan,
+        .is_held = entry->loading.is_held,
     };
 }
 
@@ -737,20 +734,20 @@ static void start_job(struct forwarding *forwarding)
         .sets_clamp = forwarding->needed.has_bgp && forwarding->last_number != 0 &&
                       (rebuilds || forwarding->clamps != job->clamps),
         .clamps = forwarding->clamps,
-        .changes = calloc((rebuilds ? forwarding->queue.frontends.n_entries : n) + 1,
-                          sizeof(*job->changes)),
+        .changes =
+            calloc((rebuilds ? forwarding->queue.entries.n_entries : n) + 1, sizeof(*job->changes)),
     };
     job->extras.has_barriers &= !forwarding->needs_plain_marks;
     job->extras.own_forwarding = &job->own_forwarding;
     job->extras.timeouts = &job->timeouts;
     if (job->changes != NULL && rebuilds) {
-        HASH_TABLE_FOR_EACH(struct frontend, frontend, &forwarding->queue.frontends, entry) {
-            add_change(forwarding, frontend);
+        HASH_TABLE_FOR_EACH(struct ruleset_entry, entry, &forwarding->queue.entries, in_table) {
+            add_change(forwarding, entry);
         }
     }
     while (job->changes != NULL && !queue_empty(&forwarding->queue.committed)) {
-        add_change(forwarding,
-                   queue_object(forwarding->queue.committed.next, struct frontend, committed_link));
+        add_change(forwarding, queue_object(forwarding->queue.committed.next, struct ruleset_entry,
+                                            committed_link));
     }
     if (rebuilds) {
         foreign_changes_note_rebuild(&forwarding->foreign_changes);

@@ -12,38 +12,38 @@ void ruleset_queue_assign(struct address_state *state, struct address_state from
     *state = (struct address_state){from.plan, from.plan != NULL && from.is_held};
 }
 
-struct frontend *ruleset_queue_find(const struct ruleset_queue *queue, const struct ip *address)
+struct ruleset_entry *ruleset_queue_find(const struct ruleset_queue *queue,
+                                         const struct ip *address)
 {
-    return hash_table_object(hash_table_find(&queue->frontends, address, sizeof(*address)),
-                             struct frontend, entry);
+    return hash_table_object(hash_table_find(&queue->entries, address, sizeof(*address)),
+                             struct ruleset_entry, in_table);
 }
 
-struct frontend *ruleset_queue_get(struct ruleset_queue *queue, const struct ip *address)
+struct ruleset_entry *ruleset_queue_get(struct ruleset_queue *queue, const struct ip *address)
 {
-    struct frontend *frontend = ruleset_queue_find(queue, address);
+    struct ruleset_entry *entry = ruleset_queue_find(queue, address);
 
-    if (frontend != NULL) {
-        return frontend;
+    if (entry != NULL) {
+        return entry;
     }
-    frontend = xcalloc(1, sizeof(*frontend));
-    frontend->address = *address;
-    queue_init(&frontend->noted_link);
-    queue_init(&frontend->committed_link);
-    hash_table_add(&queue->frontends, &frontend->entry, &frontend->address,
-                   sizeof(frontend->address));
-    return frontend;
+    entry = xcalloc(1, sizeof(*entry));
+    entry->address = *address;
+    queue_init(&entry->noted_link);
+    queue_init(&entry->committed_link);
+    hash_table_add(&queue->entries, &entry->in_table, &entry->address, sizeof(entry->address));
+    return entry;
 }
 
-void ruleset_queue_remove(struct ruleset_queue *queue, struct frontend *frontend)
+void ruleset_queue_remove(struct ruleset_queue *queue, struct ruleset_entry *entry)
 {
-    hash_table_remove(&queue->frontends, &frontend->entry);
-    queue_remove(&frontend->noted_link);
-    queue_remove(&frontend->committed_link);
-    plan_unref(frontend->noted.plan);
-    plan_unref(frontend->committed.plan);
-    plan_unref(frontend->loading.plan);
-    plan_unref(frontend->loaded.plan);
-    free(frontend);
+    hash_table_remove(&queue->entries, &entry->in_table);
+    queue_remove(&entry->noted_link);
+    queue_remove(&entry->committed_link);
+    plan_unref(entry->noted.plan);
+    plan_unref(entry->committed.plan);
+    plan_unref(entry->loading.plan);
+    plan_unref(entry->loaded.plan);
+    free(entry);
 }
 
 static void enqueue(struct queue *queue, struct queue *link)
@@ -53,38 +53,37 @@ static void enqueue(struct queue *queue, struct queue *link)
     }
 }
 
-void ruleset_queue_note(struct ruleset_queue *queue, struct frontend *frontend)
+void ruleset_queue_note(struct ruleset_queue *queue, struct ruleset_entry *entry)
 {
-    frontend->notes_weights = false;
-    enqueue(&queue->noted, &frontend->noted_link);
+    entry->notes_weights = false;
+    enqueue(&queue->noted, &entry->noted_link);
 }
 
 void ruleset_queue_note_weights(struct ruleset_queue *queue, const struct plan *plan)
 {
-    struct frontend *frontend = ruleset_queue_find(queue, &plan->service->address);
+    struct ruleset_entry *entry = ruleset_queue_find(queue, &plan->service->address);
 
-    assert(frontend != NULL && frontend->noted.plan != NULL && !plan->service->is_direct);
-    ruleset_queue_assign(&frontend->noted, (struct address_state){plan, frontend->noted.is_held});
-    frontend->notes_weights |= queue_empty(&frontend->noted_link);
-    enqueue(&queue->noted, &frontend->noted_link);
+    assert(entry != NULL && entry->noted.plan != NULL && !plan->service->is_direct);
+    ruleset_queue_assign(&entry->noted, (struct address_state){plan, entry->noted.is_held});
+    entry->notes_weights |= queue_empty(&entry->noted_link);
+    enqueue(&queue->noted, &entry->noted_link);
 }
 
 void ruleset_queue_commit(struct ruleset_queue *queue)
 {
-    QUEUE_FOR_EACH_POP(struct frontend, frontend, &queue->noted, noted_link) {
-        ruleset_queue_assign(&frontend->committed, frontend->noted);
-        frontend->commits_weights =
-            frontend->notes_weights &&
-            (frontend->commits_weights || queue_empty(&frontend->committed_link));
-        enqueue(&queue->committed, &frontend->committed_link);
+    QUEUE_FOR_EACH_POP(struct ruleset_entry, entry, &queue->noted, noted_link) {
+        ruleset_queue_assign(&entry->committed, entry->noted);
+        entry->commits_weights =
+            entry->notes_weights && (entry->commits_weights || queue_empty(&entry->committed_link));
+        enqueue(&queue->committed, &entry->committed_link);
     }
 }
 
 void ruleset_queue_retry_refused(struct ruleset_queue *queue)
 {
-    HASH_TABLE_FOR_EACH(struct frontend, frontend, &queue->frontends, entry) {
-        if (frontend->is_refused) {
-            enqueue(&queue->committed, &frontend->committed_link);
+    HASH_TABLE_FOR_EACH(struct ruleset_entry, entry, &queue->entries, in_table) {
+        if (entry->is_refused) {
+            enqueue(&queue->committed, &entry->committed_link);
         }
     }
 }
@@ -97,8 +96,8 @@ void ruleset_queue_init(struct ruleset_queue *queue)
 
 void ruleset_queue_close(struct ruleset_queue *queue)
 {
-    HASH_TABLE_FOR_EACH_SAFE(struct frontend, frontend, &queue->frontends, entry) {
-        ruleset_queue_remove(queue, frontend);
+    HASH_TABLE_FOR_EACH_SAFE(struct ruleset_entry, entry, &queue->entries, in_table) {
+        ruleset_queue_remove(queue, entry);
     }
-    hash_table_close(&queue->frontends);
+    hash_table_close(&queue->entries);
 }

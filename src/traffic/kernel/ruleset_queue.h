@@ -8,8 +8,8 @@
 #include "traffic/kernel/address_state.h"
 
 /* One address, with its state at each stage. Each state holds a reference to its plan. */
-struct frontend {
-    struct hash_entry entry;
+struct ruleset_entry {
+    struct hash_entry in_table;
     struct ip address;
     struct address_state noted;
     struct address_state committed;
@@ -26,32 +26,33 @@ struct frontend {
 };
 
 struct ruleset_queue {
-    struct hash_table frontends; /* The queue owns the frontends. */
-    struct queue noted;          /* The frontends that wait for a commit. */
-    struct queue committed;      /* The frontends that wait for a load. */
+    struct hash_table entries; /* The queue owns the entries. */
+    struct queue noted;        /* The entries that wait for a commit. */
+    struct queue committed;    /* The entries that wait for a load. */
 };
 
 /* QUEUE must be zeroed. */
 void ruleset_queue_init(struct ruleset_queue *queue);
 void ruleset_queue_close(struct ruleset_queue *queue);
 
-/* For an unknown ADDRESS, "find" returns NULL, and "get" adds a frontend. */
-struct frontend *ruleset_queue_find(const struct ruleset_queue *queue, const struct ip *address);
-struct frontend *ruleset_queue_get(struct ruleset_queue *queue, const struct ip *address);
+/* For an unknown ADDRESS, "find" returns NULL, and "get" adds an entry. */
+struct ruleset_entry *ruleset_queue_find(const struct ruleset_queue *queue,
+                                         const struct ip *address);
+struct ruleset_entry *ruleset_queue_get(struct ruleset_queue *queue, const struct ip *address);
 
-/* Frees FRONTEND. */
-void ruleset_queue_remove(struct ruleset_queue *queue, struct frontend *frontend);
+/* Frees ENTRY. */
+void ruleset_queue_remove(struct ruleset_queue *queue, struct ruleset_entry *entry);
 
 /* Copies FROM to STATE, with a new reference to the plan. A state without a plan isn't held. */
 void ruleset_queue_assign(struct address_state *state, struct address_state from);
 
-/* Queues FRONTEND for the next commit. Call it after a change of the noted state. */
-void ruleset_queue_note(struct ruleset_queue *queue, struct frontend *frontend);
+/* Queues ENTRY for the next commit. Call it after a change of the noted state. */
+void ruleset_queue_note(struct ruleset_queue *queue, struct ruleset_entry *entry);
 
 /* Notes PLAN, which must differ from the noted plan only in its adapted weights. */
 void ruleset_queue_note_weights(struct ruleset_queue *queue, const struct plan *plan);
 
-/* Both queue frontends for a load: all noted frontends, or all refused ones, respectively. */
+/* Both queue entries for a load: all noted entries, or all refused ones, respectively. */
 void ruleset_queue_commit(struct ruleset_queue *queue);
 void ruleset_queue_retry_refused(struct ruleset_queue *queue);
 
