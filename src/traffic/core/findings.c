@@ -45,7 +45,7 @@ struct node {
     void (*on_unfit)(void *data, const struct ip *address);
     void *data;
     bool has_news;
-    /* The findings that are logged and sent. The first index is their address' role.is_assigned.
+    /* The findings to log and send. The first index is 1 if this node should serve their address.
      * The second is their severity, or WITHOUT_GATEWAY for those about a lost gateway. */
     struct queue queues[2][FINDING_SEVERITIES + 1];
     uint64_t n_leases;
@@ -369,8 +369,8 @@ static void select_finding(struct selection *selection, const struct finding *fi
     finding->of->counted_in = selection->lease;
 }
 
-/* Counts the addresses whose findings, from LINK to the end of QUEUE, don't fit into the lease.
- * Each counts at a sent finding with the same cause, if any. QUEUE's first one is SENT[FIRST]. */
+/* The findings from LINK to the end of QUEUE don't fit into the lease. Counts each one's address in
+ * N_MORE of a sent finding with the same cause, if there is one from SENT[FIRST] on. */
 static void count_rest(struct selection *selection, size_t first, const struct queue *queue,
                        const struct queue *link)
 {
@@ -404,8 +404,8 @@ static void count_rest(struct selection *selection, size_t first, const struct q
     hash_table_close(&causes);
 }
 
-/* Collects the routes of the gateway findings from LINK to the end of QUEUE, which don't fit into
- * the lease. A lost gateway concerns all addresses of a route alike. False: too many routes. */
+/* The lost-gateway findings from LINK to the end of QUEUE don't fit into the lease. Lists their
+ * subnets instead, as all addresses of a subnet share the gateway. False: too many subnets. */
 static bool note_routes(struct selection *selection, const struct queue *queue,
                         const struct queue *link)
 {

@@ -42,8 +42,8 @@ struct findings;
 /* This node's role for an address, which decides how the address' findings are reported. */
 struct findings_role {
     bool is_assigned; /* This node should serve the address, so findings are logged as warnings. */
-    bool is_yielded; /* Another machine serves the address: leases carry only self-test findings. */
-    bool stands_in;  /* This node serves the address in place of its holder. */
+    bool is_yielded;  /* Another machine serves the address, so only its self-test is reported. */
+    bool stands_in;   /* This node serves the address in place of its holder. */
 };
 
 /* Returns the host's findings, for findings_free(). ON_UNFIT, which may be NULL, is called when an
@@ -84,15 +84,15 @@ bool findings_are_unfit(const struct findings *of, enum finding_topic ignored);
  * report those failures after the fault is repaired. */
 bool findings_explain(const struct findings *of, enum finding_owner owner);
 
-/* True: the HOST, or an address that this node has, has a finding above a warning. Findings of the
- * self-test don't count, because they come from the testing member, not from the holder. */
+/* True: the HOST, or an address that this node should serve, has a finding worse than a warning.
+ * Self-test findings don't count: this node makes them as a client, not as the holder. */
 bool findings_fail_clients(const struct findings *host);
 
 /* True: some address has a finding of TOPIC with the severity "unserved". The time is linear in the
  * number of findings with that severity. */
 bool findings_leave_unserved(const struct findings *host, enum finding_topic topic);
 
-/* True: a shown finding has changed since findings_write(). */
+/* True: the findings for the next lease have changed since the last findings_write(). */
 bool findings_have_news(const struct findings *host);
 
 /* Writes a lease's members "findings", "omits_unfit", "omitted_gateway_routes", "more_failing". */

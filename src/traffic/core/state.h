@@ -32,9 +32,9 @@ enum vip_state {
 struct vip_cause {
     const char *reason;
 
-    /* NULL for a routine change, which is logged at the level debug. If the address moves to or
-     * from another machine, WARNING is the message of the log line. The line names that machine,
-     * whose liveness_id_of() is PEER_ID, in a field called PEER_KEY. */
+    /* The message of a warning, for a move of the address to or from another machine. NULL: the
+     * change is routine, and is logged at the level debug. PEER_KEY is the name of the log field
+     * for that machine, and PEER_ID is the machine's liveness_id_of(). */
     const char *warning;
     const char *peer_key;
     uint64_t peer_id;

@@ -16,7 +16,7 @@ struct vip_facts {
     bool is_mine;
     bool has_rules;   /* The kernel should have rules for the address. */
     bool is_floating; /* The address goes on an interface, and gets no balancing rules. */
-    bool is_valid;    /* HAS_RULES or IS_FLOATING is set. */
+    bool is_valid;    /* The record is usable: the address gets rules, or is floating. */
     bool has_interface;
     const char *refusal; /* Why this node can't serve the address, or NULL. */
     enum refusal_code refusal_code;

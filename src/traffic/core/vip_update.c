@@ -140,7 +140,7 @@ void vip_follow_link(struct vip *vip, bool is_unverified)
         enter_answering(vip, is_unverified);
     }
     if (vip->single_ports != NULL) {
-        vips_mark(vip); /* Ports with traffic.balance=single choose a target only once verified. */
+        vips_mark(vip); /* Ports with traffic.balance=single wait until no other holder is found. */
     }
 }
 
@@ -275,8 +275,8 @@ static bool may_be_neighbour(const struct vip *vip)
            link_find_place(vip->vips->link, &vip->address, "") != NULL;
 }
 
-/* True: ROUTE is IPv4 with bgp-routes, and traffic.allow overlaps it. The nodes' own clients are
- * then admitted. Release 0.3.0 gave them source addresses from ROUTE, and records rely on that. */
+/* True: admit the nodes' own clients, because traffic.allow overlaps ROUTE (IPv4, with bgp-routes).
+ * In release 0.3.0 those clients had source addresses in ROUTE, and records rely on that. */
 static bool allows_route(const struct service *service, const struct route *route)
 {
     bool is_allowed = false;
@@ -378,8 +378,8 @@ bool vip_adapt_weights(struct vip *vip, uint64_t now_ms)
 }
 
 /* Updates the rules and the health probes of VIP. While its interface is down, the rules stay, so
- * that flows survive, but the probes stop, or their failures would count against the targets. On a
- * link, the probes start only once this node answers ARP for the address. */
+ * that flows survive, but the probes stop, or their failures would count against the targets.
+ * Without BGP, the probes start only once this node answers ARP for the address. */
 static void update_rules(struct vip *vip, const struct vip_facts *facts)
 {
     struct vips *vips = vip->vips;
@@ -660,7 +660,7 @@ void vip_update(struct vip *vip)
         vips_mark(vip); /* The next update starts or stops the probes. */
     } else if (held != NULL &&
                held->node.closes_missed != advertisement_closes_missed(vip, facts.record)) {
-        vips_mark(vip); /* The BGP offer has changed since the plan was made. */
+        vips_mark(vip); /* The plan depends on the BGP offer, which has changed: plan again. */
     }
 }
 

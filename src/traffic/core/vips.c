@@ -86,8 +86,8 @@ static void adopt_rank(struct vip *vip, enum offer_rank rank)
     vip->advertisement.rank = rank;
 }
 
-/* Adopts the previous daemon's BGP offer SHOWN of a whole route, for all VIPs in the route. ANCHOR
- * is the VIP with the offer's address. It is updated first, so that it keeps the offer. */
+/* The previous daemon offered a whole subnet to BGP (SHOWN). Gives that offer's rank to all VIPs in
+ * the subnet. ANCHOR, the VIP with the offer's address, is updated first, to keep the offer. */
 static void adopt_route(struct vips *vips, struct vip *anchor, const struct exported_address *shown)
 {
     HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
@@ -407,8 +407,8 @@ static void update_speaker(const struct vips *vips)
 {
     const size_t *counts = vips->states.counts;
     const struct speaker speaker = {
-        /* Send 0 as the database's identity if it has never had a network. Otherwise other daemons
-         * would take it for a recovered database in which their addresses were deleted. */
+        /* HISTORY identifies the database to other daemons. Send 0 if it never had a network, or
+         * they would take it for a restored database from which their addresses were deleted. */
         .history = vips->catalog.has_had_network ? vips->catalog.history : 0,
         .member_id = vips->member_id,
         .revision = (uint64_t)vips->catalog.revision,

@@ -41,11 +41,11 @@ struct router_report {
     uint8_t protocol;
 };
 
-/* What observers remember of a VIP. The notes are freed with the VIP; only observers read them. */
+/* What the modules that only watch, such as the self-test, remember of a VIP until it is freed. */
 struct vip_notes {
     struct host_path_vip *host_path; /* Owned by host_path.c. */
     struct router_report router_report;
-    uint32_t shortest_idle_s; /* The VIP's shortest idle timeout so far, or 0 (flow_copies.c). */
+    uint32_t shortest_idle_s; /* The shortest idle timeout of any version of the record, or 0. */
     bool was_reached;         /* This node's self-test has reached the VIP. */
     bool was_heard;           /* A self-test of the VIP has got an answer, even if a wrong one. */
 };
@@ -58,7 +58,7 @@ struct vip {
     enum vip_state state; /* Only vip_enter() changes the state. */
 
     /* What the node knows about the address, besides the catalog's record. */
-    bool is_adopted;       /* The previous daemon held it. Sets IS_ASSIGNED while member_id is 0. */
+    bool is_adopted;       /* The previous daemon held it, so it stays until member_id is known. */
     bool is_assigned;      /* The store names this node as the holder. */
     bool was_cut_off;      /* The VIP has direct return, and had no interface at the last update. */
     bool awaits_flows;     /* Direct return waits for other nodes' flows (vips_resync_flows()). */
@@ -92,14 +92,14 @@ struct vip {
     struct liveness_address monitored;
     struct reach reach;
     struct gateway *gateway;    /* The gateway of the VIP's link. NULL: no link works. */
-    bool was_wanted_with_route; /* vip_is_wanted() when the node last had a default route. */
-    int64_t probed_version; /* The record's version when backends were last probed by ARP or ND. */
+    bool was_wanted_with_route; /* The node was to hold the VIP when it last had a default route. */
+    int64_t probed_version; /* The record version last tested for backends that answer its ARP. */
     struct suspected_target *suspected_targets; /* Owned by second_try.c. */
     struct vip_source_pool *source_pool;        /* Owned by source_pools.c. */
     struct vip_single_ports *single_ports;      /* Owned by single_target_sync.c, or NULL. */
     uint64_t n_diverted; /* The unanswered flows that were deleted, to try another target. */
 
-    /* Observers may change what these two members point to. */
+    /* Modules that only watch have a constant VIP, but may change its findings and notes. */
     struct findings *findings;
     struct vip_notes *notes;
 
@@ -146,11 +146,11 @@ struct vips {
     size_t n_floating; /* VIPs whose records are floating addresses. */
     size_t n_ipv4_nat; /* IPv4 VIPs whose records have NAT. */
     size_t n_bgp_nat;  /* VIPs whose records have NAT behind BGP. */
-    size_t n_tied;     /* VIPs whose records have traffic.with. */
+    size_t n_tied;     /* VIPs that must stay on the same node as another address (traffic.with). */
 
     /* Set by the caller of vips_open(). */
     bool is_stopping;        /* The daemon is stopping, and expects to be back soon. */
-    bool has_notify;         /* A --notify program may change the host when an address moves. */
+    bool has_notify;         /* There is a --notify program, which may add routes after a move. */
     bool has_own_forwarding; /* --forwarding=own; see host/own_forwarding.h. */
 
     /* Read-only. */
@@ -158,7 +158,7 @@ struct vips {
     bool is_leaving;
 
     /* The exchange of direct-return flows with the other nodes (sync_peers.h). */
-    bool syncs_flows; /* The exchange runs, and will call vips_note_flows(). */
+    bool syncs_flows; /* This node fetches other nodes' DSR connections, so it can wait for them. */
     bool lacks_flows;
     unsigned n_flow_resyncs;
 
@@ -185,14 +185,14 @@ struct vips {
     struct queue marked;
     struct queue uncommitted; /* Held VIPs whose rules wait for the next commit. */
     struct queue committed;  /* Held VIPs whose commit the kernel hasn't confirmed; oldest first. */
-    struct queue waiting;    /* VIPs that wait for a deadline. Each vips_confirm() marks them. */
-    struct queue after_move; /* Given-up VIPs that are still balanced, earliest end first. */
+    struct queue waiting;    /* VIPs whose finding awaits a deadline; vips_confirm() marks them. */
+    struct queue after_move; /* VIPs that moved away, but are balanced 3 s more; oldest first. */
     /* The number of the commit that stops balancing the last VIP of AFTER_MOVE. 0: the kernel has
      * that commit. UINT64_MAX: the next commit. */
     uint64_t after_move_commit;
     bool needs_commit;
-    bool rechecks_health;  /* First probes override stored health: vips_recheck_health(). */
-    uint64_t hesitates_us; /* The first commit may wait for probes until this time. 0: no wait. */
+    bool rechecks_health;  /* Stored health may be stale, so each target's first probe decides. */
+    uint64_t hesitates_us; /* The first commit waits for health probes until then. 0: no wait. */
 };
 
 /* Opens VIPS, and answers at once for the addresses that the previous lbtrafficd held. Close VIPS
@@ -200,9 +200,9 @@ struct vips {
  * protected_addresses_open(), target_routes_open(), host_path_open() and second_try_open(). */
 MUST_CHECK int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error);
 
-/* Prepares the floating addresses and the BGP offers in the kernel for the daemon's exit.
- * xalloc_die() may call this function in the middle of any other. vips_close() calls it, too; no
- * other function may follow. */
+/* Call it at exit. Ends the floating addresses and BGP offers if the node is leaving, and otherwise
+ * leaves them for a restart. xalloc_die() may call this function in the middle of any other.
+ * vips_close() calls it, too; no other function may follow. */
 void vips_part(struct vips *vips);
 
 /* Leaves the rules in the kernel. The loop must run afterwards, to free all memory. */

@@ -17,8 +17,8 @@
 /* How long a connection that this node has ended is remembered, so that no peer revives it. */
 #define CUT_S 60
 
-/* How long after a backend's change provoke() sends a SYN-ACK to a client. By then the other nodes
- * have the change, too. Clients limit the rate of their ACKs, and can answer again by then. */
+/* The delay of a SYN-ACK that probes a client after its backend has changed. It lets the other
+ * nodes get the change, and lets the client's rate limit for ACKs expire. */
 #define PROVOKE_DELAY_S 3
 
 #define DRAIN_PROVOKE_S 60
@@ -158,8 +158,8 @@ static const struct target *find_target(const struct service *service, const str
     return NULL;
 }
 
-/* True: GROUP's connections to TARGET may go on. If one of them is open, pass IS_BUSY, in which the
- * flag of a draining backend is then set. Otherwise pass NULL. */
+/* True: GROUP's connections to TARGET may go on. IS_BUSY has a flag for each backend, or is NULL if
+ * none of the connections is open. If TARGET's backend is draining, its flag is set. */
 static bool keeps(const struct plan *plan, const struct group *group, const struct target *target,
                   bool *is_busy)
 {
@@ -171,7 +171,7 @@ static bool keeps(const struct plan *plan, const struct group *group, const stru
                               .target = target->address,
                               .target_port = ntohs(group->name.port),
                               .is_open = is_busy != NULL,
-                              .is_admitted = true /* The rules check the client of each packet. */};
+                              .is_admitted = true /* The DSR rules enforce traffic.allow. */};
 
     return nat_keeps_flow(plan, &flow, is_busy);
 }
@@ -198,7 +198,8 @@ static void judge_group(const struct pass *pass, struct group *group)
     }
 }
 
-/* Finds the group of NOTE, or adds and judges it. NULL: out of memory. */
+/* Returns the group of NOTE's connection. For a new group, decides whether its connections must
+ * end. NULL: out of memory. */
 static struct group *get_group(struct pass *pass, const struct note *note)
 {
     struct group wanted = {
@@ -403,8 +404,8 @@ int audit_run(struct sync_table *sync_table, struct audited *const *services, si
         memset(services[i]->is_busy, false, services[i]->n_backends);
         services[i]->n_open = 0;
     }
-    /* Call hold_drains() both before and after N_ENTRIES is counted anew. Connections were refused
-     * by the old counts, but a new service has no count until audit_count() has run. */
+    /* No drain may end if the table has refused connections of its service. Test that with the old
+     * N_ENTRIES, which caused the refusals, and with the new, as a new service has no old one. */
     hold_drains(services, n_services, peak);
     pass.has_excess = peak > AUDIT_TIGHT && audit_count(sync_table, services, n_services);
     hold_drains(services, n_services, peak);

@@ -33,7 +33,7 @@ struct audited {
     uint8_t family;
     uint8_t address[4]; /* As in struct map_key, so IPv6 addresses may collide. */
     bool is_held;
-    atomic_bool is_outdated; /* The kernel may have a newer plan than PLAN. */
+    atomic_bool is_outdated; /* PLAN may be stale, so the audit must end no connection by it. */
     size_t n_backends;       /* The length of IS_BUSY, from nat_count_backends(). */
     bool *is_busy;           /* For each backend: it drains, and may have a connection. */
     size_t n_entries;        /* Its unclosed entries in the sync table, by audit_count(). */
@@ -62,11 +62,11 @@ struct orphan {
 };
 
 struct audit {
-    struct buffer orphans;  /* Of struct orphan; may have duplicates. */
+    struct buffer orphans;  /* Of struct orphan: removed targets still in use. May repeat. */
     struct buffer counts;   /* Of struct count, with N_OPEN set. A key may occur twice. */
     struct buffer dropped;  /* Notes to delete from the kernel's MAP_KEPT (maps.h). */
     struct buffer checked;  /* Notes whose last packet the caller must look up in MAP_KEPT. */
-    struct buffer provoked; /* Of struct flow: the clients that must get resets_provoke(). */
+    struct buffer provoked; /* Of struct flow: the clients that the caller must send a SYN-ACK. */
     int64_t next_s;         /* When the next audit is due, even if nothing changes. */
     bool was_over_limit;    /* The sync table has reached AUDIT_OVER_LIMIT since the last audit. */
 };

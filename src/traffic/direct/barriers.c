@@ -27,7 +27,7 @@ struct barrier {
 
 struct policies {
     struct buffer barriers; /* Of struct ip: the addresses that have a barrier. */
-    bool read_mark;         /* A policy of another program tests BARRIERS_MARK. */
+    bool read_mark;         /* Another program's policy tests BARRIERS_MARK, so it can't be used. */
 };
 
 /* Sends an XFRM request; opens *SOCKET if NULL. Returns 0 or an errno, as do put() and lift(). */
@@ -203,7 +203,8 @@ static void update_kernel(struct barriers *barriers, bool has_rules, bool renews
     barriers->failure = errno_value;
 }
 
-/* IS_LOCAL alone isn't enough: behind BGP, a backend has the listen address only as a route. */
+/* Tests HAS_OWN_TARGET too: behind BGP a backend has the listen address only as a route, so
+ * IS_LOCAL is false there. */
 bool barriers_are_needed(const struct service *service, const struct node_facts *node)
 {
     return service->is_direct && (node->has_own_target || node->is_local);
@@ -274,8 +275,8 @@ void barriers_follow(struct barriers *barriers, const struct load_change *change
 
 void barriers_prepare(struct barriers *barriers)
 {
-    /* While barriers exist, leave the flag to review(), which also removes them. They must go
-     * before the rules that set BARRIERS_MARK do, or they would drop all packets. */
+    /* NEEDS_PLAIN_MARKS removes the rules that set BARRIERS_MARK, and existing barriers would then
+     * drop all packets. So if any exist, review() sets the flag instead, and removes them too. */
     if (barriers->n_chosen == 0 && answers_inherit_marks()) {
         barriers->needs_plain_marks = true;
     }

@@ -16,7 +16,7 @@
 /* The most barriers. Each renewal of an IPv6 barrier makes the kernel scan its routes. */
 #define BARRIERS_MAX 256
 
-#define BARRIERS_MARK 0x08000000U /* The bit in the packet mark that passes a barrier. */
+#define BARRIERS_MARK 0x08000000U /* Packets with this mark bit pass the IPsec policies. */
 
 struct entrances;
 struct load_change;
@@ -38,7 +38,7 @@ struct barriers {
 enum barriers_gap {
     BARRIERS_COMPLETE,
     BARRIERS_REFUSED,  /* The kernel has refused an XFRM request. */
-    BARRIERS_UNMARKED, /* See barriers_need_plain_marks(). */
+    BARRIERS_UNMARKED, /* The mark bit is unused, as it would disturb routing or IPsec. */
     BARRIERS_BYPASSED, /* An interface has disable_policy=1. */
     BARRIERS_TOO_MANY,
 };

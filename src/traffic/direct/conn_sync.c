@@ -46,7 +46,7 @@ struct conn_sync {
     struct buffer counts; /* Of struct count: each target's open connections at the last audit. */
     int64_t horizon;
     int64_t newest_revision;
-    int64_t last_revision; /* The catalog's revision when the last reading began. */
+    int64_t last_revision; /* The catalog's revision when a round last began to read the maps. */
     unsigned n_failures;   /* Failed rounds in a row. */
     struct mnl_socket *relay_socket;
     bool has_relay_failed;
@@ -59,7 +59,8 @@ struct conn_sync {
     size_t n_taken; /* The received notes and targets that the running round has taken. */
     int64_t round_horizon;
     int64_t round_revision;
-    int64_t read_revision; /* The sync table has all local connections from before this revision. */
+    int64_t
+        read_revision; /* The sync table has all local connections of older catalog revisions. */
     bool is_current;
     struct error error;
 };
@@ -441,8 +442,8 @@ static void advance(struct conn_sync *conn_sync)
         conn_sync->must_read && (!conn_sync->has_new_services || list_services(conn_sync));
     conn_sync->must_read = false;
     if (round->reads && !round->has_more) {
-        /* The round counts as complete only up to the revision at the previous reading. By now the
-         * rules of that revision are loaded, and the handshakes under older rules are over. */
+        /* This round finds all connections only up to the catalog revision of the previous reading.
+         * Newer rules may still be loading, or handshakes from before them be unfinished. */
         conn_sync->round_revision = conn_sync->last_revision;
         conn_sync->last_revision = conn_sync->vips->catalog.revision;
     }

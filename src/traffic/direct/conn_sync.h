@@ -45,12 +45,12 @@ MUST_CHECK int conn_sync_receive(struct conn_sync *conn_sync, const json_t *answ
 /* Returns how many received notes and removed targets aren't in the kernel yet. */
 size_t conn_sync_count_waiting(const struct conn_sync *conn_sync);
 
-/* Declares that this node has received all connections that other nodes made with rules older than
- * REVISION. A record with a later revision may have unknown connections, so its drains go on. */
+/* Call it when this node has all connections that other nodes made before the catalog's REVISION.
+ * No backend of a newer record is reported as drained, as it may have unknown connections. */
 void conn_sync_set_horizon(struct conn_sync *conn_sync, int64_t revision);
 
-/* Sets the highest REVISION that another node has reported. Once this node has reached it, the
- * connections of unknown addresses are dropped. */
+/* Sets the highest catalog REVISION of any other node. Once this node has it, no record can be
+ * missing here, so the connections of addresses without a record are dropped. */
 void conn_sync_set_newest(struct conn_sync *conn_sync, int64_t revision);
 
 /* Adds the open connections of all nodes to COUNTS, for the addresses that this node holds. */

@@ -119,8 +119,8 @@ static uint32_t add_slot_table(const struct spread *spread, enum level level, st
     return slot_table;
 }
 
-/* Adds PORT's slot table, and returns its number. If some targets are unusable, a second table
- * takes the flows of their slots (direct.h). With affinity, balance/affinity.h does that. */
+/* Adds PORT's slot table, and returns its number. The slots of unusable targets stay empty, and a
+ * second table spreads their flows over the others. A port with affinity gets only one table. */
 static uint32_t add_slot_tables(const struct plan *plan, const struct service_port *port,
                                 struct elements *out)
 {
@@ -174,7 +174,8 @@ static void add_host(const struct plan *plan, const struct host *host, struct el
         out);
 }
 
-/* Adds the elements of all targets, as unusable ones may have connections. HOSTS is scratch. */
+/* Adds each target's counter, address and interface. That includes unusable targets, which may
+ * still have connections. HOSTS is working space, with room for all targets. */
 static void add_hosts(const struct plan *plan, struct host *hosts, struct elements *out)
 {
     const struct service *service = plan->service;

@@ -17,7 +17,7 @@
 #define DIRECT_HAS_PEERS  4U /* With DIRECT_HAS_OWN: other nodes balance the address, too. */
 #define DIRECT_OVER_LIMIT 8U /* The tenant is over its quota: new flows get no map entry. */
 
-/* These bits tell a slot table's number (nonzero) from a target's id (zero) in the rules. */
+/* These bits are 0 only in a target's id, so the rules can tell it from a slot table's number. */
 #define DIRECT_LEVEL_MASK 0xfU
 
 /* Returns the id, never 0, that stands for the target ADDRESS in the kernel's maps. Addresses that
@@ -37,8 +37,8 @@ void direct_add_hold_elements(const struct plan *plan, bool is_held, struct elem
 /* Returns the counter element of direct return that corresponds to NAT's element COUNTER. */
 struct element direct_counter(const struct element *counter);
 
-/* Appends to OUT the elements (SET_FORMER_*) that keep the connections of removed targets going.
- * DELETED, from the index FIRST on, has the elements that a service lost; STAYING has the rest. */
+/* Appends expiring copies of removed targets' elements to OUT, so that their connections go on. A
+ * target is removed if it is in DELETED, from the index FIRST on, and not in STAYING. */
 void direct_add_former(const struct elements *deleted, size_t first, const struct elements *staying,
                        struct elements *out);
 

@@ -211,9 +211,9 @@ static int delete_part(const struct maps *maps, enum map map, struct part part, 
     return rv;
 }
 
-/* Repeats the deletion until the elements are gone. During a transaction the rules' lookup and
- * update see different elements, so a packet may add its element again, or a second time. Each
- * attempt has fewer elements, and so gives packets less time for that. */
+/* Deletes PART from MAP_KEPT, and repeats that for the elements that are still there. A packet that
+ * arrives during the transaction may add its element again. Each attempt has fewer elements, and so
+ * gives packets less time for that. */
 static int delete_kept_part(const struct maps *maps, struct part part, struct error *error)
 {
     struct buffer left = {0};

@@ -134,8 +134,8 @@ static int record_fresh(struct round *round, const struct buffer *fresh, struct 
         struct sync_table_entry *entry = sync_table_find(&round->sync_table, note);
 
         if (entry != NULL) {
-            /* The rules add a connection to MAP_FLOWS only if MAP_KEPT lacks it. So IS_KEPT is
-             * wrong if it claims an element with this target. */
+            /* The rules add a connection to MAP_FLOWS only if MAP_KEPT lacks it. So if the entry
+             * says that MAP_KEPT has it with this target, clear IS_KEPT, to add it again. */
             entry->is_kept &= entry->kept_target != note->target;
         }
         if ((entry == NULL || entry->note.is_closed) &&
@@ -207,9 +207,9 @@ static void subtract(struct buffer *notes, const struct buffer *present)
     notes->size = n * sizeof(struct note);
 }
 
-/* Writes the sync table's changes to MAP_KEPT. The rules report a connection's end only while it is
- * in that map, so this then looks for connections that ended before they were added. One that began
- * here has ended if MAP_FLOWS has lost it; one that moved here, if MAP_CLOSING has it. */
+/* Writes the sync table's changes to MAP_KEPT. The rules report a connection's end only once it is
+ * in that map. So this also records the connections that ended earlier: the new local ones that
+ * have left MAP_FLOWS, and any added ones that are in MAP_CLOSING. */
 static int write_changes(struct round *round, struct lists *lists, struct error *error)
 {
     const struct maps *maps = &round->maps;

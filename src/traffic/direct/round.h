@@ -9,9 +9,9 @@
 struct round {
     /* Inputs, which the owner sets before each round_run(). */
     struct buffer received;          /* Notes from other nodes. round_run() empties the list. */
-    struct elements removed_targets; /* To renew in the kernel; emptied by round_run(). */
+    struct elements removed_targets; /* Elements to add or renew; round_run() empties the list. */
     bool reads;          /* Also read the kernel's new and ended connections, and audit if due. */
-    bool restores;       /* The nftables table may be new, and needs all connections. */
+    bool restores;       /* The nftables table may be new: add the connections that it lacks. */
     bool ends_restoring; /* The sync table is complete: call maps_end_restoring() afterwards. */
     struct audited **services;
     size_t n_services;
@@ -23,14 +23,14 @@ struct round {
     bool has_more; /* The last reading has left elements of the maps unread. */
     bool has_audited;
     struct audit audit; /* The results of the last audit. */
-    bool is_flooded; /* At the last reading, segments of no connection may have filled MAP_FLOWS. */
+    bool is_flooded;    /* At the last reading, stray segments may have filled MAP_FLOWS. */
     uint64_t search_us; /* The CPU time of reading MAP_FLOWS and of the audit. */
 
     /* Private. */
     struct maps maps;
-    uint64_t table;  /* From maps_identify(). 0: the contents of MAP_KEPT are unknown. */
-    int64_t written; /* The sync table's cursor at the last write to the kernel. */
-    int64_t audited; /* The sync table's cursor at the last audit. */
+    uint64_t table;  /* The nftables table's handle at the last reading of MAP_KEPT. 0: read it. */
+    int64_t written; /* The kernel has the sync table's changes up to this position. */
+    int64_t audited; /* The last audit saw the sync table's changes up to this position. */
 };
 
 /* LOADER is borrowed. ERROR_IO: random bytes aren't available. */

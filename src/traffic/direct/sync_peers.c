@@ -35,8 +35,8 @@
  * MSS of new connections instead (too_big.h). Must exceed ASK_SILENT_US. */
 #define UNRELAYED_US (3 * 1000 * 1000)
 
-/* A resync (fetching all missed connections) gives up on a member when a request fails that was
- * sent this long after its start. Earlier requests may have failed because a link wasn't up yet. */
+/* While this node fetches missed connections, it gives up on a member whose request fails. Requests
+ * sent in the first 2.5 s of the fetch don't count, because a link may not have been up yet. */
 #define ANSWER_TIMEOUT_US (2500 * 1000)
 
 /* The most pending requests. lbstated needs room for the requests of the other members, too. */
@@ -57,16 +57,16 @@ struct sync_peer {
     char path[PATH_SIZE];
     uint64_t due_us;
     int64_t cursor;
-    int64_t revision; /* The member has sent all its connections from before this revision. */
-    int64_t newest_revision;   /* The revision in the last answer, even if more pages follow. */
+    int64_t revision; /* All its connections from before this catalog revision have arrived. */
+    int64_t newest_revision;   /* The catalog revision in its last answer, even a partial one. */
     uint64_t failing_since_us; /* 0: the last request was answered. */
     uint64_t relayed_us;       /* When the member last relayed its ICMP "too big" errors. */
     bool has_logged;
     bool has_relay_failed;
 
-    /* These two flags cover the time since the last resync began. */
+    /* Both flags are cleared when this node begins to fetch missed connections. */
     bool is_done;    /* The member has sent all its connections, or was given up on. */
-    bool is_current; /* The member has sent all, and lacks no connections itself. */
+    bool is_current; /* The member has sent all its connections, which include all other nodes'. */
 };
 
 static bool is_silent(const struct sync_peer *peer)
@@ -209,7 +209,7 @@ static void on_list(void *data, const json_t *metadata)
 {
     struct sync_peers *peers = data;
 
-    /* Compare here too, because on_page() never runs in a cluster without other members. */
+    /* missing_backends.h needs a call every few seconds, even if there is no member to answer. */
     missing_backends_compare(peers->vips, NULL, clock_monotonic_us());
     peers->has_list = json_is_array(metadata);
     QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
@@ -258,7 +258,8 @@ static void ask_due(struct sync_peers *peers, uint64_t now_us)
     }
 }
 
-/* True: this node has fetched the members' connections. One member that has them all suffices. */
+/* True: fetching missed connections is over. Each member has sent its own or was given up on, or
+ * one member has sent those of all nodes, or the list of members can't be had. */
 static bool has_heard_all(const struct sync_peers *peers)
 {
     bool are_all_done = peers->has_list;
@@ -284,7 +285,7 @@ static int64_t get_horizon(const struct sync_peers *peers)
     return horizon;
 }
 
-/* Returns the members' highest revision, or INT64_MAX while the list of members is unknown. */
+/* Returns the highest catalog revision of any member, or INT64_MAX if the members are unknown. */
 static int64_t get_newest(const struct sync_peers *peers)
 {
     int64_t newest = peers->has_list ? 0 : INT64_MAX;

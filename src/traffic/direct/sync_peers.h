@@ -21,10 +21,10 @@ struct sync_peers {
     uv_timer_t timer;
     struct caller lister; /* Requests the list of members. */
     uint64_t list_due_us;
-    bool asks_often;    /* Polls fast: DSR, the MTU relay or shared_ports.h needs the answers. */
+    bool asks_often;    /* Poll the members fast: for DSR, mtu_relay.h or shared_ports.h. */
     bool asks_flows;    /* The connection sync was active at the last sync_peers_advance(). */
     bool has_list;      /* The last request for the list of members was answered. */
-    bool has_lost_list; /* The list request has failed, and the resync stops waiting for it. */
+    bool has_lost_list; /* The members can't be listed, so stop waiting for their connections. */
     struct queue all;   /* Of struct sync_peer. */
     size_t n_asked;     /* The pending requests to members. */
     uint64_t resync_us; /* When the last resync (fetching all missed connections) began. */

@@ -106,7 +106,8 @@ static int compare_versions(const struct note *a, const struct note *b)
     return (a->target > b->target) - (a->target < b->target);
 }
 
-/* Drops the oldest closed entries beyond the limit, but stops at one that is still in MAP_KEPT. */
+/* Drops the oldest closed entries beyond SYNC_TABLE_CLOSED_MAX. Stops at one that is still in
+ * MAP_KEPT, because a round needs the entry to delete that element. */
 static void limit_closed(struct sync_table *sync_table)
 {
     while (sync_table->table.n_entries - sync_table->n_open > SYNC_TABLE_CLOSED_MAX) {

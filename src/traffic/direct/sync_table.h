@@ -10,14 +10,14 @@
 #define SYNC_TABLE_OPEN_MAX   294912
 #define SYNC_TABLE_CLOSED_MAX 131072 /* Beyond this, the oldest closed entries are dropped. */
 
-/* A note with an unchanged version replaces the stored one only if its SEEN_S is this much later.
- * That exceeds any delay between nodes, so a note that a peer echoes never renews itself. */
+/* A note with the stored version replaces the stored note only if its SEEN_S is this much later.
+ * Each transfer makes SEEN_S a little later, so nodes that echo a note could keep it alive. */
 #define SYNC_TABLE_NEWS_S 60
 
 struct sync_table_entry {
     struct note note;
 
-    /* The table's user maintains the members up to PROVOKE_S. They are zero in a new entry. */
+    /* Rounds and audits maintain the next six members, which are zero in a new entry. */
     uint32_t kept_target; /* The target in MAP_KEPT, if IS_KEPT. */
     bool is_kept;
     bool is_served; /* This node has had rules for the connection's address. */
@@ -46,7 +46,7 @@ struct sync_table {
     /* Private. */
     struct hash_table table;
     struct queue closed;
-    struct sync_table_slot *slots; /* Ordered by position. */
+    struct sync_table_slot *slots; /* The entries, in the order of their last change. */
     size_t n_slots;
     size_t capacity;
     uint32_t salt;

@@ -17,7 +17,7 @@ struct mnl_socket;
 struct lost_answer {
     struct ip address;
     uint32_t interface; /* The index of the interface on which the SYN-ACK arrived. */
-    uint32_t age_ms;    /* Since the last SYN-ACK arrived; below 30 s. 0: it may not be lost yet. */
+    uint32_t age_ms;    /* The time since the last SYN-ACK arrived. If 0, it may yet leave. */
 };
 
 /* Calls VISIT for each entry of the map transit_lost. Fails with the errors of nfnetlink.h. */

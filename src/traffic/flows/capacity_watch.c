@@ -14,14 +14,14 @@
 #define FEW_FLOWS (SOURCE_PORTS / 16)
 
 /* The pause after a sample or a count is its CPU time times the factor, to limit CPU use. */
-#define SAMPLE_PAUSE_MS     1500 /* The shortest pause. The timer then samples every 2 s. */
+#define SAMPLE_PAUSE_MS     1500 /* The shortest pause; the next tick rounds it up to 2 s. */
 #define SAMPLE_PAUSE_FACTOR 50
 #define COUNT_PAUSE_FACTOR  30
 
 #define WARNED_COUNT_PERIOD_MS 10000
 
-/* One target address, with the connections of all its ports and listen addresses. A counter is
- * deleted with its record, so a total may shrink. */
+/* One target address, with the connections to all its ports from all listen addresses. TOTAL
+ * shrinks when a record is deleted, because the record's counters go with it. */
 struct watched_target {
     struct hash_entry entry;
     struct ip address;
@@ -36,7 +36,7 @@ struct watched_target {
 struct watched_port {
     struct hash_entry entry;
     struct port_use use;
-    bool is_listed; /* The current count has found flows for this port. */
+    bool is_listed; /* The latest count of source ports has found flows to this target port. */
     struct capacity capacity;
 };
 
@@ -283,7 +283,7 @@ static void judge_table(struct capacity_watch *watch, long size, long n_flows, u
         watch->table_size = size;
         watch->table = (struct capacity){0};
     }
-    /* The warning's text has the connection rate, so a new warning waits for the rate. */
+    /* Begin no warning until the rate of new connections is known, because its text has it. */
     if (watch->has_rate || watch->table.warns) {
         capacity_add_sample(&watch->table, &sample, now_ms);
     }

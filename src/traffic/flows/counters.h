@@ -51,8 +51,8 @@ struct counters {
     void *data;
     bool skips_flows;       /* Set by the owner. Readings dump no flows, and have only N_TOTAL. */
     bool skips_half_closed; /* Set by the owner. A flow isn't open after its target's FIN. */
-    /* Set by the owner; may be NULL. Limits readings to the counters of NAT targets and to the open
-     * connections in SCOPE, without source ports. Must not change during a reading. */
+    /* Set by the owner. Unless it is NULL, a reading has only the NAT targets' counters, counts
+     * open connections only in SCOPE, and counts no source ports. Constant during a reading. */
     const struct flows_scope *scope;
 
     /* Private. */

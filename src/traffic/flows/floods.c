@@ -10,7 +10,7 @@
 
 #define TICK_MS 200
 
-/* Passes over the flows go on this long after the last drop, to get a flood's youngest flows. */
+/* Passes go on this long after the last drop, as the flood's last flows must age first. */
 #define AFTERMATH_MS 2000
 
 /* Drops have other causes than floods, too. So a pass that frees nothing is followed by a pause of
@@ -42,7 +42,7 @@ struct floods {
     uint32_t n_drops;
     uint64_t until_ms;  /* Passes over the flows repeat until one has started after this time. */
     uint64_t rested_ms; /* The end of the pause after a pass that has freed nothing. */
-    long flood_flows;   /* With this many flows in the table, a pass starts before RESTED_MS. */
+    long flood_flows;   /* A table with this many flows means a new flood, and ends the pause. */
     uint64_t quiet_ms;  /* Nothing is logged before this time. */
     bool is_running;
     bool is_closing;

@@ -23,7 +23,7 @@
  * the copy of a TCP flow with unacknowledged data expires. */
 #define PERIOD_MAX_MS 30000
 
-/* The same limit for TCP flows without an idle timeout, which last for days. */
+/* The longest time between two conntrack events for a TCP flow without an idle timeout. */
 #define LASTING_PERIOD_MAX_MS 3600000
 
 /* Limits the conntrack events to 10,000 a second. A burst would overflow conntrackd's sockets, and
@@ -39,7 +39,7 @@ struct due {
     struct ip address; /* Must be first: compare() takes the struct for an address. */
     bool has_udp;
     bool has_tcp;
-    bool has_lasting_tcp; /* The TCP flows that have over half of the host's timeout left. */
+    bool has_lasting_tcp; /* Include the TCP flows with over half of the host's timeout left. */
     atomic_bool is_cancelled;
 };
 
@@ -52,7 +52,7 @@ static bool includes(const struct flow_copies *copies, const struct due *due,
                      const struct flow *flow)
 {
     if (flow->protocol != IPPROTO_TCP) {
-        /* Don't test is_open: it is false for a real client that uses a port of the self-test. */
+        /* Include UDP flows that aren't IS_OPEN: a real client on a self-test port looks so. */
         return due->has_udp && flow->protocol == IPPROTO_UDP;
     }
     return flow->is_open &&

@@ -24,7 +24,7 @@ struct flow_copies {
     bool has_failed;
     bool is_running;
 
-    /* While a pass over the flows runs, the next two members are constant, except is_cancelled. */
+    /* A pass reads ADDRESSES and ESTABLISHED_S, so meanwhile only is_cancelled may change. */
     struct buffer addresses; /* Of struct due: the VIPs whose flows to report, sorted. */
     uint32_t established_s;  /* The host's timeout of an open TCP connection. */
 

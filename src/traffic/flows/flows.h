@@ -6,7 +6,8 @@
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/nfnetlink.h"
 
-/* The most addresses that get a filtered dump. Each costs about a tenth of a full dump. */
+/* Up to this many addresses each get their own dump of flows, at about a tenth of the cost of a
+ * full dump. With more addresses, all flows are dumped. */
 #define FLOWS_SCOPE_IPV4_MAX 4
 
 /* Selects the flows that a dump reads. A zeroed struct selects none. */

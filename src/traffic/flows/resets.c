@@ -69,7 +69,7 @@ static int provoke_family(int family, const struct flow *flows, size_t n_flows, 
             if (fd < 0) {
                 return error_errno(error, ERROR_IO, errno, "Can't open a socket for resets");
             }
-            /* Packets that await ARP fill the send buffer. */
+            /* Enlarge the send buffer, because packets stay in it while they wait for ARP. */
             (void)probe_socket_enlarge(fd);
         }
         provoke(fd, (struct probe_target){flow->address, flow->port},

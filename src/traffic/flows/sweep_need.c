@@ -6,9 +6,9 @@
 #include "traffic/sources/source_slots.h"
 
 /* Returns how soon SWEEPER_GENERAL must sweep. A sweep may dump all flows, so a change of only the
- * targets usually gets none. If a target is lost or diverted, a late sweep is enough, because the
- * other two sweepers handle most of its flows at once. They miss only the unanswered SYNs that came
- * while the target was in the set `proven`. sweeper_resume() itself schedules sweeps for drains. */
+ * targets usually gets none. If a target is lost or diverted, a late sweep is enough: the other two
+ * sweepers handle its flows at once, except SYNs that came just after it had accepted a client.
+ * sweeper_resume() itself schedules the sweeps for drains. */
 static enum sweep_need get_general(const struct address_state *loaded,
                                    const struct address_state *loading, bool is_rebuilt)
 {
@@ -70,8 +70,8 @@ static size_t count_disabled(const struct service *service)
     return n;
 }
 
-/* True: each port has traffic.balance=single, and has never switched from one target to another.
- * With IS_CLOSED, true only if also none of the ports accepts clients yet. */
+/* True: each port has traffic.balance=single, and has had at most one target so far. With
+ * IS_CLOSED, each port must also still be refusing clients. */
 static bool is_at_first_choice(const struct plan *plan, bool is_closed)
 {
     for (size_t i = 0; i < plan->service->n_ports; i++) {
@@ -85,8 +85,8 @@ static bool is_at_first_choice(const struct plan *plan, bool is_closed)
     return plan->service->n_ports > 0;
 }
 
-/* Returns how soon SWEEPER_CLOSING must sweep. This only counts the disabled backends, so a change
- * that disables one and enables another is left to SWEEPER_GENERAL. */
+/* Returns how soon SWEEPER_CLOSING must sweep. It compares only the numbers of disabled targets, so
+ * it misses a change that disables one and enables another; SWEEPER_GENERAL handles that. */
 static enum sweep_need get_closing(const struct address_state *loaded,
                                    const struct address_state *loading)
 {

@@ -25,7 +25,7 @@
 #define REPEAT_MS           250
 #define REPEAT_PAUSE_FACTOR 9
 
-/* The longest pause of SWEEPER_UNANSWERED, whose sweep must fall between two SYNs of a client. */
+/* The longest pause of SWEEPER_UNANSWERED. It must delete a flow before the SYN is repeated. */
 #define UNANSWERED_PAUSE_MAX_MS 500
 
 /* Targets often fail in quick succession. So the sweeps of SWEEPER_CLOSING may follow each other
@@ -79,8 +79,8 @@ struct sweeper {
     struct hash_table tasks;
     uv_timer_t timer;
     uint64_t rested_ms;   /* The loop's time before which no sweep starts. */
-    uint64_t news_ms;     /* The latest time to start a sweep for the changes since the last one. */
-    uint64_t later_ms;    /* The time of the next sweep for SWEEP_LATER, or of the last one. */
+    uint64_t news_ms;     /* The deadline for a sweep after a change. NEVER_MS: no change waits. */
+    uint64_t later_ms;    /* When the next sweep for SWEEP_LATER is due, or the last one was. */
     uint64_t affinity_ms; /* The time of the next sweep of the affinity table. */
     bool has_failed;
 
@@ -91,7 +91,7 @@ struct sweeper {
     struct item *items; /* Ordered by address. */
     size_t n_items;
     struct ifaddrs *own_addresses;
-    bool has_affinity; /* This sweep maintains the affinity table; ITEMS has all its addresses. */
+    bool has_affinity; /* This sweep also covers the affinity table, for all listen addresses. */
     struct affinity_sweep affinity;
     uint32_t probe_period_s;
     uint64_t cost_ms;       /* The CPU time of the sweep. */
@@ -314,7 +314,7 @@ static bool is_own_address(const struct sweeper *sweeper, const struct ip *ip)
             return true;
         }
     }
-    return ip_compare(ip, &export_routes_source) == 0; /* Local clients' source behind BGP. */
+    return ip_compare(ip, &export_routes_source) == 0; /* All nodes have this source address. */
 }
 
 static bool service_keeps_flow(struct sweeper *sweeper, const struct item *item, struct flow flow)
@@ -344,7 +344,8 @@ static bool is_from_other_node(const struct sweeper *sweeper, const struct item 
 {
     const struct plan *plan = item->plan;
 
-    /* With traffic.source=client any source is fine, as another program's SNAT may have set it. */
+    /* With traffic.source=client, accept any source, as another program's SNAT may have set it. But
+     * if the record once had a source pool, the source may be from that pool, so check it. */
     if (plan == NULL || !flow->is_translated ||
         (plan->service->source == SOURCE_CLIENT && !plan->node.source_pool.was_unset)) {
         return false;
@@ -388,7 +389,7 @@ static bool keeps_flow(void *data, const struct flow *flow)
     }
     if (sweeper->options.job == SWEEPER_CLOSING && flow->protocol == IPPROTO_TCP &&
         !flow->is_open) {
-        /* Keep this closed flow for SWEEPER_GENERAL: there are too many for an urgent sweep. */
+        /* Leave closed flows to SWEEPER_GENERAL: deleting so many would delay this urgent sweep. */
         return true;
     }
     if (item->plan != NULL && !item->is_held) {
@@ -438,7 +439,6 @@ static void reset_ended(struct buffer *ended)
     buffer_close(ended);
 }
 
-/* In the worker thread, sweeps only the flows whose SYNs the rules have listed as unanswered. */
 static int sweep_unanswered(struct sweeper *sweeper)
 {
     struct buffer listed = {0};

@@ -14,8 +14,8 @@
  * it refuses most SYNs from that source port, so the flow must keep the port from other clients. */
 #define TIME_WAIT_S 63
 
-/* The timeout of DNS flows, as resolvers wait 5 s for an answer. It applies to the state
- * `unreplied` too, because the kernel uses `replied` only for a flow with packets after 2 s. */
+/* The timeout of DNS flows: just over the 5 s that resolvers wait for an answer. The state
+ * `unreplied` gets it too, as the kernel uses that timeout for any flow in its first 2 s. */
 #define DNS_S 6
 
 enum state {

@@ -13,7 +13,7 @@ const struct set_layout set_layouts[SET_ID_MAX] = {
     [SET_CONNECTIONS] = {"connections", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_REFUSED] = {"refused", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_PORTS] = {"ports", {FIELD_ADDRESS, FIELD_PROTOCOL, FIELD_PORT}, {FIELD_CLASSID}},
-    /* The rules match only the port's high byte here. The low byte is 0, and serves as padding. */
+    /* The key has only the port's high byte, which 256 ports share. Its low byte is always 0. */
     [SET_INTERVALS] = {"intervals", {FIELD_ADDRESS, FIELD_PROTOCOL, FIELD_PORT}, {FIELD_CLASSID}},
     [SET_TCP_TARGETS] = {"tcp_targets",
                          {FIELD_ADDRESS, FIELD_CLASSID, FIELD_SLOT},

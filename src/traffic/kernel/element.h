@@ -25,38 +25,38 @@ enum set_id {
     SET_DENIED,           /* Counts the denied clients of each service with traffic.allow. */
     SET_VISITORS, /* Addresses that another node holds, and that have a target on this node. */
     SET_NODE_SOURCE,
-    SET_LENT_SOURCES,     /* A listen address -> the IPv6 source that its targets' route names. */
+    SET_LENT_SOURCES,     /* A listen address -> its IPv6 SNAT address (lent_source in plan.h). */
     SET_SOURCE_POOLS,     /* The services that use a source pool (source_slots.h). */
     SET_SOURCE_SLOTS,     /* A slot of a source pool -> a source address. */
-    SET_SOURCE_ADDRESSES, /* The source pools' addresses that this node holds, in ADDRESS. */
+    SET_SOURCE_ADDRESSES, /* The source pools' addresses that this node holds. */
     SET_KEEPS_SOURCE,
     SET_HAIRPINS,   /* Clients that are their own target, and so can't keep their source address. */
-    SET_SENT_PORTS, /* This set and the next count each target's connections (nat_counter()). */
+    SET_SENT_PORTS, /* Counts the connections to each target address and port (nat_counter()). */
     SET_SENT_HOSTS,
     SET_UNCHECKED, /* Held addresses whose health checks may miss a failing target (trace.h). */
     SET_RETRIED,   /* Single TCP listen ports whose clients get a second try at another target. */
     SET_RETRIED_RANGES, /* The addresses whose port ranges give clients a second try. */
     SET_SECOND_TRIES,   /* For each address, counts targets' resets that were kept from clients. */
-    SET_RESET_PORTS,    /* This set and the next count the same dropped resets for each target. */
+    SET_RESET_PORTS,    /* Counts the resets kept from clients, for each target address and port. */
     SET_RESET_HOSTS,
     SET_SPARES,   /* A slot table -> one without its silent targets, for a client's repeated SYN. */
-    SET_SPARED,   /* The addresses that have an element in SET_SPARES. */
+    SET_SPARED,   /* The addresses with a slot table for repeated SYNs; others skip that lookup. */
     SET_PARENTS,  /* A held address -> its interface. Only the next daemon reads it. */
     SET_FLOATING, /* Floating addresses; trace.h watches their clients. */
     SET_TRIAL_PORTS, /* UDP ports that the self-test may test; screen.nft drops the answers. */
     SET_PASSED, /* The addresses with direct return, whose packets the netdev table balances. */
     SET_IDLE_TIMEOUTS, /* An address -> its rounded idle timeout in seconds (timeouts.h). */
-    SET_LONG_LIVED,    /* Ports with few new connections, for connection_events.h. */
+    SET_LONG_LIVED,    /* Listen ports whose connections' starts and ends the rules log at once. */
     SET_USABLE_PORTS,  /* Usable TCP targets, with the listen port in SLOT (reconnects.h). */
     SET_USABLE_HOSTS,  /* The usable hosts of port ranges and default targets (reconnects.h). */
 
     /* The sets of affinity_rules.h. */
-    SET_AFFINITY_SLOT_TABLES, /* A slot table's lower three bytes -> its affinity slot table. */
+    SET_AFFINITY_SLOT_TABLES, /* A protocol and listen port -> the slot table for new clients. */
     SET_AFFINITY_SLOTS,       /* A slot of an affinity slot table -> a target's id. */
     SET_AFFINITY_TCP,         /* A listen port (SLOT) and a target's id (CLASSID) -> the target. */
     SET_AFFINITY_UDP,
     SET_AFFINITY_INTERVALS, /* 256 listen ports and a target's id -> the target's address. */
-    SET_AFFINITY_TIMEOUTS,  /* The rounded affinity timeout in seconds, in SLOT. */
+    SET_AFFINITY_TIMEOUTS,  /* A listen address, with its affinity timeout in seconds in SLOT. */
 
     /* The next sets are in the table for direct return, and work like their namesakes above.
      * CLASSID has the id of a target. */
@@ -70,7 +70,7 @@ enum set_id {
     SET_DIRECT_PORTS,
     SET_DIRECT_INTERVALS,
     SET_DIRECT_SLOTS,   /* A slot of a slot table -> a target's id. */
-    SET_DIRECT_SPARES,  /* A slot table -> the slot table to use if a flow's slot is empty. */
+    SET_DIRECT_SPARES,  /* A slot table -> the one to use if the hash picks an empty slot. */
     SET_DIRECT_HOSTS,   /* A target's id -> its address. */
     SET_DIRECT_DEVICES, /* A target's id -> the index of its interface, in SLOT. */
     SET_DIRECT_RETRIED, /* Ports whose clients get a second try; a range has only its first port. */
@@ -83,8 +83,8 @@ enum set_id {
     SET_FORMER_DEVICES,
     SET_FORMER_OWN,
 
-    /* In the table inet, expiring: addresses that have just diverted a target. For these, the rules
-     * drop not only the first reset to a client, but also the second (waiting_targets.nft). */
+    /* Listen addresses that have just diverted a target; in the table inet, and expiring. The rules
+     * drop a target's first reset so that the client tries again; for these, the second too. */
     SET_EXCUSED,
     SET_ID_MAX
 };

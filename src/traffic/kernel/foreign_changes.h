@@ -13,7 +13,7 @@ struct foreign_changes {
     /* Private. */
     uint32_t ticks;          /* A bit for each second with a change; bit 0 is the current one. */
     bool has_event;          /* nftables has reported a change since the last rebuild began. */
-    bool had_event_at_start; /* The value of HAS_EVENT when that rebuild began. */
+    bool had_event_at_start; /* HAS_EVENT was set when the last rebuild began. */
 };
 
 /* Updates ARE_FREQUENT, and begins the next second. Call it once a second. */
@@ -24,7 +24,8 @@ void foreign_changes_note_event(struct foreign_changes *changes);
 
 void foreign_changes_note_rebuild(struct foreign_changes *changes);
 
-/* Counts a change if a rebuild has found the table deleted, and no event has reported that. */
+/* Call it when a rebuild finds the table deleted. That counts as a change by another program,
+ * unless an nftables event has reported it already. */
 void foreign_changes_note_missing_table(struct foreign_changes *changes);
 
 #endif

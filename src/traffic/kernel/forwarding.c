@@ -26,8 +26,8 @@
 /* The ticks between renewals of RULESET_ALIVE_SET, and between retries of refused services. */
 #define ALIVE_TICKS (RULESET_ALIVE_S / 3)
 
-/* Rebuilds are limited to one in each tick, plus this many: a restart of a firewall deletes the
- * rules twice. */
+/* The rate limit is one rebuild a second, plus this many. A firewall's restart deletes the rules
+ * twice, and the second rebuild shouldn't have to wait. */
 #define SPARE_REBUILDS 3
 
 struct forwarding {
@@ -54,7 +54,7 @@ struct forwarding {
     bool has_new_entrances;
     struct timeouts timeouts;
     bool clamps;
-    struct ruleset_extras needed; /* The optional rules in use. The pointers stay NULL. */
+    struct ruleset_extras needed; /* The optional rules to load. Its pointer members are unused. */
     size_t n_floating;            /* The floating addresses, including those not yet committed. */
     struct mute mute;
     bool has_mute; /* The last rebuild has loaded the rules of mute.h. */
@@ -130,8 +130,8 @@ static void on_tick(uv_timer_t *timer)
     follow_br_netfilter(forwarding);
     if (++forwarding->n_ticks % ALIVE_TICKS == 0) {
         forwarding->needs_keep_alive = true;
-        /* Set the interfaces' forwarding sysctls again, because this daemon gets no event if
-         * another program has changed them just after the last job. */
+        /* Set the interfaces' forwarding sysctls again from time to time. If another program
+         * reverts them just after this daemon has set them, the daemon sees no change. */
         forwarding->must_configure_interfaces |= forwarding->own_forwarding.n > 0;
         ruleset_queue_retry_refused(&forwarding->queue);
     }
@@ -482,7 +482,8 @@ void forwarding_expect_floating(struct forwarding *forwarding)
     }
 }
 
-/* Renews the permission even without has_mute: the previous daemon's rules may still mute. */
+/* Lets ADDRESS send ARP and ND even if this daemon hasn't loaded the rules that drop them
+ * (has_mute), because the previous daemon's rules may still be in the kernel. */
 bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, unsigned vouch_s)
 {
     return mute_vouch(&forwarding->mute, address, vouch_s) && forwarding->has_mute;
@@ -587,8 +588,8 @@ static void finish_job(uv_work_t *work, int status)
 
         forwarding->lacks_bridges = left_out->bridges.code != ERROR_NONE;
         forwarding->n_flushes += was_flushed;
-        /* Another program has deleted the table. Tell foreign_changes, as the event may be lost.
-         * Not so after a failed rebuild, which may never have created the table. */
+        /* Count the missing table as a change by another program, whose event may be lost. But
+         * after a failed rebuild, the table may be missing because it was never created. */
         if (was_flushed && forwarding->n_failed_rebuilds == 0) {
             foreign_changes_note_missing_table(&forwarding->foreign_changes);
         }
@@ -610,8 +611,8 @@ static void finish_job(uv_work_t *work, int status)
         forwarding->observer.on_direct_rules(forwarding->observer.data);
     }
 
-    /* Decide whether to call on_committed(). It isn't told of a failed change of elements, or of a
-     * rebuild during which another program deleted the table, as the next rebuild should work. */
+    /* Report to on_committed() a new commit, a recovery, or a failed rebuild. Skip failures that
+     * the next rebuild should repair: a failed change of elements, or a table deleted meanwhile. */
     is_news = has_failed ? job->rebuilds && !(job->error.code == ERROR_NOT_FOUND &&
                                               forwarding->n_failed_rebuilds <= SPARE_REBUILDS &&
                                               use_spare_rebuild(forwarding))
@@ -704,8 +705,8 @@ static void start_job(struct forwarding *forwarding)
         queue_work(forwarding, run_filter_check, finish_filter_check);
         return;
     }
-    /* While the rate limit delays a rebuild, needs_rebuild holds all other changes back. If the
-     * rebuild is only a precaution (transactions_are_uncertain()), they are loaded meanwhile. */
+    /* Rebuild if the rate limit allows it. Until then, other changes wait if the table is known to
+     * need the rebuild, but are loaded if another program only may have changed the table. */
     rebuilds = forwarding->last_number != 0 && forwarding->may_rebuild &&
                (forwarding->needs_rebuild ||
                 transactions_are_uncertain(loader_get_transactions(forwarding->loader)));

@@ -43,8 +43,8 @@ struct forwarding_options {
     /* The unanswered FLOW was deleted, so that the client's next SYN goes to another target. */
     void (*on_diverted)(void *data, const struct flow *flow);
 
-    /* ADDRESS' ports with traffic.balance=single have changed their targets, and the flows to the
-     * former targets have ended. NUMBER is the plan's node_facts.switch_number. */
+    /* ADDRESS' ports with traffic.balance=single have switched targets, and the flows to the old
+     * targets have ended. NUMBER identifies the switch (switch_number in plan.h). */
     void (*on_switched)(void *data, const struct ip *address, uint32_t number);
 
     /* Optional. Called after all ON_ADOPTED, at least once for each SOURCE from a source pool that

@@ -33,7 +33,7 @@ struct loader {
     struct transactions *transactions;
 
     size_t n_keeping_source; /* The loaded services that keep the client's source address. */
-    bool screens_targets; /* The sets direct_* of sources.nft may still have elements to flush. */
+    bool screens_targets; /* The sets direct_* (sources.nft) may list targets, and need a flush. */
     struct buffer postponed; /* An array of struct postponed. */
     struct left_out_rules left_out;
     bool has_found_table; /* The table existed when the last rebuild began. */
@@ -46,13 +46,13 @@ struct loader {
 
 struct load {
     struct loader *loader;
-    const struct elements *found; /* The kernel's elements. NULL: derive them from the old plans. */
+    const struct elements *found; /* The kernel's elements, as read. NULL: trust the old plans. */
     struct elements old;
     struct elements new;
     struct elements deleted;
     struct elements added;
     bool postpones;
-    struct buffer postponed; /* A struct postponed for some of the services in ADDED. */
+    struct buffer postponed; /* Of struct postponed: the services left incomplete in ADDED. */
     struct elements former;  /* Expiring elements to add: those of SET_FORMER_* and SET_EXCUSED. */
 };
 
@@ -429,9 +429,9 @@ static int run_direct_rules(struct loader *loader, bool replaces, struct error *
                                   ruleset_load_direct(loader->ruleset, &present, replaces, error));
 }
 
-/* Loads the rules for direct return if they are needed. An existing table may have sets of other
- * types, but only a rebuild may replace that table. If the kernel refuses the rules, only the
- * services with direct return are refused. */
+/* Loads the rules for direct return if a service needs them. If they don't fit the existing table,
+ * a rebuild replaces that table, but a mere change doesn't. If the kernel refuses the rules, only
+ * the services with direct return are refused. */
 static int prepare_direct(struct loader *loader, struct load_change *changes, size_t n_changes,
                           bool rebuilds, struct error *error)
 {
@@ -485,9 +485,9 @@ static int finish_direct(struct loader *loader, const struct load_change *change
                                                  ruleset_delete_direct(loader->socket, error));
 }
 
-/* The rules drop the invalid segments of targets that see their clients' own addresses. This
- * empties the sets of those targets once no service has such targets. Otherwise the rules would
- * break a keepalived that takes the targets over: conntrack sees all answers to IPVS as invalid. */
+/* Empties the sets direct_* once no service has traffic.source=client. They list such services'
+ * targets, whose invalid segments the rules drop. If keepalived took those targets over, the rules
+ * would drop all their replies, because conntrack sees replies to IPVS as invalid. */
 static int finish_screening(struct loader *loader, const struct load_change *changes,
                             size_t n_changes, struct error *error)
 {

@@ -49,12 +49,12 @@ MUST_CHECK int loader_rebuild(struct loader *loader, const struct bridges *bridg
                               struct ruleset_extras extras, struct load_change *changes,
                               size_t n_changes, struct error *error);
 
-/* Sends the transaction BATCH through SOCKET, so that it doesn't count as another program's change.
- * Any thread may call it, also during a load. The errors are those of nfnetlink.h. */
+/* Sends the nftables transaction BATCH through SOCKET, and records it as this daemon's, so that it
+ * causes no rebuild. Any thread may call it, also during a load. Fails as in nfnetlink.h. */
 MUST_CHECK int loader_send(struct loader *loader, struct mnl_socket *socket,
                            const struct buffer *batch, struct error *error);
 
-/* Adds or renews the elements FORMER of removed targets, as loader_send() does. Logs errors. */
+/* Calls sets_renew() for the expiring elements FORMER, from any thread. Errors are only logged. */
 void loader_keep_former(struct loader *loader, struct mnl_socket *socket,
                         const struct elements *former);
 
@@ -67,11 +67,11 @@ MUST_CHECK int loader_keep_alive(struct loader *loader, struct error *error);
 /* Switches the MSS clamp (TOO_BIG_CLAMP_SET) on or off. The table must have the rules for BGP. */
 MUST_CHECK int loader_clamp(struct loader *loader, bool clamps, struct error *error);
 
-/* True: a load of over a thousand changes has postponed the elements that clients don't need: new
- * counters of targets, those of reconnects.h, and NAT for new DSR services. Meanwhile, connections
- * aren't counted for each target. The next loader_change() adds them all first; only a part if it
- * has no changes, and none if it only holds or releases addresses. The loader borrows those plans
- * until then, or until the kernel refuses them, or until the next rebuild. */
+/* True: some elements are still to be added. A load of over a thousand changes postpones new
+ * counters of targets, the elements of reconnects.h, and NAT for new DSR services. The next
+ * loader_change() adds them first: all, or one transaction's worth if it has no changes, or none if
+ * it only holds or releases addresses. The loader borrows the plans of these elements until they
+ * are added, the kernel refuses them, or the next rebuild. */
 bool loader_has_postponed(const struct loader *loader);
 
 /* False: the table of the family inet was missing when the last rebuild began. */

@@ -110,7 +110,8 @@ static void add_port(const struct plan *plan, const struct service_port *port, s
     uint32_t slot_table = add_slot_table(&spread, port->protocol, out);
     const bool refuses = plan->node.is_over_flow_limit && !service->is_direct;
 
-    /* A service over its quota of flows refuses clients. Its slots stay, so few elements change. */
+    /* Over the quota of flows, lead the port to a slot table without slots, which refuses new
+     * clients. The real slot table stays in the kernel, so that few elements change. */
     nat_add_range(service, port,
                   refuses ? make_slot_table(service, PICKER_NONE, port->protocol, port->first)
                           : slot_table,
@@ -258,8 +259,8 @@ struct element nat_reset_counter(const struct service *service, const struct ser
                             .port = has_one_port ? check->first : 0};
 }
 
-/* Adds the elements that give a failing target's clients a second try at another one. An address'
- * port ranges share one element, so it is added only if a second try helps on each TCP port. */
+/* Adds the elements that give a failing target's clients a second try at another one. All port
+ * ranges of an address share one element, which needs two usable targets on every TCP port. */
 static void add_second_try(const struct plan *plan, struct elements *out)
 {
     const struct service *service = plan->service;
@@ -390,8 +391,8 @@ bool nat_flow_goes_to(const struct flow *flow, const struct target *target)
            ip_compare(&flow->target, &target->address) == 0;
 }
 
-/* True: FLOW is TCP and has an answer. Such a flow outlives its target. An opening flow must not,
- * or a client that reuses its source port would be sent to the same target again. */
+/* True: FLOW is TCP, and its SYN was answered. Such a flow stays when its target is removed. An
+ * unanswered one is deleted, or a client that reuses its port would reach that target again. */
 static bool is_established(const struct flow *flow)
 {
     return flow->protocol == IPPROTO_TCP && !flow->is_opening;
@@ -410,8 +411,8 @@ static bool is_superseded(const struct port_choice *choice, const struct flow *f
     return choice->target != NULL ? !nat_flow_goes_to(flow, choice->target) : choice->is_switching;
 }
 
-/* True: FLOW, whose listen port was removed from the record, must end, because a port with
- * traffic.balance=single is switching to another host than FLOW's target. */
+/* FLOW's listen port is no longer in the record. True: FLOW must end, because some port with
+ * traffic.balance=single is switching to a host that isn't FLOW's target. */
 static bool is_superseded_without_port(const struct plan *plan, const struct flow *flow)
 {
     for (size_t i = 0; plan->node.switch_number != 0 && i < plan->service->n_ports; i++) {
@@ -472,8 +473,9 @@ static bool port_keeps_flow(const struct plan *plan, const struct service_port *
     return is_known ? is_draining : is_connection;
 }
 
-/* True: under PLAN, a new flow wouldn't get the source that FLOW has. The holder's own clients keep
- * their address with both SOURCE_NODE and SOURCE_CLIENT, but SOURCE_NODE changes their UDP port. */
+/* True: under PLAN, a new flow would get another source than FLOW has. The holder's own clients
+ * keep their address under SOURCE_NODE too, but not their UDP port. So a UDP flow that has kept
+ * both began under SOURCE_CLIENT. */
 static bool has_former_source(const struct plan *plan, const struct flow *flow)
 {
     bool is_listen = ip_compare(&flow->source, &flow->address) == 0;

@@ -17,7 +17,7 @@
  * slot tables lead to the rules that check the client, so other services don't pay for those. */
 #define NAT_GUARDED 0x80U
 
-/* A flag in the same byte: the rules remember each client's target (affinity_rules.h). */
+/* A flag in the highest byte of a slot table's number: the service has affinity. */
 #define NAT_REMEMBERS 0x40U
 
 /* A slot table's number includes its port's IP protocol. The port's second slot table, which serves
@@ -93,7 +93,7 @@ bool nat_keeps_flow(const struct plan *plan, const struct flow *flow, bool *busy
 /* True: FLOW is an open TCP connection to a target that is being drained. SERVICE may be NULL. */
 bool nat_drains_flow(const struct service *service, const struct flow *flow);
 
-/* Returns the length that an array by backend index needs to cover all inactive backends. */
+/* Returns the length for an array that is indexed by backend, and covers all inactive backends. */
 size_t nat_count_backends(const struct service *service);
 
 /* True: a TCP target that was in use in BEFORE is offline in AFTER, or is gone, or is no longer in

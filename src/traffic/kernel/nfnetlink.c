@@ -10,9 +10,9 @@
 /* The most that the kernel puts into one datagram of a dump. */
 #define RECEIVE_SIZE 32768
 
-/* A set's dump has reached the end of the set when a message is shorter than SHORT_SIZE. The kernel
- * goes on until it finds no new elements, which may be never. So the reader stops after SHORT_MAX
- * short messages, which is all that an unchanging set gives. */
+/* The kernel prolongs a set's dump as long as it finds new elements, which may be for ever. A
+ * message below SHORT_SIZE bytes shows that the dump has reached the set's end. So the reader stops
+ * after SHORT_MAX such messages; the dump of an unchanging set has no more than that. */
 #define SHORT_SIZE 2048
 #define SHORT_MAX  2
 
@@ -94,7 +94,8 @@ struct response {
     bool has_ended;
 };
 
-/* Sends REQUEST and reads the response. mnl_cb_run() would abandon a dump at any table's commit. */
+/* Sends REQUEST and reads the response. It doesn't use mnl_cb_run(), which abandons a dump whenever
+ * any nftables table changes. */
 static int exchange(struct mnl_socket *socket, const struct nlmsghdr *request,
                     struct response *response, struct error *error)
 {

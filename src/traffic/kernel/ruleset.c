@@ -21,7 +21,7 @@
 struct ruleset {
     struct nft_ctx *context;
     struct mnl_socket *socket;
-    bool has_log; /* The kernel has NFLOG and limits. */
+    bool has_log; /* The kernel accepts the statements `log group` and `limit`. */
     bool has_labels;
 };
 
@@ -47,9 +47,9 @@ static int set_nft_error(const char *output, struct error *error)
     return error_set(error, ERROR_IO, "nftables: %.*s", (int)strcspn(reason, "\n"), reason);
 }
 
-/* Returns a libnftables context with a larger send buffer, because the rules go in one datagram. In
- * a user namespace nft 1.0.6 fails to enlarge the buffer, and it hides its socket. So this assumes
- * that the socket gets the lowest free descriptor. If it doesn't, loads fail with an error. */
+/* Returns a libnftables context whose socket can send all rules in one datagram. In a user
+ * namespace nft 1.0.6 can't enlarge the send buffer, so this function does. The library hides its
+ * socket, which is assumed to get the lowest free descriptor; otherwise loads fail. */
 static struct nft_ctx *new_context(void)
 {
     const int size = SEND_BUFFER_SIZE;
@@ -176,8 +176,8 @@ static bool kernel_accepts(struct table_variant variant)
     return is_accepted;
 }
 
-/* True: libnftables refuses a number in a set's key. Two slow dry runs test that. They are skipped
- * if the test for NFLOG or labels has passed, because those tests have such a key, too. */
+/* True: libnftables accepts a plain set, but none with a number in its key. The two dry runs are
+ * slow, so they are skipped if HAS_LOG or HAS_LABELS is set: the tests for those use such a key. */
 static bool is_library_too_old(const struct ruleset *ruleset)
 {
     return !ruleset->has_log && !ruleset->has_labels &&
@@ -312,8 +312,8 @@ static size_t put_deletion(char *out, uint8_t family)
     return size;
 }
 
-/* Deletes tables over netlink, and not with libnftables. The library may crash unless its last
- * command lists one of the table's sets (see `tables`), and a deleted table has none. */
+/* Deletes tables over netlink. libnftables 1.0.6 may crash unless its input ends by listing one of
+ * the table's sets, which is impossible after deleting the table. */
 static int delete_tables(struct mnl_socket *socket, bool only_direct, struct error *error)
 {
     alignas(struct nlmsghdr) char batch[NFNETLINK_REQUEST_SIZE] = {0};

@@ -7,7 +7,8 @@
 #include "base/queue.h"
 #include "traffic/kernel/address_state.h"
 
-/* One address, with its state at each stage. Each state holds a reference to its plan. */
+/* One address, with its state at each stage of a change, from the newest wish (NOTED) to what the
+ * kernel has (LOADED). Each state holds a reference to its plan. */
 struct ruleset_entry {
     struct hash_entry in_table;
     struct ip address;
@@ -40,19 +41,18 @@ struct ruleset_entry *ruleset_queue_find(const struct ruleset_queue *queue,
                                          const struct ip *address);
 struct ruleset_entry *ruleset_queue_get(struct ruleset_queue *queue, const struct ip *address);
 
-/* Frees ENTRY. */
 void ruleset_queue_remove(struct ruleset_queue *queue, struct ruleset_entry *entry);
 
 /* Copies FROM to STATE, with a new reference to the plan. A state without a plan isn't held. */
 void ruleset_queue_assign(struct address_state *state, struct address_state from);
 
-/* Queues ENTRY for the next commit. Call it after a change of the noted state. */
+/* Queues ENTRY for the next commit. Call it after each change of ENTRY->noted. */
 void ruleset_queue_note(struct ruleset_queue *queue, struct ruleset_entry *entry);
 
 /* Notes PLAN, which must differ from the noted plan only in its adapted weights. */
 void ruleset_queue_note_weights(struct ruleset_queue *queue, const struct plan *plan);
 
-/* Both queue entries for a load: all noted entries, or all refused ones, respectively. */
+/* The first queues all changed entries for a load; the second, those that the kernel refused. */
 void ruleset_queue_commit(struct ruleset_queue *queue);
 void ruleset_queue_retry_refused(struct ruleset_queue *queue);
 

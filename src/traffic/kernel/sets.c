@@ -238,7 +238,6 @@ static void batch_put_elements(struct batch *batch, unsigned type, const struct 
     }
 }
 
-/* Ends, sends and frees BATCH. */
 static int batch_send(struct batch *batch, struct mnl_socket *socket, struct error *error)
 {
     int code;
@@ -568,7 +567,7 @@ static void batch_put_raw(struct batch *batch, unsigned type, struct set_name se
     }
 }
 
-/* Each element is added before it is deleted, because deleting a missing element would fail. */
+/* RAW_DELETE and RAW_RENEW first add each element, because deleting a missing one would fail. */
 struct buffer sets_make_raw_batch(bool is_direct, const char *name, enum raw_change change,
                                   const struct raw_element *elements, size_t n)
 {

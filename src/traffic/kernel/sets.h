@@ -12,10 +12,11 @@
 MUST_CHECK int sets_change(struct mnl_socket *socket, const struct elements *deleted,
                            const struct elements *added, struct error *error);
 
-/* Empties the sets of the targets whose invalid segments the rules drop, in one transaction. */
+/* Empties the sets direct_* of sources.nft, so that the rules stop dropping the invalid segments of
+ * the targets listed there. */
 MUST_CHECK int sets_flush_screened_targets(struct mnl_socket *socket, struct error *error);
 
-/* Adds or renews the expiring elements FORMER (set_is_former()), in one transaction. */
+/* Adds the expiring elements in FORMER, or restarts their timeouts, in one transaction. */
 MUST_CHECK int sets_renew(struct mnl_socket *socket, const struct elements *former,
                           struct error *error);
 
@@ -89,7 +90,7 @@ MUST_CHECK int sets_read_raw(struct mnl_socket *socket, bool is_direct, const ch
 
 enum raw_change {
     RAW_ADD,
-    RAW_DELETE, /* RAW_DELETE and RAW_RENEW also work for an element that has just expired. */
+    RAW_DELETE, /* Deletes the elements; a missing one is no error, nor is it for RAW_RENEW. */
     RAW_RENEW,
     RAW_REFILL,         /* Adds the elements, and deletes all others in both families. */
     RAW_DELETE_PRESENT, /* Deletes by key, even in a full set, but fails for a missing element. */

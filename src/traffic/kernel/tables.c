@@ -13,8 +13,8 @@ static void define_flag(struct buffer *values, const char *name, bool is_set)
     rule_text_define(values, name, is_set ? "yes" : "");
 }
 
-/* Defines the placeholder NAME as two words for each chain that picks a slot (balance/slots.h): the
- * top byte, with FLAGS, of the slot table numbers that lead there, and the chain's name. */
+/* Defines the placeholder NAME as a list with a pair for each picker (balance/slots.h): the highest
+ * byte of its slot tables' numbers, including FLAGS, and the name of its chain. */
 static void define_pickers(struct buffer *values, const char *name, unsigned flags)
 {
     rule_text_define(values, name, "");
@@ -26,8 +26,8 @@ static void define_pickers(struct buffer *values, const char *name, unsigned fla
     }
 }
 
-/* Defines the placeholder NAME as two words for each chain that picks a slot (balance/slots.h): its
- * count of slots, and its shifted number. The chain with the most slots comes first. */
+/* Defines the placeholder NAME as a list with a pair for each picker (balance/slots.h): how many
+ * slots it has, and its number shifted by AFFINITY_PICKER_SHIFT. The largest picker comes first. */
 static void define_sizes(struct buffer *values, const char *name, bool is_by_client)
 {
     rule_text_define(values, name, "");
@@ -39,7 +39,7 @@ static void define_sizes(struct buffer *values, const char *name, bool is_by_cli
     }
 }
 
-/* Defines NAME as two words for each prefix length of the set `allowed`: length and mask. */
+/* Defines the placeholder NAME as a list of the prefix lengths in `allowed`, each with its mask. */
 static void define_prefixes(struct buffer *values, const char *name, int family)
 {
     struct ip mask = {.family = family};

@@ -86,8 +86,8 @@ void transactions_close(struct transactions *transactions)
     }
 }
 
-/* While anybody listens, the kernel allocates a page for the event of each element. So this process
- * doesn't listen during its own transactions, and counts the generations instead. */
+/* Stops listening to nftables events, which cost the kernel a page for each changed element. Other
+ * programs' commits meanwhile show in the ruleset's generation, which each commit increments. */
 int transactions_begin(struct transactions *transactions, struct error *error)
 {
     int code;

@@ -29,7 +29,7 @@ struct vip_source_pool {
     struct queue addresses;
     struct source_probes *probes; /* NULL: no pool address was held in this record version. */
     int64_t version;
-    struct source_pool_use use; /* Valid for this VERSION of the record. */
+    struct source_pool_use use; /* The addresses held and used, as of VERSION of the record. */
     bool was_announced;         /* The VIP has been announced since the last update. */
 };
 
@@ -202,8 +202,8 @@ static void update_on_link(struct pool_address *source, const struct route *rout
     }
 }
 
-/* Offers SOURCE to BGP with its VIP's rank, so that a holder cut off from the store yields to its
- * successor. Until the node knows its member id, the previous run's offers stay. */
+/* Offers SOURCE to BGP with its VIP's rank. So if this node is cut off from the store, routers
+ * prefer the next holder's offer. Until the node knows its member id, the old offers stay. */
 static void update_bgp(struct pool_address *source, struct finding_text *finding)
 {
     const struct vip *vip = source->vip;

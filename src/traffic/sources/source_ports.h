@@ -26,7 +26,7 @@ struct port_key {
 struct port_use {
     struct port_key key;
     uint32_t target_port; /* Directly after KEY, because both together form a hash key. */
-    struct ip address;    /* The lowest listen address among the flows. */
+    struct ip address;    /* The lowest listen address of the flows that use these ports. */
     uint32_t n_used;
     uint32_t n_lasting; /* Those of N_USED that expire after more than SOURCE_PORTS_BRIEF_S. */
 };

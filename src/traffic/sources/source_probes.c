@@ -25,7 +25,8 @@ struct source_probe {
 struct probed_target {
     struct service_check check;
     uint32_t health_check; /* An index into the service's checks, or SERVICE_NO_CHECK. */
-    /* One for each pool address. One more, from the usual source, for a target without a check. */
+    /* The probes from each pool address, and last one from the source that traffic.source sets. The
+     * last is used only if the target has no health check. */
     struct source_probe *probes;
 };
 
@@ -207,7 +208,8 @@ static enum probe_outcome get_usual_outcome(const struct source_probes *probes,
                : outcome;
 }
 
-/* Starts or stops TARGET's probes from the HELD pool addresses. Drops results while it is down. */
+/* Starts or stops TARGET's probes from the HELD pool addresses. While TARGET is down, the probes
+ * stop and their results are discarded, because its failures say nothing about a source. */
 static void update_target(struct source_probes *probes, const struct health *health, uint16_t held,
                           const struct probed_target *target)
 {

@@ -25,7 +25,7 @@ struct source_judgement {
     /* The target that refuses the address. With SOURCE_ADMITTED: a target for which the probes
      * prove nothing, or NULL. Valid until source_probes_free(). */
     const struct service_check *target;
-    const char *gap; /* Why the probes prove nothing for TARGET. */
+    const char *gap; /* Why it is unknown whether TARGET admits the address; text for a finding. */
 };
 
 /* SERVICE must have a source pool. ON_CHANGED is called after each new result of a probe. */

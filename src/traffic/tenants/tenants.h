@@ -27,7 +27,8 @@ struct tenants {
 
 void tenants_close(struct tenants *tenants);
 
-/* Sets the tenants over quota for the resource BOUND to AT, which is emptied. Marks their VIPs. */
+/* AT lists the tenants that are now over their quota of the resource BOUND. Moves that list into
+ * TENANTS, and marks the VIPs of each tenant that has entered or left it. */
 void tenants_set(struct tenants *tenants, enum tenant_bound bound, struct usage_counts *at);
 
 /* Finds and sets the tenants over quota, by their COUNTS in a table with N_USED of SIZE entries. */
