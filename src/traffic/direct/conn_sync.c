@@ -59,8 +59,7 @@ struct conn_sync {
     size_t n_taken; /* The received notes and targets that the running round has taken. */
     int64_t round_horizon;
     int64_t round_revision;
-    int64_t
-        read_revision; /* The sync table has all local connections of older catalog revisions. */
+    int64_t read_revision; /* All local connections from before this catalog revision are read. */
     bool is_current;
     struct error error;
 };
