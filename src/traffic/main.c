@@ -133,7 +133,7 @@ static int clean_up(const char *socket)
     return rv == ERROR_NONE ? END_DONE : END_REFUSED;
 }
 
-/* Each running health probe needs a file descriptor. */
+/* Raises the limit of open files to its maximum, as each running health probe needs one. */
 static void raise_file_limit(void)
 {
     struct rlimit limit;
@@ -230,6 +230,6 @@ int main(int argc, char **argv)
         break;
     }
     end = serve(&options);
-    log_queue_stop(); /* Only after the last log entry: the log thread may outlive this call. */
+    log_queue_stop(); /* Writes the queued log entries. Nothing may be logged after this. */
     return end;
 }

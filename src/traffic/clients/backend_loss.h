@@ -14,12 +14,12 @@
 #define BACKEND_LOSS_ATTEMPTS 6U
 #define BACKEND_LOSS_SPAN_US  UINT64_C(10000000)
 
-/* A loss needs this many failing clients, because a backend may ban some on purpose. Two are enough
- * if the port has served only two. */
+/* A loss is certain only once this many different clients have failed, because a backend may ban
+ * some on purpose. If the port has served only two clients, two are enough. */
 #define BACKEND_LOSS_CLIENTS 3U
 
-/* How often a port's backends have lately failed clients without a fault, as when a server ignores
- * some requests. For each such failure, a loss needs two more failed attempts. Starts zeroed. */
+/* Counts a port's recent failed attempts that were no fault, as when a server ignores some
+ * requests. Each raises BACKEND_LOSS_ATTEMPTS by two for that port's backends. Starts zeroed. */
 struct usual_failures {
     unsigned n;
     uint64_t halved_us;
@@ -33,7 +33,7 @@ struct backend_loss {
     bool is_certain;
     uint64_t first_us; /* When the first failed attempt began, or 0 without one. */
     uint64_t last_us;
-    /* The failures to add to struct usual_failures, unless the loss gets certain. */
+    /* Failed attempts that count as usual (struct usual_failures) if the loss ends uncertain. */
     unsigned n_own;
 
     /* The members below cover only the failures of clients that the backend has served before. */
@@ -47,8 +47,8 @@ struct backend_loss {
 struct backend_failure {
     struct ip client;
     bool is_known; /* The backend has served this client before. */
-    /* True: it counts in this loss's N_OWN. A routed client's failure is added to the loss of all
-     * clients, and to that of routed ones, but counts only in the second. */
+    /* True: increment the loss's N_OWN. A routed client's failure goes into two losses, of all
+     * clients and of routed ones. It sets this only for the second, so that it counts once. */
     bool is_own;
     uint64_t begun_us;
 };
@@ -58,8 +58,8 @@ void backend_loss_add(struct backend_loss *loss, const struct backend_failure *f
 /* What the kernel says now of the clients that a loss covers: all clients, or the routed ones. */
 struct backend_sample {
     uint64_t now_us;
-    uint64_t served_us;  /* When the backend last served such a client, or 0 if unknown. */
-    bool is_port_served; /* Any backend has served such a client within SERVED_MEMORY_MS. */
+    uint64_t served_us;  /* When the backend last served one of the covered clients, or 0. */
+    bool is_port_served; /* Some backend has served a covered client within SERVED_MEMORY_MS. */
     unsigned n_served;   /* The port has served at least this many clients within an hour. */
 };
 
@@ -68,7 +68,7 @@ struct backend_sample {
 void backend_loss_advance(struct backend_loss *loss, struct usual_failures *usual,
                           const struct backend_sample *sample);
 
-/* True if backend_loss_advance() will use the sample's N_SERVED. If not, don't read it. */
+/* True if backend_loss_advance() will use the sample's N_SERVED. If not, it may be left 0. */
 bool backend_loss_needs_count(const struct backend_loss *loss);
 
 #endif

@@ -19,7 +19,8 @@ void backend_reply_check_free(struct backend_reply_check *check);
 void backend_reply_check_take(struct backend_reply_check *check, const struct open_attempt *attempt,
                               uint64_t now_us);
 
-/* Blames the kept attempts on their backends, and updates the findings. Errors: nfnetlink.h. */
+/* Adds each attempt from backend_reply_check_take() to the failures of the backend that got it, and
+ * updates the findings. Returns errors of nfnetlink.h. */
 MUST_CHECK int backend_reply_check_judge(struct backend_reply_check *check,
                                          struct mnl_socket *socket, uint64_t now_us,
                                          struct error *error);

@@ -5,8 +5,8 @@
 
 #define NEAR_PERCENT 95
 
-/* Clients without a route count as reachable after this many samples in a row show them served. One
- * isn't proof: its answer may be for another client, which arrived in the previous sample. */
+/* Clients without a route count as reachable once this many samples in a row show only such clients
+ * and an answer. In a single sample, the answer may be for a client of the previous sample. */
 #define UNROUTED_REFUTATIONS 2
 
 #define BACKOFF_US        UINT64_C(600000000)
@@ -40,21 +40,21 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
         *loss = (struct loss){.has_served = true};
         return true;
     }
-    /* It's no failure if the allowed subnets denied all clients. They still show as arrived. */
+    /* If traffic.allow has denied every client, nothing has failed: they're dropped on purpose. */
     if (has(stages, TRACE_DENIED) && !has(stages, TRACE_ADMITTED) && !has(stages, TRACE_PASSED)) {
         return false;
     }
     if (!has(stages, TRACE_ARRIVED)) {
-        /* Only clients without a route back have come, if any. Ignore them if they may be UDP that
-         * needs no answer, or if another loss is under way, which forged sources must not reset. */
+        /* No client with a route back has come. Ignore the others if they sent UDP that needs no
+         * answer, or during a loss of another kind, which forged sources must not reset. */
         if (!has(stages, TRACE_UNROUTED) || kind == LOSS_NONE ||
             (loss->kind > LOSS_UNROUTED && now_us - loss->last_us <= LOSS_MEMORY_US)) {
             return false;
         }
         kind = LOSS_UNROUTED;
     }
-    /* UDP without an answer or an ICMP error counts as working. Soon after a failure it takes
-     * LOSS_SAMPLES such samples, because the target's rate limit may hold back its errors. */
+    /* A UDP sample with neither answer nor ICMP error shows a working port. But the target's rate
+     * limit may hold back its errors, so a loss at the target ends only after LOSS_SAMPLES. */
     if (kind == LOSS_NONE) {
         if (loss->kind > LOSS_REQUESTS && ++loss->n_quiet < LOSS_SAMPLES) {
             return false;
@@ -62,7 +62,8 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
         *loss = (struct loss){.has_served = true};
         return true;
     }
-    /* Silence and refusal are one loss: an unreachable target causes only occasional errors. */
+    /* A change between silence and refusal continues the loss, because an unreachable target causes
+     * an ICMP error only now and then. Any other change of kind starts a new loss. */
     if (kind >= LOSS_SILENCE && loss->kind >= LOSS_SILENCE) {
         kind = kind > loss->kind ? kind : loss->kind;
     } else if (kind != loss->kind) {
@@ -91,7 +92,7 @@ void unrouted_clients_add_sample(struct unrouted_clients *unrouted, unsigned sta
         now_us == unrouted->last_us) {
         return;
     }
-    /* Served clients aren't failing. If all of them lacked a route, policy routing reaches them. */
+    /* Only clients without a route came, and an answer left: policy routing may reach them. */
     if (has(stages, TRACE_DELIVERED) && !has(stages, TRACE_ARRIVED)) {
         *unrouted =
             (struct unrouted_clients){.n_served = unrouted->n_served + 1, .last_us = now_us};
@@ -172,7 +173,7 @@ void known_ports_merge(struct known_ports *known, struct known_port port)
 {
     struct known_port *entry = find_entry(known, &port);
 
-    age_if_before_edit(known, &port); /* The sender may not have seen the record's last edit yet. */
+    age_if_before_edit(known, &port); /* The sender may not know of the record's edit yet. */
     if (entry->protocol == 0 || port.served_s - KNOWN_PORT_NEWS_S >= entry->served_s) {
         *entry = port;
     }

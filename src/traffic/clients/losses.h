@@ -13,7 +13,7 @@
 
 enum loss_kind {
     LOSS_NONE,
-    LOSS_UNROUTED, /* Clients fail, and the node has no route to them. They may be forged. */
+    LOSS_UNROUTED, /* Clients fail, and the node has no route to them, as with forged sources. */
     LOSS_REQUESTS, /* Requests arrive, but don't reach a target. */
     LOSS_ANSWERS,  /* The target's answers arrive, but don't leave for the client. */
     LOSS_SILENCE,  /* No target answers. Only for TCP, because UDP needs no answer. */
@@ -27,7 +27,7 @@ struct loss {
     unsigned n_quiet;   /* UDP samples with neither answer nor error. LOSS_SAMPLES end the loss. */
     uint64_t last_us;
     bool is_astray;  /* Clients have arrived on another interface than their route takes. */
-    bool has_served; /* A client was served. The caller resets it when the firewall changes. */
+    bool has_served; /* The port has served a client since the firewall last changed. */
 };
 
 /* Adds one sample to LOSS. STAGES has a bit for each enum trace_stage that was reached since the
@@ -45,8 +45,8 @@ bool loss_is_certain(const struct loss *loss, uint64_t now_us);
  * failures count even while other clients are served. Starts zeroed. */
 struct unrouted_clients {
     unsigned n_samples;
-    /* Samples in a row in which such clients were served. Two prove that they can be reached, and
-     * their failures are ignored from then on. */
+    /* The samples in a row in which clients without a route were served. Two prove that the node
+     * reaches such clients, so their failures are ignored from then on. */
     unsigned n_served;
     uint64_t last_us;
 };
@@ -67,14 +67,14 @@ struct suspect {
     struct loss loss;
 };
 
-/* Adds a sample to the entry of SUSPECTS for KEY's port and target, making one if there is room.
- * STAGES has only stages from TRACE_PASSED on. Returns true if that loss was or is now certain. */
+/* Adds a sample to the loss of KEY's port and target in SUSPECTS; a new one needs a free entry.
+ * STAGES has no bit below TRACE_PASSED. True: that loss was certain before, or is now. */
 bool suspects_add_sample(struct suspect suspects[SUSPECTS_MAX], const struct trace *key,
                          unsigned stages, uint64_t now_us);
 
 #define KNOWN_PORTS_MAX 8
 
-/* A port counts as closed once the target has served only other ports for this long. */
+/* A port counts as closed if another port has served a client this much later than it last did. */
 #define KNOWN_PORT_MEMORY_S (24 * 3600)
 
 /* Another node's SERVED_S for a port replaces this node's only if it is this much later. The nodes
@@ -100,8 +100,8 @@ static inline bool known_ports_are_empty(const struct known_ports *known)
     return known->ports[0].protocol == 0;
 }
 
-/* Adds the port of the trace KEY to KNOWN if STAGES shows a served client. Returns true if failures
- * at that port are faults: it is known to be open, or no port is, as with a dead target. */
+/* Adds KEY's port to KNOWN if STAGES shows a served client. Returns true if failures at that port
+ * are faults: if KNOWN has it as open, or if KNOWN is empty, since the target may then be dead. */
 bool known_ports_update(struct known_ports *known, const struct trace *key, unsigned stages,
                         int32_t now_s);
 
@@ -135,8 +135,8 @@ struct conntrack_pressure {
 /* True if the conntrack table is nearly full. Only then are N_DROPPED and N_EVICTED used. */
 bool conntrack_pressure_is_near(const struct tracking_sample *sample);
 
-/* Sets IS_FULL when more flows are dropped than evicted; a SYN flood only evicts. Clears IS_FULL
- * when the table has room again. */
+/* Sets IS_FULL if the kernel refuses more new flows than it evicts old ones, in two samples in a
+ * row. A SYN flood only causes evictions. Clears IS_FULL once the table isn't nearly full. */
 void conntrack_pressure_add_sample(struct conntrack_pressure *conntrack_pressure,
                                    const struct tracking_sample *sample);
 

@@ -168,7 +168,7 @@ static void take_attempt(void *data, const struct open_attempt *attempt)
     const struct vip *vip = find_vip(check, &attempt->address, &record);
     struct failing_port *port;
 
-    /* Look for a failing backend, unless the backend's SYN-ACK has left this node. */
+    /* The backend may be at fault, unless its SYN-ACK has left this node, which shows it works. */
     if (attempt->protocol == IPPROTO_TCP && attempt->stage != ATTEMPT_REPLIED) {
         backend_reply_check_take(check->backends, attempt, check->now_us);
     }
@@ -189,7 +189,7 @@ static void take_question(void *data, const struct open_attempt *attempt)
     backend_reply_check_take(check->backends, attempt, check->now_us);
 }
 
-/* Takes a flow to a UDP port that has stopped answering, if another node has served its client. */
+/* Counts an unanswered flow to a silent UDP port, if another node has served its client there. */
 static void take_attempt_at_silent_port(void *data, const struct open_attempt *attempt)
 {
     const struct reply_check *check = data;
@@ -310,7 +310,8 @@ static int assign_attempt(struct reply_check *check, const struct vip *vip,
         history != NULL && transfer_history_knows_client(history, &attempt->client, check->now_us);
     back = client.is_routed && !is_on_link(vip, &attempt->client) ? BACK_ROUTED : BACK_ANY;
     if (is_unanswered_syn(vip, attempt) && !port->node_may_ban) {
-        /* Count an unanswered SYN only if the port serves others. Else host_path.h reports it. */
+        /* Count an unanswered SYN only if the port serves other clients. If it serves nobody,
+         * host_path.h reports that. */
         rv = served_find_way_back(check->socket, false, &attempt->address, attempt->protocol,
                                   attempt->port, false, &is_counted, error);
     } else if (attempt->stage == ATTEMPT_PASSED_ON && !client.is_known) {

@@ -101,7 +101,8 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     unsigned n_known = failing->n_known + failing->n_ignored - n_banned;
     unsigned n_all = n_known + n_banned + failing->n_persistent + failing->n_strangers;
 
-    /* It's a fault if very many fail, or as many as were served: fail2ban would ban only a few. */
+    /* It's a fault if very many clients fail, or at least as many known ones as the port has
+     * served. A tool like fail2ban would ban only a few. */
     if (n_all >= REPLY_LOSS_CLIENTS ||
         n_known + n_banned >= MAX(extent->n_served, USUAL_BANNED_MAX + 1)) {
         return REPLY_CLIENTS_FAIL;
@@ -109,8 +110,8 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     if (n_all == n_banned) {
         return REPLY_NO_FAULT;
     }
-    /* A single failing client may be broken itself. So it's a fault only if the port has no other
-     * known client that works. */
+    /* A single failing known client may be broken itself. It's a fault only if the port has served
+     * no other client, or no other routed one while further known clients fail, too. */
     if (n_known == 1 &&
         (extent->n_served_any <= 1 || (extent->n_served <= 1 && extent->n_known_any > 1))) {
         return REPLY_CLIENTS_FAIL;
@@ -118,8 +119,8 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     if (n_known > 1 && (n_known >= extent->n_served || !extent->is_direct)) {
         return REPLY_CLIENTS_FAIL;
     }
-    /* It's also a fault if many unknown clients keep trying, because a port that has never worked
-     * has no known clients. */
+    /* A port that has never worked has no known clients. So add the unknown ones that keep trying:
+     * it's a fault if more fail than were served, and than scanners explain. */
     return n_known + failing->n_persistent > MAX(extent->n_served, USUAL_SCANNERS_MAX)
                ? REPLY_CLIENTS_FAIL
                : REPLY_FEW_CLIENTS_FAIL;

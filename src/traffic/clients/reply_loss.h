@@ -41,7 +41,7 @@ struct reply_loss {
 
 struct reply_sample {
     uint64_t now_us;
-    bool is_served; /* A client (routed, for a loss of those) was served within SERVED_MEMORY_MS. */
+    bool is_served;     /* A client of the loss's kind (any or routed) was just served. */
     uint64_t failed_us; /* When the newest failed attempt began, or 0 without one. */
 };
 
@@ -86,9 +86,9 @@ struct failing_counts failing_clients_count(const struct failing_clients *client
 /* How many clients of a port fail, and how many were served: all clients, or the routed ones. */
 struct reply_extent {
     struct failing_counts failing;
-    unsigned n_served; /* The port has served at least this many such clients in the last hour. */
-    unsigned n_served_any; /* As N_SERVED, but of all clients, routed or not. */
-    unsigned n_known_any;  /* FAILING.n_known of the port's loss of all clients, routed or not. */
+    unsigned n_served;     /* The clients served in the last hour; a lower bound. */
+    unsigned n_served_any; /* Served clients, routed or not; a lower bound. */
+    unsigned n_known_any;  /* The number of known clients that fail, routed or not. */
     bool node_may_ban;     /* The node's firewall treats some of the port's clients differently. */
     bool is_direct;        /* With direct return, a backend's ban looks like a lost reply. */
 };

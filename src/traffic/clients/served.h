@@ -52,7 +52,7 @@ struct served_groups {
     unsigned n_routed;
 };
 
-/* Fills RET_GROUPS for a port, by two requests a group. Thread and errors as for served_find(). */
+/* Counts a port's groups, by two netlink requests each. Thread and errors as for served_find(). */
 MUST_CHECK int served_count_groups(struct mnl_socket *socket, bool is_direct,
                                    const struct ip *address, uint8_t protocol, uint16_t port,
                                    struct served_groups *ret_groups, struct error *error);

@@ -9,7 +9,7 @@
 /* The most addresses in one message to another node. */
 #define TOLD_ADDRESSES_MAX 128
 
-/* A received age is capped at this, so that it fits SERVED_S of struct known_port. */
+/* Caps the time since a port last served, as another node reports it, so that it fits 32 bits. */
 #define AGE_MAX_S (365 * 24 * 3600)
 
 static int32_t get_seconds(uint64_t time_us)

@@ -48,19 +48,19 @@ void shared_ports_forget(struct shared_ports *shared, struct address_ports *port
 bool shared_ports_add_sample(const struct shared_ports *shared, struct address_ports *ports,
                              const struct trace *key, unsigned stages, uint64_t now_us);
 
-/* True if SERVICE is a floating address without traffic.ports, and no client is known to use the
- * port of its health check. That port is only a guess, as it may be just for monitoring. It counts
- * as used once it has served a client, or if HAS_DROPPED_CLIENTS while no port has served one. */
+/* A floating address without traffic.ports is *guessed* to serve clients at its health check's
+ * port, which may be just for monitoring. True if SERVICE has such a port, and no client is known
+ * to use it: it has served none, and unless another port has, HAS_DROPPED_CLIENTS is false. */
 bool shared_ports_is_guess_unused(const struct address_ports *ports, const struct service *service,
                                   bool has_dropped_clients);
 
-/* Marks the port of DELIVERED, at which a floating address has served a client, as open. Returns
- * true if that changes the result of shared_ports_is_guess_unused(). */
+/* Marks the port of the trace DELIVERED as open, as the floating address has served a client there.
+ * Returns true if that changes the result of shared_ports_is_guess_unused(). */
 bool shared_ports_learn(const struct shared_ports *shared, struct address_ports *ports,
                         const struct service *service, bool has_dropped_clients,
                         const struct trace *delivered, uint64_t now_us);
 
-/* Notes an edit of the address's record; see known_ports_note_edit(). */
+/* Call after an edit of the record. A port then counts as closed if only others serve clients. */
 void shared_ports_note_edit(struct address_ports *ports);
 
 /* True if this node has a record whose ports are shared. */

@@ -18,7 +18,7 @@
 
 enum trace_stage {
     TRACE_ARRIVED,   /* A flow's first packet came from a host to which this node has a route. */
-    TRACE_ASTRAY,    /* As TRACE_ARRIVED, but the route leads through another interface. */
+    TRACE_ASTRAY,    /* A first packet came in on another interface than the route back takes. */
     TRACE_UNROUTED,  /* A first packet came from a host to which this node has no route. */
     TRACE_ADMITTED,  /* The service has allowed subnets, and a first packet came from one. */
     TRACE_DENIED,    /* A first packet came from outside the allowed subnets. */

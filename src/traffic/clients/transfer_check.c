@@ -28,10 +28,10 @@ struct connection {
     struct transfer_key key;
     struct transfer_progress transfer;
     struct ip backend;
-    uint32_t target; /* An id from answered_target_find(). */
+    uint32_t target; /* Identifies BACKEND's target on all nodes (answered_target_find()). */
     int64_t version; /* The record's version when the connection began. */
     bool is_routed;
-    bool is_late; /* The connection has already been counted as waiting or silent. */
+    bool is_late; /* The port's history has already got it with the outcome waiting or silent. */
 };
 
 static void end_connection(struct transfer_check *check, struct connection *connection)

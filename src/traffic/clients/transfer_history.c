@@ -16,7 +16,7 @@
 /* A port that serves TRANSFER_CLIENTS_MAX new clients in this time is taken to be open to all. */
 #define PUBLIC_US UINT64_C(60000000)
 
-/* A group's N_SERVED and N_FAILED are halved when their sum reaches this. */
+/* A group's counts of served and failed connections are halved at this sum, so old ones fade. */
 #define COUNTS_MAX 128
 
 /* Failures in a row add at most this to N_FAILED, or one outage would make the next seem usual. */
@@ -66,9 +66,9 @@ static void add_client(struct transfer_history *history, const struct transfer_r
     history->clients[place].recent_until_us = result->begun_us + TRANSFER_HISTORY_US;
 }
 
-/* True if the port has served only one client, whose failure then suffices for a fault. If RESULT
- * is a routed client's lost large reply, only routed clients are counted. Always false for a silent
- * connection, which may just be idle. */
+/* True if the port has served only one client, whose failure then suffices for a fault. For a
+ * routed client's lost large reply, clients on the link aren't counted, as their path may have a
+ * larger MTU. Always false for a silent connection, which may just be idle. */
 static bool is_only_client(const struct transfer_history *history,
                            const struct transfer_result *result)
 {
@@ -134,7 +134,7 @@ static bool are_current(const struct transfer_failures *failures, uint64_t now_u
     return now_us - failures->noted_us < TRANSFER_FAILURE_MEMORY_US;
 }
 
-/* Ends GROUP's series of failures. A series that was no fault counts as normal for the group. */
+/* Ends GROUP's run of failures. If it was no fault, it raises the group's usual failure rate. */
 static void end_failures(struct transfer_group *group, uint64_t now_us)
 {
     const struct transfer_failures *failures = &group->failures;
@@ -258,7 +258,7 @@ static void judge_failures(const struct transfer_history *history, struct transf
     }
 }
 
-/* If RESULT's client has left a connection that was counted as waiting, that is a failure. */
+/* Counts a connection that was waiting for an answer as failed, if its client has given up. */
 static void add_end_of_wait(const struct transfer_history *history, struct transfer_group *group,
                             const struct transfer_result *result, uint64_t now_us)
 {
@@ -337,7 +337,8 @@ static void forgive_backends(struct transfer_history *history, uint64_t now_us)
     }
 }
 
-/* Ends the backends' failures when their port recovers, as some may get no client to prove it. */
+/* Call when a port recovers from PORT_STATE. Ends its backends' failures, too, since a backend may
+ * get no further client to show that it works. */
 static void end_failures_of_backends(struct transfer_history *history,
                                      enum transfer_state port_state, uint64_t now_us)
 {

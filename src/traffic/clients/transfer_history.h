@@ -22,14 +22,14 @@
 #define TRANSFER_FAILURES_MIN 5
 #define TRANSFER_SPAN_US      UINT64_C(4000000)
 
-/* If no client gives up, unanswered requests may just be slow. They are a fault only with this many
- * clients or connections, and once the first has waited longer than a usual long poll. */
+/* While no client gives up, a server that doesn't answer may just be slow. That is a fault only if
+ * this many clients or connections wait, and the first has waited longer than a usual long poll. */
 #define TRANSFER_MANY_CLIENTS  4
 #define TRANSFER_MANY_FAILURES 20
 #define TRANSFER_LONG_WAIT_US  UINT64_C(35000000)
 
-/* A port's only client may be a proxy, and the service may reject one of its users. Connections
- * that end at once are then a fault only if TRANSFER_MANY_FAILURES of them span this time. */
+/* A single client may be a proxy, one of whose users the service rejects. So if only one client
+ * fails, its closed or reset connections count only once TRANSFER_MANY_FAILURES span this time. */
 #define TRANSFER_LONG_SPAN_US UINT64_C(60000000)
 
 /* A group of connections counts as working again this long after its last failure. */
@@ -40,7 +40,7 @@
 
 struct transfer_result {
     enum transfer_outcome outcome;
-    bool is_late; /* True: this is the final outcome of a connection added as waiting or silent. */
+    bool is_late; /* The connection was added before, as waiting or silent; now OUTCOME is final. */
     bool is_server_first;
     bool has_large_reply;
     bool has_live_client;
@@ -51,7 +51,7 @@ struct transfer_result {
 };
 
 enum transfer_state {
-    TRANSFERS_WORK,    /* The last connection was served, or none comes. */
+    TRANSFERS_WORK,    /* No failure is pending: connections are served, or none come. */
     TRANSFERS_FAILING, /* Connections have failed since the last served one. */
     TRANSFERS_SUSPECT, /* The failures have lasted, but a healthy service may cause them. */
     TRANSFERS_FAULTY,  /* The failures are certainly a fault. */
@@ -60,12 +60,12 @@ enum transfer_state {
 /* A series of consecutive failed connections. All members are private. */
 struct transfer_failures {
     enum transfer_state state;
-    enum transfer_outcome outcome; /* The most frequent outcome; fixed during a fault. */
+    enum transfer_outcome outcome; /* The most frequent outcome, up to when the fault began. */
     uint16_t counts[TRANSFER_OUTCOMES];
     unsigned n;
     unsigned n_given_up; /* The TRANSFER_WAITING connections whose clients have left. */
     unsigned n_clients;
-    unsigned weight; /* The sum of the weights of CLIENTS; see weigh(). */
+    unsigned weight; /* How much CLIENTS count towards a fault; unknown ones count less. */
     struct ip clients[TRANSFER_MANY_CLIENTS];
     uint64_t first_us; /* When the first failed connection began. */
     uint64_t last_us;
@@ -84,12 +84,12 @@ enum transfer_group_id {
 /* The history of one group of connections, or of one backend. All members are private. */
 struct transfer_group {
     struct ip backend;
-    unsigned n_served; /* N_SERVED and N_FAILED give the usual rate of failures, without faults. */
+    unsigned n_served; /* N_SERVED and N_FAILED count connections, except during faults. */
     unsigned n_failed;
     uint64_t served_us;         /* When the newest served connection began. */
-    uint64_t expected_until_us; /* It should serve until an hour after it last did on any node. */
+    uint64_t expected_until_us; /* An hour after any node last served the group's clients. */
     uint64_t repaired_us;    /* When the failures were last reset. Older connections are ignored. */
-    uint64_t waits_until_us; /* Waiting or silent connections aren't failures until this time. */
+    uint64_t waits_until_us; /* Until then, long waits are normal for the group, and no failures. */
     struct transfer_failures failures;
 };
 
@@ -120,7 +120,7 @@ struct transfer_fault {
 
 /* The part of a port's history that nodes exchange, so that a new holder knows what is normal. */
 struct transfer_summary {
-    uint64_t expected_until_us; /* This and the next three are copies from GROUP_ALL's history. */
+    uint64_t expected_until_us; /* Up to N_FAILED: what is usual for all the port's connections. */
     uint64_t waits_until_us;
     unsigned n_served;
     unsigned n_failed;
@@ -153,8 +153,8 @@ unsigned transfer_history_count_clients(const struct transfer_history *history, 
 
 struct transfer_summary transfer_history_summarize(const struct transfer_history *history);
 
-/* Takes the counts and served clients from SUMMARY, which is another node's or from before a
- * restart. HISTORY keeps its failures. Returns false, and keeps its own, if SUMMARY isn't newer. */
+/* Copies the usual rates and the served clients from SUMMARY, another node's or from before a
+ * restart, into HISTORY, whose failures stay. Returns false if SUMMARY isn't newer. */
 bool transfer_history_adopt(struct transfer_history *history,
                             const struct transfer_summary *summary);
 

@@ -5,7 +5,8 @@
 /* A side that ends the connection within this time hasn't waited for the other side. */
 #define PAUSE_US UINT64_C(500000)
 
-/* A connection counts as served only at this age, as a large reply may follow a small greeting. */
+/* An open connection counts as served only at this age. Before, it may have got a small greeting,
+ * and still lose the large reply that follows. */
 #define SETTLED_US UINT64_C(2000000)
 
 /* Any IPv6 path, and any usual IPv4 path, carries this many bytes in one packet. */

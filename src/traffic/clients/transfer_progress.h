@@ -18,14 +18,14 @@ enum transfer_outcome {
     TRANSFER_SERVED,  /* The client has acknowledged data of the server. */
 
     TRANSFER_REPLY_LOST,       /* The server's data stays unacknowledged. */
-    TRANSFER_LARGE_REPLY_LOST, /* Unacknowledged data of the server exceeds one small packet. */
+    TRANSFER_LARGE_REPLY_LOST, /* The server's unacknowledged data is over 1,200 bytes. */
     TRANSFER_REQUEST_LOST,     /* The client's data stays unacknowledged. */
     TRANSFER_ABANDONED,        /* The client has waited for an answer, and left. */
     TRANSFER_CLOSED,           /* The server has ended the connection without data. */
-    TRANSFER_RESET,            /* The client's side has sent a reset right after the request. */
+    TRANSFER_RESET,            /* The client, or a firewall, reset it right after the request. */
     TRANSFER_LEFT_SILENT,      /* The client has waited and left, and neither side has sent data. */
 
-    /* Unlike the outcomes above, these two may still change. */
+    /* These two outcomes are provisional: an answer may still come. The others are final. */
     TRANSFER_WAITING, /* The request has had no answer for TRANSFER_WAIT_US. */
     TRANSFER_SILENT,  /* Neither side has sent data for TRANSFER_WAIT_US. */
 };

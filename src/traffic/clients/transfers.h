@@ -50,7 +50,7 @@ MUST_CHECK int transfers_find_backend(struct mnl_socket *socket, uint8_t protoco
                                       const struct transfer_key *key, struct ip *ret_backend,
                                       struct error *error);
 
-/* As transfers_find_backend(), for direct return. Gets the backend's direct_target_id(). */
+/* Gets the direct_target_id() of a direct return flow's backend. ERROR_NOT_FOUND: no such flow. */
 MUST_CHECK int transfers_find_target_id(struct mnl_socket *socket, const struct transfer_key *key,
                                         uint32_t *ret_id, struct error *error);
 

@@ -33,7 +33,7 @@ void udp_clients_close(struct udp_clients *clients);
 void udp_clients_add(struct udp_clients *clients, const struct known_udp_client *known,
                      uint64_t now_us);
 
-/* Expires all clients before a new sample is added. The ports keep their order for sending. */
+/* Marks all clients as expired, to make way for a new sample. The ports keep their order. */
 void udp_clients_expire_all(struct udp_clients *clients);
 
 void udp_clients_prune(struct udp_clients *clients, uint64_t now_us);

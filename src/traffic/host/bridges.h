@@ -20,9 +20,9 @@ struct bridges {
     } all[BRIDGES_MAX]; /* Ordered by index. */
     size_t n;
 
-    /* A *crossing* is a bridge through which other nodes send direct return packets to backends.
-     * Unlike the bridges above, it gets no ingress chain, because this node uses NAT there for the
-     * connections of its own guests. */
+    /* A *crossing* is a bridge that carries other nodes' direct return packets to backends on other
+     * machines. It gets no ingress chain, as this node's own guests on that bridge are served by
+     * NAT. The rules recognize the packets that only cross it by their MAC address. */
     struct crossing {
         int index;
         char name[INTERFACE_NAME_SIZE];

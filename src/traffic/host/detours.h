@@ -13,7 +13,7 @@
 struct detours {
     /* Private. */
     struct mnl_socket *socket;
-    struct ip further[2]; /* By family: where detours_find_further() last found a detour. */
+    struct ip further[2]; /* For IPv4 and IPv6: the node's address that last showed a detour. */
 };
 
 void detours_close(struct detours *detours);

@@ -38,7 +38,7 @@ struct reading {
     struct dropped dropped[CLIENTS_MAX];
     size_t n_dropped;
     enum evidence evidence;
-    struct hop dropping; /* The interface that EVIDENCE is about. */
+    struct hop dropping; /* The interface that drops the clients with the strongest evidence. */
     struct error error;
 };
 
@@ -63,8 +63,8 @@ static void note(struct reading *reading, enum evidence evidence, const struct h
     }
 }
 
-/* Notes CLIENT if rp_filter drops it on the interface ENTRY. A source whose route leads to another
- * local link is no evidence, as it is probably forged. */
+/* Adds CLIENT to the reading's DROPPED if rp_filter drops it on the interface ENTRY. If its route
+ * leads to another local link, it is probably forged, and doesn't raise the reading's EVIDENCE. */
 static void take_asymmetric(void *data, const char *entry, const struct ip *client)
 {
     struct reading *reading = data;
@@ -124,7 +124,7 @@ static int read_asymmetric(struct filter_check *check, struct reading *reading)
 }
 
 /* True if the traces suggest drops (IS_SUSPECT), and the kernel's count of rp_filter drops has
- * lately grown. With policy routing the traces may be wrong, as rp_filter may see another route. */
+ * lately grown. The traces alone may mislead, as policy routing may give rp_filter other routes. */
 static bool is_confirmed(struct filter_check *check, bool is_suspect)
 {
     int64_t n_before = check->n_dropped;
@@ -176,7 +176,7 @@ static void on_timer(uv_timer_t *timer)
                   LOG_TEXT("error", reading.error.message));
     }
     check->has_failed = has_failed;
-    /* Keep the evidence of a dropped known client, since the kernel soon forgets its attempt. */
+    /* A dropped known client shows only briefly. So trust further drops for MEMORY_US after it. */
     if (reading.evidence == EVIDENCE_KNOWN) {
         check->real_until_us = now_us + MEMORY_US;
     } else if (reading.n_dropped > 0 && now_us < check->real_until_us) {

@@ -13,8 +13,8 @@ struct filter_check {
     bool has_failed;
     int64_t n_dropped; /* The kernel's rp_filter drop counter at the last reading, or -1. */
     uint64_t confirmed_until_us;
-    uint64_t real_until_us; /* Until then the dropped sources count as real clients. */
-    uint64_t quiet_us; /* The last reading without dropped clients; the finding waits from then. */
+    uint64_t real_until_us; /* Until then, dropped sources count as real: a known client was one. */
+    uint64_t quiet_us;      /* When a reading last suggested no drops. Delays the finding. */
 };
 
 /* Checks once a second for clients that arrive on another interface than their route back, while

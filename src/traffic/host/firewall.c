@@ -36,9 +36,9 @@ enum reach {
     REACH_ANY,
 };
 
-/* Which clients a chain may accept, drop or return, if all clients enter it. */
+/* Which clients a chain may accept, drop or return, if all clients enter it: each an enum reach. */
 struct outcome {
-    uint8_t accepts; /* The clients that may be accepted, as an enum reach. The next two alike. */
+    uint8_t accepts;
     uint8_t drops;
     uint8_t returns;
     bool is_selective;
@@ -48,7 +48,7 @@ struct outcome {
 struct walk {
     const struct firewall *firewall;
     const struct firewall_way *way;
-    bool seeks_nat;   /* Search for other programs' DNAT: DROPS then means "translates". */
+    bool seeks_nat;   /* Look for other programs' DNAT. An outcome's DROPS has the translated. */
     size_t client_at; /* The offset of the client's address in PACKET. */
     struct packet packet;
     struct outcome outcomes[FIREWALL_CHAINS_MAX]; /* A cache, so that each chain is walked once. */
@@ -309,7 +309,8 @@ static const struct outcome anything = {REACH_ANY, REACH_ANY, REACH_ANY, false, 
 
 static struct outcome walk_chain(struct walk *walk, size_t index, unsigned depth);
 
-/* Returns what RULE does to a matching packet. The result's RETURNS means: still undecided. */
+/* Returns what RULE does to a matching packet. The result's RETURNS has the clients that RULE
+ * neither accepts nor drops. */
 /* NOLINTNEXTLINE(misc-no-recursion): DEPTH_MAX limits it. */
 static struct outcome act(struct walk *walk, const struct firewall_rule *rule, unsigned depth)
 {

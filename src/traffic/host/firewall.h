@@ -104,7 +104,7 @@ bool firewall_find_container(const struct firewall *firewall, uint8_t protocol,
 enum foreign_nat {
     FOREIGN_NAT_NONE,
     FOREIGN_NAT_POSSIBLE, /* The chain translates only some clients, or can't be evaluated. */
-    /* The chain translates all clients, at the same priority as lbstate's. The newer chain wins. */
+    /* The chain translates all clients, but has lbstate's priority, so it wins only if newer. */
     FOREIGN_NAT_PROBABLE,
     FOREIGN_NAT_CERTAIN,
 };

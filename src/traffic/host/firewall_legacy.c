@@ -54,7 +54,7 @@ static unsigned find_tables(bool is_ipv4, bool insists)
         return 0;
     }
     if (file == NULL) {
-        /* Ignore INSISTS if x_tables is a module: sysfs then lists all tables, without a guess. */
+        /* If x_tables is a module, sysfs shows all tables, so don't assume that `filter` exists. */
         insists &= access("/sys/module/x_tables/initstate", F_OK) != 0;
         for (size_t i = 0; i < N_KINDS; i++) {
             snprintf(text, sizeof(text), "/sys/module/ip%stable_%s/initstate", is_ipv4 ? "" : "6",

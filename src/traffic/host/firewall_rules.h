@@ -18,7 +18,7 @@
 /* All that rules can test about a packet, in the byte order of nftables' registers. */
 struct packet_image {
     uint8_t opaque[FIREWALL_VALUE_SIZE]; /* Never known. Stands for any field that this lacks. */
-    uint8_t client[FIREWALL_VALUE_SIZE]; /* As OPAQUE, for fields that differ between clients. */
+    uint8_t client[FIREWALL_VALUE_SIZE]; /* Never known, and differs between clients. */
     uint8_t network[40];
     uint8_t transport[20];
     char in_name[IF_NAMESIZE];
@@ -27,7 +27,7 @@ struct packet_image {
     uint32_t out_index;
     uint32_t route_type; /* The destination's type: RTN_UNICAST or RTN_LOCAL. */
     uint32_t state;
-    uint32_t xt_state; /* As STATE, with iptables' extra bits for SNAT and DNAT. */
+    uint32_t xt_state; /* The conntrack state as iptables sees it, with bits for SNAT and DNAT. */
     uint32_t status;
     uint8_t original_address[16];
     uint16_t original_port;

@@ -35,8 +35,8 @@ static unsigned check_capability(struct buffer *report, unsigned capability, con
     return 1;
 }
 
-/* Reports a host that forwards neither IPv4 nor IPv6. One suffices, because many hosts have IPv6
- * addresses but balance only IPv4. The daemon later checks the family of each route. */
+/* Reports a host that forwards neither IPv4 nor IPv6. Forwarding one family passes, as many hosts
+ * have IPv6 addresses but balance only IPv4. The daemon later checks each family that it needs. */
 static unsigned check_forwarding(struct buffer *report)
 {
     if (sysctl_read("ipv4/ip_forward") > 0 || sysctl_read("ipv6/conf/all/forwarding") > 0) {

@@ -76,7 +76,8 @@ static void on_guess_change(struct host_path_vip *entry)
     mark(entry->vip->vips->host_path, entry);
 }
 
-/* Called at a VIP's first known open port. Forgets the failures, whose ports may just be closed. */
+/* Called when a VIP's first open port becomes known. Until then, a failure at any port counted
+ * against the target. Those ports may just be closed, so this forgets the targets' failures. */
 static void on_first_port(struct address_ports *ports)
 {
     struct host_path_vip *entry = port_learning_get_entry(ports);
@@ -140,7 +141,7 @@ static bool explain_losses(struct host_path *host_path, struct host_path_vip *en
         host_path->readings->insists |=
             (loss->kind == LOSS_REQUESTS || loss->kind == LOSS_ANSWERS) &&
             (!is_explained || obstacle.finding.severity != FINDING_UNFIT);
-        /* The backends' failures got no finding, as after a drain. So count them anew. */
+        /* If failing backends get no finding, as when they have been drained, reset their loss. */
         if (!is_explained && loss->kind >= LOSS_SILENCE) {
             *loss = (struct loss){.has_served = loss->has_served};
         }
@@ -182,8 +183,8 @@ static bool name_suspect(struct host_path_vip *entry, const struct obstacle_scen
     return false;
 }
 
-/* True if the finding about a slow or failing target, IMPAIRED, replaces OTHER: it is more severe,
- * or as severe and more exact, as it blames the listen address and OTHER the backends. */
+/* True if IMPAIRED, the finding about a slow or failing target, should replace OTHER. It does if it
+ * is more severe. In a tie it does if it blames the listen address, and OTHER only the backends. */
 static bool supersedes(const struct obstacle *impaired, const struct obstacle *other)
 {
     return impaired->finding.severity > other->finding.severity ||
@@ -191,8 +192,8 @@ static bool supersedes(const struct obstacle *impaired, const struct obstacle *o
             other->is_at_backends);
 }
 
-/* Sets OBSTACLE to the finding about the worst target that is slow or fails probes. IS_FOUND says
- * that OBSTACLE has a finding already, which stays if more important. True: it has one now. */
+/* Sets OBSTACLE to the finding about the worst target that is slow or fails probes. If IS_FOUND,
+ * OBSTACLE has a finding already, and keeps the worse one. True: OBSTACLE has a finding. */
 static bool name_impaired_target(const struct host_path_vip *entry, bool is_found,
                                  struct obstacle *obstacle)
 {
@@ -207,9 +208,9 @@ static bool name_impaired_target(const struct host_path_vip *entry, bool is_foun
     return is_found;
 }
 
-/* True if policy routing gives the targets' answers a default route. Only the first target is
- * tested, as their source. Routing rules that match a mark are tried only if the node has never
- * lost its default route, because they may be meant for other traffic. */
+/* True if policy routing has a default route for packets from SERVICE's first target, and so for
+ * the answers. Routing rules that match a mark may be meant for other traffic, so they count only
+ * if the node has never lost its default route. */
 static bool routes_answers(const struct host_path *host_path, const struct service *service)
 {
     bool guesses_marks = !host_path->has_lost_default_route[service->address.family == 6];
@@ -225,8 +226,8 @@ static bool routes_answers(const struct host_path *host_path, const struct servi
                                          guesses_marks);
 }
 
-/* Sets OBSTACLE if clients fail because the node has no default route. IS_FOUND and the result are
- * as for name_impaired_target(). */
+/* Sets OBSTACLE if clients fail because the node has no default route. If IS_FOUND, OBSTACLE has a
+ * finding already, and keeps the more severe one. True: OBSTACLE has a finding. */
 static bool name_unrouted_clients(const struct host_path *host_path,
                                   const struct host_path_vip *entry, uint64_t now_us, bool is_found,
                                   struct obstacle *obstacle)
@@ -272,7 +273,7 @@ static bool foresee(struct host_path_vip *entry, const struct obstacle_scene *sc
         entry->blocked_since_us = now_us;
         forget_served(entry);
     }
-    /* Predict again without the blocked ports that have served clients since, and so do work. */
+    /* A port that has served a client since it seemed blocked does work. Predict without those. */
     return entry->losses == NULL || obstacles_foresee(scene, entry->losses, ret_obstacle);
 }
 
@@ -303,13 +304,14 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
     forget_old_losses(host_path, entry);
     is_found = foresee(entry, &scene, now_us, &obstacle);
     if (is_found) {
-        /* Delay a new finding, as the firewall may be loading: until its rules have been unchanged
-         * for SETTLING_US, or have blocked for twice as long. */
+        /* The firewall may be loading. So hold a new finding back until the rules have been
+         * unchanged for SETTLING_US, but for at most twice that time. */
         waits = findings_get(findings, FINDING_PASSAGE) == NULL && entry->was_examined &&
                 host_path->readings->started_us < host_path->readings->changed_us + SETTLING_US &&
                 now_us < entry->blocked_since_us + 2 * SETTLING_US;
         is_found = !waits;
-        /* Examine the VIP again later, as another node may report that the port is in use. */
+        /* A blocked port that seems unused gets only a warning. Examine it again later, since
+         * another node may report that it has clients. */
         waits |= scene.is_port_unused;
     } else {
         is_found = recall_loss(host_path, entry, &scene, now_us, &obstacle) ||
@@ -393,8 +395,8 @@ static size_t count_of_port(const struct trace *traces, size_t n)
 }
 
 /* Tells the prober that the UDP target of KEY has refused a client by ICMP. With
- * traffic.source=node, such errors use up the target's rate limit, so that probes may get none.
- * Does nothing if the target's port is unclear, because its address occurs twice at PORT_INDEX. */
+ * traffic.source=node these errors use up the target's rate limit, so probes might get none, and
+ * pass. Does nothing if the target's address occurs twice at PORT_INDEX: its port is unknown. */
 static void tell_of_refusal(const struct host_path *host_path, const struct plan *plan,
                             size_t port_index, const struct trace *key)
 {
@@ -417,7 +419,8 @@ static void tell_of_refusal(const struct host_path *host_path, const struct plan
     }
 }
 
-/* Adds one port's sorted TRACES to its targets' losses, unless no client has a route back. */
+/* Adds one port's sorted TRACES to the loss of each target. Does nothing if the node has a route to
+ * none of the port's clients, as those may be forged. */
 static void add_target_samples(struct host_path *host_path, struct host_path_vip *entry,
                                size_t port_index, const struct trace *traces, size_t n)
 {
@@ -498,7 +501,7 @@ static void add_samples(struct host_path *host_path, const struct trace *traces,
     if (first != NULL) {
         add_sample(host_path, entry, port_index, first->protocol, stages);
     }
-    /* The default target is judged like UDP: a packet that passes needs no answer. */
+    /* A default target may ignore or refuse ports on purpose. As for UDP, demand no answer. */
     if (default_stages != 0) {
         add_sample(host_path, entry, get_service(entry)->n_ports, IPPROTO_UDP,
                    default_stages & ~(1U << TRACE_REFUSED));
@@ -518,8 +521,8 @@ static void take_traces(struct host_path *host_path, const struct buffer *buffer
     }
 }
 
-/* Sets or clears the finding for a full conntrack table. A node that has lost its addresses has
- * room again, but would fill up as before. So the finding stays until backoff_has_ended(). */
+/* Sets or clears the finding for a full conntrack table. The table empties once the node has lost
+ * its addresses, but would fill if they came back. So the finding stays for a backoff. */
 static void take_tracking(struct host_path *host_path, const struct tracking_sample *sample)
 {
     const struct vips *vips = host_path->vips;
@@ -544,8 +547,8 @@ static void take_tracking(struct host_path *host_path, const struct tracking_sam
     }
 }
 
-/* Notes whether FAMILY has a default route. A new one resets the failures of clients without a
- * route. Other route changes don't, as they may be too frequent for a loss to become certain. */
+/* Tracks whether FAMILY has a default route. When one appears, forgets the failures of clients that
+ * had no route. Doing so at each route change might keep a loss from becoming certain. */
 static void follow_default_route(struct host_path *host_path, int family)
 {
     bool had = host_path->has_default_route[family == 6];

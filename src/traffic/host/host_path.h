@@ -40,10 +40,10 @@ void host_path_forget(const struct vip *vip);
  * traffic.source=client, because no probe can have a client's source address. */
 const struct finding *host_path_get_finding(const struct vip *vip);
 
-/* True if the firewall admits certain clients to PORT of VIP, but none of the members' addresses on
- * VIP's link. Trials must then fail, although the port may work. But false if the port drops all
- * real clients and has served none, and the admitting rules name no port: such rules may be meant
- * only for administrators. */
+/* True if the firewall admits only some clients to PORT of VIP, and no member on VIP's link is
+ * among them. Trials then fail, although the port may work. The exception: false if all real
+ * clients are dropped, too, and the admitting rules name no port, as such rules may be for
+ * administrators. */
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port);
 
 /* True if the firewall may drop some clients' packets to PORT of VIP, and pass those of others. */

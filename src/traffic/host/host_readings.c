@@ -33,7 +33,7 @@ struct job {
 };
 
 struct reader {
-    struct host_readings readings; /* First, for casts. A running job reads READINGS.firewall. */
+    struct host_readings readings; /* Must be first, for casts. A running job reads its firewall. */
     struct host_readings_owner owner;
     uv_timer_t timer; /* Stopped while the job runs. */
     struct job job;
@@ -65,7 +65,8 @@ static int read_tracking(struct tracking_sample *sample, struct error *error)
                : ERROR_NONE;
 }
 
-/* Reads the traces before the firewall, so that no trace is newer than the rules that are read. */
+/* Reads the traces before the firewall. If a firewall change has affected a trace, the same reading
+ * then shows that change. */
 static void run_job(uv_work_t *work)
 {
     struct reader *reader = work->data;

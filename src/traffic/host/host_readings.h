@@ -21,14 +21,14 @@ struct host_readings_owner {
     void (*take)(void *data, const struct host_reading *reading);
 };
 
-/* The owner may write the field INSISTS, and only reads the rest. Times are monotonic. */
+/* Read-only for the owner, except INSISTS. Times are monotonic. */
 struct host_readings {
     struct firewall firewall;
     uint64_t firewall_epoch; /* Grows with each change of FIREWALL; 0 until the first reading. */
     uint64_t changed_us;     /* When the firewall last changed. */
     uint64_t started_us;     /* When the last reading started. It may still run. */
     uint64_t taken_us;       /* When the last successful reading started. */
-    bool insists; /* Also read a legacy filter table that may not exist; see firewall_read(). */
+    bool insists; /* Read iptables-legacy's table `filter`, even if reading may create it. */
 };
 
 /* Starts the periodic readings, the first one at once. OWNER is copied. */

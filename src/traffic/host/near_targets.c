@@ -37,8 +37,8 @@ static int set_apart(struct round *round, const struct examined *port, bool has_
         }
         round->follower = is_found ? FOLLOWER_RUNS : FOLLOWER_ABSENT;
     }
-    /* While conntrackd runs, give the target its own conntrack zone, unless it has a detour. The
-     * zone stays when conntrackd ends, because its copies of flows outlive it. */
+    /* While conntrackd runs, give the target its own conntrack zone; a target with a detour must
+     * have none. The zone stays when conntrackd ends, because the flows that it has copied stay. */
     return has_detour || round->follower == FOLLOWER_RUNS
                ? detours_set_apart(port->protocol, &port->target, !has_detour, &round->error)
                : ERROR_NONE;
@@ -104,8 +104,8 @@ static const struct examined *visit_target(struct round *round, const struct ser
     return target->state == TARGET_ACTIVE ? failing : NULL;
 }
 
-/* True if TARGET's health check goes through the detour too, and fails, so that the target gets no
- * clients. The check's status can't tell that on a standby node, which only has the holder's. */
+/* True if TARGET's health check needs a second DNAT, too. The check then fails, and keeps clients
+ * away. A standby node can't use the check's status, which is the holder's and not its own. */
 static bool fails_check(struct round *round, const struct service *service,
                         const struct target *target)
 {
@@ -128,7 +128,7 @@ static bool fails_check(struct round *round, const struct service *service,
 struct near_target {
     const struct ip *target;
     const char *further_advice;
-    bool is_avoided; /* True: its clients' repeated SYNs go to another target, so only warn. */
+    bool is_avoided; /* Its clients' repeated SYNs get another target: the finding only warns. */
 };
 
 static void report(const struct vips *vips, const struct vip *vip, const struct near_target *near)
@@ -157,7 +157,7 @@ static struct near_target describe(const struct vip *vip, const struct service_p
             ", or let the health check use that very port, so that the holder leaves it out";
         near.is_avoided = port->protocol == IPPROTO_TCP && port->first == port->last &&
                           check->has_second_try && plan_count_usable(vip->plan, port) > 1;
-    } else if (record != NULL && record->n_backends > 0) { /* A forward can't have checks. */
+    } else if (record != NULL && record->n_backends > 0) { /* A forward has no checks. */
         near.further_advice =
             ", or check that port with healthcheck=true so that the holder leaves it out";
     }

@@ -25,8 +25,8 @@ struct near_targets {
     uv_timer_t timer;
     struct detours detours;
     bool has_failed;
-    unsigned n_flushes; /* forwarding_count_flushes() at the last round. */
-    bool was_flushed;   /* A flush may have reset the connections of traffic.source=node. */
+    unsigned n_flushes; /* How often others had deleted lbstate's table, as of the last round. */
+    bool was_flushed;   /* lbstate's table was deleted while a record had traffic.source=node. */
 };
 
 /* VIPS is borrowed. */

@@ -5,8 +5,8 @@
 #include <netinet/in.h>
 #include <stdio.h>
 
-/* A firewall that has passed a port's clients may drop others on purpose, by an opaque test. So it
- * is blamed only after this many samples in a row (losses.h) without a served client. */
+/* A firewall that has passed a port's clients may ban others on purpose, by a rule that we can't
+ * evaluate. So it is blamed only after this many samples in a row without a served client. */
 #define DISTRUST_SAMPLES 8
 
 /* A port that hardly any rule names. It shows what the firewall does to any port. */
@@ -112,7 +112,8 @@ static void find_way_to_target(struct path *path)
                                     path->back.interface.index != path->front.interface.index;
 }
 
-/* Advances to the next target. With direct return only local ones meet this node's firewall. */
+/* Advances to the next target. With direct return, skips the targets on other hosts, since their
+ * packets bypass this node's firewall. */
 static bool next_path(struct path *path)
 {
     const struct service *service = path->scene->plan->service;
@@ -289,7 +290,8 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
     size_t n_targets = 1; /* The targets examined for each port. */
     struct hop front;
 
-    /* Without a firewall only forwarding could be blamed, and never with traffic.source=listen. */
+    /* Without a firewall, the only obstacle is forwarding that is off at the back. That isn't
+     * predicted with traffic.source=listen, whose answers may arrive at the front. */
     if (firewall_is_empty(scene->firewall) && service->source == SOURCE_LISTEN) {
         return false;
     }
@@ -351,7 +353,7 @@ bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstac
                                          .protocol = IPPROTO_ICMPV6,
                                          .icmp_type = types[i],
                                          .is_local = true,
-                                         /* This means: no DNAT, as ND isn't translated. */
+                                         /* No DNAT: ND isn't translated. */
                                          .is_floating = true,
                                          .front = back.interface};
         struct firewall_verdict verdict;
@@ -408,7 +410,7 @@ static bool blocks_sources(const struct path *path, struct firewall_way way, str
     return verdict.effect == FIREWALL_BLOCKS;
 }
 
-/* True if the firewall admits only some clients on WAY. IS_CLIENT becomes WAY's MAY_BE_CLIENT. */
+/* True if the firewall admits only some clients on WAY. IS_CLIENT says which addresses count. */
 static bool admits_some(struct path *path, struct firewall_way way,
                         bool (*is_client)(void *, const struct ip *, const struct ip *))
 {
@@ -462,8 +464,8 @@ static struct firewall_way to_unused_port(struct firewall_way way)
     return way;
 }
 
-/* True if the clients FIRST to LAST pass the firewall at PATH's port, but not at an unused port.
- * Returns false after CLIENT_LOOKUPS_MAX calls, because each evaluates all rules again. */
+/* True if the clients FIRST to LAST pass the firewall at PATH's port, but not at an unused port. To
+ * bound the time, it is always false after CLIENT_LOOKUPS_MAX calls: each evaluates all rules. */
 static bool needs_rule_for_port(void *data, const struct ip *first, const struct ip *last)
 {
     struct path *path = data;
@@ -538,8 +540,8 @@ static bool explain_answers(const struct path *path, const struct loss *loss,
     if (verdict.effect >= FIREWALL_ADMITS_SOME) {
         return blame_firewall(path, &verdict, true, obstacle);
     }
-    /* Blame a strict rp_filter. On a front without an IPv4 address it is strict even in loose mode,
-     * so blame it there only if answers may arrive there. */
+    /* Blame a strict rp_filter on the front or the back. A front without an IPv4 address is strict
+     * even in loose mode; blame such a front only if the answers may arrive on it. */
     if (((path->way.may_answer_at_front || !path->front.lacks_loose_mode) &&
          blame_filter(path, &path->front, true, obstacle)) ||
         blame_filter(path, &path->back, true, obstacle)) {
@@ -587,7 +589,7 @@ static void name_own_causes(const struct path *path, bool is_silent, char *out, 
     }
 }
 
-/* Blames the backends, except in a port range, where most ports may be closed on purpose. */
+/* Sets OBSTACLE to blame the backends. False for a port range, whose ports may well be closed. */
 static bool explain_backends(const struct path *path, const struct loss *loss,
                              struct obstacle *obstacle)
 {
@@ -614,8 +616,8 @@ static bool explain_backends(const struct path *path, const struct loss *loss,
     return true;
 }
 
-/* Blames the local service of a floating address. Refused clients are reported only while it fails
- * probes and isn't offline yet. A good probe or the health check's finding then ends this one. */
+/* Blames the local service of a floating address. If it refuses clients, that is reported only from
+ * its first failed probe until it passes one, or goes offline, which has its own finding. */
 static bool explain_own_service(const struct path *path, const struct loss *loss,
                                 struct obstacle *obstacle)
 {
@@ -699,8 +701,8 @@ static const char *get_further_remedy(const struct service *service, size_t port
                : "";
 }
 
-/* Looks for what drops one target's answers. Without a definite cause it reports nothing, as the
- * clients may be forged. The finding causes no failover, because the other targets work. */
+/* Looks for what drops one target's answers on this host. Returns false without a definite cause,
+ * as the clients may be forged. The finding causes no failover, since other targets work. */
 static bool explain_answers_of_target(struct path *path, struct obstacle *obstacle)
 {
     struct firewall_verdict verdict;

@@ -20,7 +20,7 @@ struct obstacle_scene {
     struct route_lookup *route_lookup;
     const struct plan *plan;
     const char *front;     /* The interface on which the node answers for the address, or "". */
-    bool has_failed_probe; /* A floating address's service fails probes, so report its refusals. */
+    bool has_failed_probe; /* The local service of a floating address is failing its probes. */
     /* No client uses the port (host_path_is_port_unused()), so blocking it gets only a warning. */
     bool is_port_unused;
     bool has_own_forwarding; /* The daemon runs with --forwarding=own. */
@@ -30,7 +30,7 @@ struct obstacle {
     struct finding_text finding;
     bool is_firewall;
     bool is_at_backends; /* This host passes the packets, and the backends fail. */
-    bool blames_listen;  /* The backend works if the source isn't the listen address. */
+    bool blames_listen;  /* The finding says that the backend fails only with the listen address. */
 };
 
 /* Finds the port index of a listen port. Returns false if the port has no usable target. */
@@ -46,11 +46,12 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
 /* Looks for a firewall that drops neighbour discovery, if a port's IPv6 targets are all offline. */
 bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstacle *ret_obstacle);
 
-/* Finds the cause of the certain LOSS at PORT_INDEX. False: it may be a ban or a closed port. */
+/* Finds the cause of the certain LOSS at PORT_INDEX. Returns false if the loss may be on purpose,
+ * as with banned clients or a closed port. */
 bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
                        const struct loss *loss, struct obstacle *ret_obstacle);
 
-/* True if the firewall admits certain clients to PORT_INDEX, but certainly none of SOURCES. */
+/* True if the firewall admits only some clients to PORT_INDEX, and drops each of SOURCES. */
 bool obstacles_shut_out(const struct obstacle_scene *scene, size_t port_index,
                         const struct ip *sources, size_t n_sources);
 
@@ -67,8 +68,8 @@ bool obstacles_admit_without_port(const struct obstacle_scene *scene, size_t por
  * sources may be forged, so the finding is an error only if the node once had one (HAD_ROUTE). */
 void obstacles_name_unrouted_clients(int family, bool had_route, struct obstacle *ret_obstacle);
 
-/* Reports SUSPECT, a single target whose clients certainly fail. Returns false if the target gets
- * no connections, or if its answers don't leave the node and no cause is found. */
+/* Sets RET_OBSTACLE for SUSPECT, one target whose clients fail. False if the target is no longer in
+ * use, or if its answers get lost in this node for an unknown reason. */
 bool obstacles_name_suspect(const struct obstacle_scene *scene, const struct suspect *suspect,
                             struct obstacle *ret_obstacle);
 

@@ -31,8 +31,8 @@ struct own_forwarding {
     size_t n;
 };
 
-/* Adds INTERFACE to LIST if forwarding IS_WANTED and the table above says to filter it. Returns
- * true if the interface's settings must change, by one of the blocking functions below. Pure. */
+/* Adds INTERFACE to LIST if forwarding IS_WANTED and the interface needs the filter (see the top of
+ * this file). Returns true if its forwarding or its tag must change. Pure. */
 bool own_forwarding_plan(struct own_forwarding *list, const struct interface *interface,
                          bool is_wanted);
 

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-/* A VIP's open ports. Allocated on demand, as few VIPs need them; see shared_ports_concern(). */
+/* The ports of a VIP that are known to be open. Allocated on demand, as few VIPs need them. */
 struct wide_ports {
     struct address_ports ports;
     struct host_path_vip *entry;

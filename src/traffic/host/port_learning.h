@@ -18,12 +18,12 @@ void port_learning_follow(struct shared_ports *shared, struct host_path_vip *ent
 /* Stops sharing ENTRY's ports, and frees them. Call before ENTRY is freed. */
 void port_learning_forget(struct shared_ports *shared, struct host_path_vip *entry);
 
-/* True if no client is known to use the guessed port of ENTRY's floating address. */
+/* True if ENTRY is a floating address without traffic.ports, whose checked port seems unused. */
 bool port_learning_is_guess_unused(const struct host_path_vip *entry);
 
-/* Learns the ports at which floating addresses have served a client, even if the firewall has
- * changed since. BUFFER has the traces read at NOW_US. Calls ON_CHANGE for each entry whose result
- * of port_learning_is_guess_unused() changes. */
+/* Marks the ports at which floating addresses have served a client as open. BUFFER has the traces
+ * read at NOW_US, which may predate a change of the firewall. Calls ON_CHANGE for each entry whose
+ * result of port_learning_is_guess_unused() changes. */
 void port_learning_take_traces(const struct shared_ports *shared, const struct vips *vips,
                                const struct buffer *buffer, uint64_t now_us,
                                void (*on_change)(struct host_path_vip *entry));

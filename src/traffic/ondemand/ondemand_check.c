@@ -109,7 +109,7 @@ static void write_answer(const struct ondemand_check *e)
     json_write_array_end(w);
 }
 
-/* Asks the holder if it serves real clients where the visit failed. True: on_visited() follows. */
+/* After a failed visit, asks the holder if it serves real clients. True: on_visited() follows. */
 static bool ask_about_clients(struct ondemand_check *e)
 {
     const struct ip *address = &e->options.address;

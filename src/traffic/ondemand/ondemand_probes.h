@@ -25,16 +25,17 @@ struct ondemand_probe {
     bool is_single;  /* Its port has the balancing method `single`. */
     bool is_checked;
     bool is_default; /* A default target gets all ports, so PORT is only an example. */
-    /* The health check, or NULL to test only that the port is open. Valid only at the start. */
+    /* The health check, or NULL to test only that the port is open. It may be freed once the probe
+     * has started, so the next four members copy what the steps need of it. */
     const struct service_check *check;
-    uint16_t keys_port; /* CHECK's LISTEN_PORT. It and IS_ELSEWHERE are copied for later use. */
+    uint16_t keys_port; /* The listen port whose per-port keys configure CHECK; 0: general keys. */
     bool is_elsewhere;
     bool asks_role;
     bool has_payload; /* The check has healthcheck.send. */
 
     enum probe_outcome outcome;
     char reason[PROBE_REASON_SIZE];
-    enum probe_cause cause; /* The code of REASON. */
+    enum probe_cause cause; /* Why the probe has failed; REASON says that in words. */
     uint64_t duration_ms;
 };
 
@@ -48,8 +49,8 @@ struct ondemand_probes {
     enum service_source source;
     bool is_direct;
     size_t n_closed_ports;           /* Listen ports without a usable target. */
-    struct service_port closed_port; /* The first such port, without its targets. */
-    bool lacks_role; /* That port has an active target, but with the wrong role, such as replica. */
+    struct service_port closed_port; /* The first of these closed ports, without its targets. */
+    bool lacks_role; /* CLOSED_PORT has an active target, but in the wrong role, such as replica. */
 };
 
 void ondemand_probes_close(struct ondemand_probes *probes);

@@ -247,7 +247,7 @@ void steps_write_holder(struct json_writer *w, const struct vips *vips, const st
                 findings_get(vip->findings, FINDING_BACKENDS));
     say_topic(&(struct step){w, .name = "connection"}, vip, FINDING_REPLIES);
     say_topic(&(struct step){w, .name = "connection"}, vip, FINDING_TRANSFERS);
-    /* Write only a warning about ports here, because write_ports() reports the closed ones. */
+    /* Skip an error about closed ports, which write_ports() reports. Write only a warning. */
     if (of_ports != NULL && of_ports->severity == FINDING_WARNING) {
         say_finding(&(struct step){w, .name = "port"}, of_ports);
     }
@@ -387,8 +387,8 @@ void steps_write_targets(struct json_writer *w, const struct ondemand_probes *pr
 
 /* -- A visit --------------------------------------------------------------- */
 
-/* Returns why failed test connections may not affect real clients. There is no excuse while the
- * self-test reports an error, as that rests on more trials. TALLY is NULL for the step `link`. */
+/* Returns why real clients may work although the test connections failed. EXCUSE_NONE while the
+ * self-test reports an error, since it has sent more trials. TALLY is NULL for the step `link`. */
 static enum trial_excuse find_excuse(const struct vips *vips, const struct ip *address,
                                      const struct real_clients *real,
                                      const struct trial_tally *tally)

@@ -11,7 +11,7 @@ enum family { STATE, WEIGHT, BACKUP, HEALTH, OPEN, TOTAL, N_FAMILIES };
 static const struct {
     const char *name;
     enum prometheus_type type;
-    const char *label; /* A further label of this family, or NULL. */
+    const char *label; /* The name of a label that only this metric has, or NULL. */
     const char *help;
 } families[N_FAMILIES] = {
     {"lbtraffic_backend_state", PROMETHEUS_GAUGE, "state",

@@ -16,7 +16,7 @@
 #define FIRST_VERIFICATION_US (5 * SECOND_US)
 #define LATER_VERIFICATION_US SECOND_US
 
-/* At a stop, the remaining calls together get this time, and then the event `stopping` as much. */
+/* At a stop, the pending calls share this time limit. The call for `stopping` then gets its own. */
 #define STOP_US SECOND_US
 
 #define WARNING_GAP_US (10 * SECOND_US)
@@ -115,8 +115,8 @@ static void tell_changes(struct notifier *notifier, const char *event, struct qu
     call(notifier, event, &addresses);
 }
 
-/* Calls the program with every address that it has been told this node has. The first call lists
- * all addresses of this node. */
+/* Calls the program with EVENT and all of this node's addresses that the program knows of. An
+ * address that still awaits its own event is left out, except in the first call. */
 static void tell_all(struct notifier *notifier, const char *event)
 {
     struct buffer addresses = {0};
@@ -146,8 +146,8 @@ static bool is_held_due(struct notifier *notifier, bool is_unverified, uint64_t 
     return !is_unverified || now_us >= notifier->wait_end_us;
 }
 
-/* Schedules the next event `held`. That is done again when the program has handled `held`, or a
- * slow program would get no other event. */
+/* Schedules the next event `held`, when such a call starts and again when it ends. Otherwise, with
+ * a slow program, the next `held` would always be due, and crowd out the other events. */
 static void plan_held(struct notifier *notifier, uint64_t now_us)
 {
     unsigned repeat_s = notifier->options.repeat_s;

@@ -37,7 +37,7 @@ struct notifier {
     bool has_begun;          /* The program has got its first list of addresses. */
     uint64_t next_call_us;
     uint64_t held_due_us;
-    uint64_t wait_end_us; /* Until then the event `held` waits for unverified VIPs; 0: no wait. */
+    uint64_t wait_end_us; /* When `held` stops waiting for the node to verify its VIPs, or 0. */
     uint64_t next_warning_us;
 };
 

@@ -19,7 +19,7 @@ struct figures {
     uint64_t *n_resets; /* For each health check: the connections that its target has refused. */
 };
 
-/* Reads N_RESETS from the kernel. That blocks the loop, so it skips targets beyond SIZE_LIMIT. */
+/* Reads N_RESETS from the kernel. That blocks, so it skips targets that won't fit the answer. */
 static int read_resets(const struct figures *figures, struct error *error)
 {
     const struct service *service = figures->health->service;

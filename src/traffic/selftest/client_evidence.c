@@ -155,7 +155,8 @@ uint64_t client_evidence_choose_member(const struct vip *vip, const struct catal
                                                                      : record->holder;
 }
 
-/* Asks the member only if this node has served no such client itself. With BGP, several serve. */
+/* Answers at once if this node itself has just served a client of the question's port, as it may
+ * with BGP, where several nodes serve an address. Otherwise asks the question's member. */
 void client_evidence_ask(struct client_evidence *client_evidence,
                          struct client_evidence_question *question)
 {

@@ -10,7 +10,8 @@
 
 #define ROUTER_REPORT_MINUTES (24 * 60)
 
-/* Renews VIP's report. Call on the holder if a trial of PORT passed, and routed clients came. */
+/* Restarts the day for which VIP's report is valid. The holder calls it if its trial of PORT has
+ * passed the router, and VIP has had routed clients. */
 void router_reports_renew(const struct vip *vip, uint8_t protocol, uint16_t port, uint64_t now_us);
 
 /* Handles a FRAME_ROUTER_REPORT about VIP, unless it is from another cluster or an older record. */

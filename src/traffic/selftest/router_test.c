@@ -28,7 +28,7 @@ struct tried_address {
     uint16_t port;
     struct router_way way;
     bool has_passed;           /* The router has delivered a trial of this node. */
-    bool has_passed_as_holder; /* As HAS_PASSED, but since this node last became the holder. */
+    bool has_passed_as_holder; /* A trial has passed since this node last became the holder. */
     uint64_t suspected_ms;     /* When WAY last became ROUTER_SUSPECT. */
 };
 
@@ -196,8 +196,8 @@ static bool had_routed_clients_at_any_port(struct router_test *test, const struc
     return false;
 }
 
-/* True if the tried port has had only clients on the link. That is known only once this holder's
- * trial has passed the router, because a new holder doesn't know the former holder's clients. */
+/* True if the tried port has served clients, but none from behind a router. A new holder doesn't
+ * know the former holder's clients, so this is false until a trial has passed while it holds. */
 static bool has_only_link_clients(struct router_test *test, const struct tried_address *tried,
                                   const struct subject *subject)
 {
@@ -229,7 +229,7 @@ static bool report(struct router_test *test, const struct tried_address *tried,
     return !is_harmless;
 }
 
-/* Applies EVENT to TEST->current. Moves on to other addresses unless it is suspect or failing. */
+/* Applies EVENT to the current address, which stays current only while its trials keep failing. */
 static void note(struct router_test *test, enum router_event event)
 {
     struct tried_address *tried = test->current;
@@ -250,9 +250,9 @@ static void note(struct router_test *test, enum router_event event)
     }
 }
 
-/* Returns the event for a failed trial. After a passed trial, a failure is ignored if this node
- * isn't the holder, or if the router is dead. To learn that, the first failure makes the kernel
- * probe the router. */
+/* Returns the event for a failed trial. On a path that has worked, the failure is void if this node
+ * isn't the holder, or if the router is dead. The first failure makes the kernel check the router
+ * by ARP or ND, so that the second can tell. */
 static enum router_event judge_failure(const struct router_test *test,
                                        const struct subject *subject)
 {
@@ -272,8 +272,8 @@ static enum router_event judge_failure(const struct router_test *test,
     return ROUTER_TRIAL_FAILED;
 }
 
-/* True if routed clients are served although trials fail. Once a trial has passed, only the tried
- * port's clients count, as a filter may block that one port. Until then any port's count. */
+/* True if routed clients are served although trials fail. If a trial has passed before, a new
+ * filter may block just the tried port, so only its clients count. Else those of all ports do. */
 static bool contradicts_trials(struct router_test *test, const struct subject *subject)
 {
     if (test->current->has_passed) {
@@ -417,7 +417,7 @@ static struct tried_address *get_tried(struct router_test *test, const struct su
 
 /* Returns the state of ADDRESS if it is due for a trial, or NULL. The holder sends no trials while
  * it serves routed clients: they show that the router works, and the trials' socket would slow
- * their packets. But it first needs one passed trial, for its router report. */
+ * their packets. It does send until one has passed, as it can't renew its router report before. */
 static struct tried_address *find_due(struct router_test *test, const struct ip *address)
 {
     struct tried_address *tried = find_tried(test, address);
@@ -469,8 +469,8 @@ static void on_tick(uv_timer_t *timer)
     uv_timer_start(timer, on_tick, PAUSE_MS, 0);
 }
 
-/* Renews VIP's router report if VIP has routed clients, or any UDP clients. Returns false, without
- * asking the kernel, unless this node is the holder and its trials pass the router. */
+/* Renews VIP's router report if VIP has routed clients; for UDP the rules can't tell, so any client
+ * counts. Returns false, and does nothing, unless this node holds VIP and its trials pass. */
 static bool renew_report(struct router_test *test, const struct vip *vip)
 {
     const struct tried_address *tried = find_tried(test, &vip->address);

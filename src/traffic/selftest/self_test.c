@@ -22,9 +22,9 @@
 #define ADDRESSES_PER_TICK 5
 #define TRIALS_PER_TICK    20
 
-/* With more than PROBER_SOURCES_MAX listen addresses, not all are sources of probes. A trial of one
- * that isn't makes the backend send an ARP request. So an address with traffic.source=listen then
- * counts this many times against ADDRESSES_PER_TICK, which allows one a second. */
+/* Backends learn the MAC address of at most PROBER_SOURCES_MAX listen addresses from probes. With
+ * more, a trial may cost a backend an ARP request. So each address with traffic.source=listen then
+ * counts as this many for ADDRESSES_PER_TICK, which leaves one such address a second. */
 #define NEIGHBOUR_COST 25
 
 #define SERIES_PAUSE_US   (1000 * 1000)
@@ -35,18 +35,18 @@
 #define LOOKUP_REPEAT_US   (800 * 1000)
 #define LOOKUPS_MISSED_MAX 6
 
-/* How often look_for_clients() runs, and how recently a client must have been served. The loss of a
- * BGP session takes longer to be reported, so such a client can't have come by the lost session. */
+/* How often look_for_clients() runs, and how old a served client may be to show that BGP works. A
+ * lost session is reported later than that, so its clients aren't mistaken for new evidence. */
 #define CLIENTS_PAUSE_US (2 * 1000 * 1000)
 #define CLIENT_AGE_MS    3000
 
-/* If no trial of this node has ever passed, while the holder has said this many times that it
- * serves real clients, something bans this node. Its failed trials then give only a warning. */
+/* Something bans this node if none of its trials has ever passed, while the holder has answered
+ * this many times that it serves real clients. The failed trials then give only a warning. */
 #define LASTING_EXCUSES 16
 
-/* If only some trials through one router fail, that router has bad paths, which real clients take
- * too. So this many failed series are then errors even if clients are served, as the next ones may
- * hit only bad paths by chance. A route change during a series looks the same, but only once. */
+/* If some trials through a router fail and others pass, the router has bad paths, which some real
+ * clients take too. Served clients then don't excuse this many failed series, even those that fail
+ * wholly, by chance. A route change during a series looks like bad paths, but only once. */
 #define SPLIT_SERIES 3
 
 /* If the holder doesn't answer, as during a restart, its last answer is used for this long. */
@@ -68,7 +68,7 @@ struct answer {
 struct fault {
     bool is_set;
     enum trial_excuse excuse; /* An excuse turns the finding into a warning. */
-    unsigned n_inexcusable;   /* This many more failed series get no excuse; see SPLIT_SERIES. */
+    unsigned n_inexcusable;   /* How many more failed series are errors despite any excuse. */
     bool has_other_way;       /* The trials fail, but one on another way was answered. */
     bool has_wrong_source;
     /* Behind BGP: the way whose source address gets no answers. Its interface is 0 if none. */
@@ -79,7 +79,7 @@ struct fault {
     struct answer last_answer;
     enum finding_code code;
     struct finding_fields fields;
-    char text[160]; /* The reason or the interface name that FIELDS points to. */
+    char text[160]; /* Storage for the reason or the interface name in FIELDS. */
 };
 
 /* The test of one port. Exists only while the port has an open trial, or has lately failed. */
@@ -117,7 +117,7 @@ struct self_test {
     size_t next;
     unsigned n_rounds;
     uint64_t next_round_us;
-    /* True: too many addresses have traffic.source=listen, so NEIGHBOUR_COST slows their trials. */
+    /* Over PROBER_SOURCES_MAX addresses have traffic.source=listen, so they get fewer trials. */
     bool lacks_neighbours;
 
     /* How many addresses and trials this tick may still start. If it starts more, the next tick may
@@ -142,8 +142,8 @@ struct subject {
     struct trial_plan plan;
 };
 
-/* True if the daemon that answers for VIP has loaded no records. It then checks no backend, so this
- * node also tests the ports without a usable one. That daemon may not know its member id. */
+/* True if the daemon that answers for VIP has loaded no records, and so runs no health checks. This
+ * node then tests even ports without a usable backend. That daemon may not know its member id. */
 static bool is_served_without_records(const struct vip *vip)
 {
     struct silence silence;
@@ -163,7 +163,7 @@ static bool is_tester(const struct vip *vip)
     if (vip->advertisement.is_bgp) {
         return !vip->is_assigned;
     }
-    /* A node that has given VIP up to a stand-in tests it, too: with two nodes, nobody else can. */
+    /* A node that has yielded VIP to another one tests it, too: with two nodes, nobody else can. */
     return (vip->state == VIP_BACKUP ||
             (vip->state == VIP_YIELDED &&
              (liveness_is_member(vip->failover.successor) || is_served_without_records(vip)))) &&
@@ -261,8 +261,8 @@ static void end_fault(struct self_test *test, struct fault *fault, const struct 
     }
 }
 
-/* True if routed clients get through, as shown by an answered trial on the other way. Behind BGP
- * that shows nothing if the holder's default gateway is on the link that loses the answers. */
+/* True if the extra trial on the other way was answered, so that routed clients get through. But
+ * false behind BGP if the holder's default gateway is on the uplink whose trials get no answer. */
 static bool passes_routed_clients(const struct fault *fault, const struct vip *vip)
 {
     const struct ip *gateway = &fault->question.gateway;
@@ -360,7 +360,8 @@ static void on_port_testimony(void *data, enum clients clients)
     take_testimony(port->test, &port->fault, clients, port->protocol, port->number);
 }
 
-/* False if a backend may have banned this node: it's offline, and sees the trials' real source. */
+/* False if a backend may have banned this node's address. That is so if the backend fails this
+ * node's probes, and with traffic.source=client sees the same address on the trials. */
 static bool admits_this_node(const struct health *health)
 {
     const struct service *service = health->service;

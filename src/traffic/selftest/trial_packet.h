@@ -25,8 +25,8 @@ struct trial_ends {
 enum trial_outcome {
     TRIAL_SILENT, /* No packet for the trial has arrived. */
     TRIAL_ANSWERED,
-    /* The request itself has come back, from a router or on its way to a backend on this node. The
-     * kernel drops a packet with its own source address, so the rest of the path is untested. */
+    /* The trial's own request has come back, from a router or on its way to a backend on this node.
+     * It gets no further, as the kernel drops a packet from its own address. That is no failure. */
     TRIAL_RETURNED,
     TRIAL_REFUSED,      /* A reset or an ICMP "port unreachable" has arrived. */
     TRIAL_UNREACHABLE,  /* Another ICMP error has arrived. */

@@ -24,8 +24,8 @@ static bool loses_only_source(const struct trial_series *series)
     return true;
 }
 
-/* Completes the tally, and calls DONE. A trial on the other way that is still open is cancelled.
- * Its result matters only if trials have timed out, and then it has had as much time as they. */
+/* Completes the tally, and calls DONE. Doesn't wait for the extra trial on the other way. That one
+ * matters only if the other trials have timed out, and then its time is up, too. */
 static void finish(struct trial_series *series)
 {
     struct trial_tally *tally = &series->tally;
@@ -49,7 +49,7 @@ static void on_result(void *data, const struct trial_result *result)
     struct trial_slot *slot = data;
     struct trial_series *series = slot->series;
     struct trial_tally *tally = &series->tally;
-    /* A backend that answers this node directly causes a wrong source or silence: no failure. */
+    /* If a backend may answer this node directly, a wrong source or silence isn't a failure. */
     bool is_bypassed = series->has_shortcut &&
                        (result->outcome == TRIAL_WRONG_SOURCE || result->outcome == TRIAL_SILENT);
     bool fails = !is_bypassed && trial_outcome_fails(result->outcome, series->may_refuse);
@@ -88,7 +88,7 @@ static int start_one(struct trial_slot *slot, struct trials *trials, const struc
 }
 
 /* True if this node forwards its own trial to a backend when a router sends it back, and sees the
- * answer. That needs direct return and remote backends, or the answer bypasses the socket. */
+ * answer. That holds only with direct return and no backend on this node. */
 static bool passes_on(const struct vip *vip)
 {
     return vip->is_direct && vip->health != NULL && !vip->plan->node.has_own_target;
@@ -124,8 +124,8 @@ int trial_series_start(struct trial_series *series, struct trials *trials, const
         .n_open = n,
         .may_refuse = port->may_refuse,
         .is_passed_on = passes_on(vip),
-        /* With UDP, silence proves nothing: the holder's NAT may change a trial's source port
-         * because of an old flow, and a backend's direct answer then matches no trial. */
+        /* Not for UDP: the holder's NAT may change a trial's source port because of an old flow. A
+         * backend's direct answer then matches no trial, so silence proves nothing. */
         .expects_answer = port->protocol == IPPROTO_TCP && vip->notes->was_heard,
         .other_way.series = series};
     for (unsigned i = 0; i < n && rv == ERROR_NONE; i++) {
@@ -137,7 +137,7 @@ int trial_series_start(struct trial_series *series, struct trials *trials, const
                  : error_set(error, ERROR_UNAVAILABLE, "The node can't be a client");
     }
     series->suspected_way = *find_way(series, &suspected_router);
-    /* Look for the other way even if not wanted, so that the kernel resolves the gateway early. */
+    /* Search even if no extra trial is wanted: that makes the kernel resolve the gateway's MAC. */
     series->has_other_way =
         rv == ERROR_NONE &&
         trial_ways_find_other_way(vip, &series->suspected_way, &series->other_way.way) &&

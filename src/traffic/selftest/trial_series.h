@@ -16,8 +16,8 @@ struct trial_tally {
      * one that got a packet, such as a reset. */
     struct trial_result result;
     struct ip router; /* The router through which RESULT's trial went; zeroed if it used none. */
-    /* The default gateway, if all trials to the holder were silent, but one through the gateway was
-     * answered, as with a stateful router. Routed clients then get through. Else zeroed. */
+    /* The default gateway, if no trial sent straight to the holder got an answer, but one through
+     * the gateway did, as with a stateful router. Routed clients then work. Else zeroed. */
     struct ip gateway;
     /* Behind BGP: this node's source address whose trials all timed out, while the same router
      * passed one from another source. The route back to this address is broken. Else zeroed. */
@@ -41,14 +41,15 @@ struct trial_series {
     bool is_bgp;       /* The address is behind BGP, so trials go to routers. */
     bool has_shortcut; /* A backend may answer trials directly, and not through the holder. */
     bool has_other_way;
-    struct trial_way suspected_way; /* The way of the last series' failure, or else the first. */
+    struct trial_way suspected_way; /* Leads through the router that last failed a trial, if any. */
     struct trial_tally tally;
     unsigned n_open;
 
     /* Private. */
     bool may_refuse;
-    bool is_passed_on;   /* As in struct trial_options. */
-    bool expects_answer; /* If all trials time out, the series fails even with HAS_SHORTCUT. */
+    bool is_passed_on; /* A trial that a router sends back goes on to a backend. */
+    /* A timeout of all trials fails, even if a backend may bypass the holder. */
+    bool expects_answer;
     struct trial_slot {
         struct trial_series *series;
         struct trial *trial;

@@ -66,9 +66,9 @@ static void end(struct trial *trial)
     free(trial);
 }
 
-/* Gives a received PACKET to its trial. A UDP datagram from another address than the trial's
- * destination may be unrelated. So it doesn't end the trial: it sets the result TRIAL_WRONG_SOURCE
- * for now, and only if it answers no other trial. */
+/* Gives a received PACKET to its trial. A UDP datagram from an unexpected address may be unrelated,
+ * so it doesn't end a trial. If it answers no trial properly, the open trials at its port get the
+ * provisional result TRIAL_WRONG_SOURCE. */
 static void take_packet(struct trials *trials, const struct ip_packet *packet)
 {
     QUEUE_FOR_EACH(struct trial, trial, &trials->open, link) {

@@ -85,7 +85,8 @@ int own_copy_advance(struct own_copy *copy, struct error *error)
     const struct vips *vips = copy->vips;
     int rv = follower_check(&copy->follower, error);
 
-    /* One snapshot suffices: the replica changes only under a leader, which session.c follows. */
+    /* Stop watching the replica once the records are loaded. They change only under a leader, and
+     * session.c's own watch gets those changes. */
     if (vips->catalog.is_loaded) {
         follower_close(&copy->follower);
     }

@@ -135,8 +135,8 @@ static int confirm(struct session *session, uint64_t now_us, struct error *error
         !session->vips->catalog.is_loaded || session->revision < session->confirms_revision) {
         return ERROR_NONE;
     }
-    /* A restarted stand-in accepts no addresses until its rules are loaded. Delay the lease until
-     * then, or it would seem evacuated, and the old holder would take the addresses back. */
+    /* A restarted node that stands in for another accepts no addresses until its rules are loaded.
+     * With a valid lease it would then seem to be in maintenance, and lose them. So wait. */
     if (!session->vips->has_committed && session->vips->states.counts[VIP_STAND_IN] > 0) {
         return ERROR_NONE;
     }
@@ -176,7 +176,7 @@ static int renew_lease(struct session *session, uint64_t now_us, struct error *e
     } else if (session->stop == SESSION_LEAVE_WANTED) {
         session->stop = SESSION_LEAVE_SENT;
     }
-    /* Send the next lease early if a silent holder then counts as lost, to tell the leader. */
+    /* If a silent holder will count as lost before the next lease is due, send that lease then. */
     left_ms = reports_write_lease(session->vips, phase_of(session), &session->lease.body);
     session->vips->has_news = false;
     session->lease_due_us = after_ms(now_us, MIN(left_ms + 1, LEASE_INTERVAL_MS));

@@ -59,7 +59,7 @@ void session_close(struct session *session);
  * Call it before the loop waits. After ERROR_NO_MEMORY the session can only be closed. */
 MUST_CHECK int session_advance(struct session *session, struct error *error);
 
-/* Begins a stop that moves no address: tells the leader that this node will be back, within 1 s. */
+/* Begins a stop that moves no address, by telling the leader that this node will be back. */
 void session_stop(struct session *session);
 
 /* Asks the leader to give this node's addresses to other members, and serves each until it has
