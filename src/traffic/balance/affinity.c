@@ -109,7 +109,7 @@ static void set_shares(struct table *table)
         n_left -= (uint64_t)targets[i].weight * table->n_slots < sum;
     }
     for (size_t i = 0; i < table->port->n_targets; i++) {
-        uint64_t low = targets[i].weight * n_left; /* LOW and HIGH are slots, times SUM. */
+        uint64_t low = targets[i].weight * n_left; /* Divided by SUM, this is a number of slots. */
         uint64_t high = (uint64_t)targets[i].weight * table->n_slots;
 
         rank =

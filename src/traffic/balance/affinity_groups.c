@@ -137,8 +137,8 @@ void affinity_groups_close(struct affinity_groups *groups)
 }
 
 /* True: the server of TARGET is gone, so its remembered clients may move. A slow or briefly silent
- * target may only be pausing. False also if a port range is checked at another port, which refuses:
- * an FTP server may have closed its control port, and still serve its sessions' data ports. */
+ * target may only be pausing. Refused probes prove nothing for a port range that is checked at
+ * another port: an FTP server may close its control port, and still serve its data ports. */
 static bool has_stopped(const struct plan *plan, const struct service_port *port,
                         const struct target *target)
 {
@@ -166,8 +166,8 @@ bool affinity_groups_keep_clients(const struct affinity_groups *groups, const st
         return false;
     }
     if (target->state == TARGET_DRAIN || has_error) {
-        /* Remembered clients stay with the target, but not if it is active in another port of the
-         * group. New clients would get entries for it there, and the drain would never end. */
+        /* Remembered clients stay, unless the target is active in another port of the group. That
+         * port keeps adding entries for the target, so the drain here would never end. */
         return !of_port[index].is_active;
     }
     return of_port[index].is_active || !plan->service->closes_offline;

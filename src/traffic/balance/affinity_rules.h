@@ -16,7 +16,7 @@
 
 #define AFFINITY_TABLE_SIZE 131072
 
-/* A shorter timeout would leave the sweeps no time to renew the entries of open connections. */
+/* The least affinity timeout. With less, open connections' entries could expire between sweeps. */
 #define AFFINITY_TIMEOUT_MIN_S 5U
 
 /* The bit position of the picker (slots.h) in the number of a slot table for new clients. */

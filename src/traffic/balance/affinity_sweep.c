@@ -29,7 +29,7 @@ struct address {
     struct affinity_groups groups;
     bool *busy_backends;
     bool is_skipped;
-    struct entries entries; /* This address' part of the sweep's entries; FLOWS likewise. */
+    struct entries entries; /* The table's entries for this address. */
     struct entries flows;
 };
 

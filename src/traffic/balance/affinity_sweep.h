@@ -47,10 +47,10 @@ void affinity_sweep_close(struct affinity_sweep *sweep);
 /* Returns the longest time between two sweeps for PLAN, which must have an affinity timeout. */
 uint32_t affinity_sweep_period_ms(const struct plan *plan);
 
-/* Adds an address; the addresses are numbered from 0. Entries of other addresses aren't changed.
- *
- * PLAN is borrowed; with NULL, or without an affinity timeout, all entries end. If a draining
- * backend still has an entry, affinity_sweep_decide() sets its flag in BUSY_BACKENDS. */
+/* Adds an address; the addresses are numbered from 0. The sweep changes only the entries of added
+ * addresses. PLAN is borrowed. If it is NULL or has no affinity timeout, all entries of ADDRESS are
+ * deleted. If a draining backend still has an entry, affinity_sweep_decide() sets its flag in
+ * BUSY_BACKENDS. */
 void affinity_sweep_add_address(struct affinity_sweep *sweep, const struct ip *address,
                                 const struct plan *plan, bool *busy_backends);
 

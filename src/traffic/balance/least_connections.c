@@ -11,15 +11,15 @@
 #define HORIZON_OPEN_MIN 0.1
 #define HORIZON_OPEN_MAX 4.0
 
-/* Added to the horizon's upper bound for each target. So corrections can be gentle if few, short
- * connections are open, whose count is mostly noise. */
+/* Added to the horizon's upper bound for each target. If only a few short connections are open,
+ * their count is mostly noise, and a long horizon keeps the shares from following it. */
 #define HORIZON_MAX_PER_TARGET 250.0
 
 /* A target's count of open connections varies by about this many by chance alone. */
 #define NOISE 2.0
 
-/* The base shares adapt in the time in which the open connections are replaced this many times. One
- * reading moves a base share by at most the fraction LEARNING_MAX of its error. */
+/* A base share needs about LEARNING_TURNOVERS replacements of all open connections to adapt. One
+ * reading closes at most the fraction LEARNING_MAX of its distance to the current share. */
 #define LEARNING_TURNOVERS 12.0
 #define LEARNING_MAX       0.5
 
@@ -48,8 +48,8 @@ struct turnover {
     double n_opened;
 };
 
-/* Moves each target's base share towards its current share. Only connections that replace closed
- * ones show how fast a target is, so mere growth moves nothing. */
+/* Moves each target's base share towards its current share. The step grows with the connections
+ * that have closed and been replaced, because only those show how fast a target works. */
 static void learn_speeds(struct port_shares *state, const struct turnover *seen)
 {
     const double n_replaced = seen->n_opened - fmax(seen->n_open - seen->n_open_before, 0);
@@ -65,8 +65,8 @@ static void learn_speeds(struct port_shares *state, const struct turnover *seen)
     }
 }
 
-/* Updates the rate of new connections, and the largest burst. A burst counts as no larger than the
- * number of connections open before it, since only their imbalance can misdirect the burst. */
+/* Updates the rate of new connections, and the largest burst of them between two readings. A burst
+ * counts as at most the connections open before it, as only those need to be evened out. */
 static void learn_arrivals(struct port_load *load, const struct turnover *seen, double elapsed_ms)
 {
     const double rate = seen->n_opened / elapsed_ms;
@@ -84,7 +84,7 @@ static void follow_long_lived(struct port_load *load, const struct turnover *see
 
     load->n_missing = fmax(load->n_missing - n_gained, 0);
     load->is_long_lived = seen->n_open >= LONG_LIVED_MIN && seen->n_opened < BURST_ARRIVALS;
-    /* Twice BURST_ARRIVALS, because a short connection causes two events: it opens and closes. */
+    /* Allow for BURST_ARRIVALS short connections, each with two events: it opens and closes. */
     load->n_events_left = fmax(BURST_PART * seen->n_open, 2 * BURST_ARRIVALS);
 }
 
@@ -119,7 +119,7 @@ void least_connections_observe(struct port_shares *state, uint64_t time_ms, uint
             target->n_while_empty = 0;
         }
     }
-    /* Correct only from the second reading on: without the arrival rate, a step may overshoot. */
+    /* Corrections begin with the second reading, as they need the rate of new connections. */
     if (load->has_reading && time_ms > load->read_ms && seen.n_targets > 0) {
         learn_speeds(state, &seen);
         learn_arrivals(load, &seen, (double)(time_ms - load->read_ms));
@@ -133,9 +133,9 @@ void least_connections_observe(struct port_shares *state, uint64_t time_ms, uint
 }
 
 /* Returns the horizon: over how many new connections an imbalance is corrected. That is about the
- * number expected until the next reading, but at most N_MISSING, because a client's connection pool
- * replaces only what it has lost. The upper bound is for short connections, which close before they
- * add up. The lower bound keeps a small imbalance from sending a whole burst to one target. */
+ * number expected until the next reading; a long-lived port expects only as many as it has lost.
+ * The upper bound is for short connections, which close before they add up. The lower bound keeps a
+ * small imbalance from sending a whole burst to one target. */
 static double get_horizon(const struct port_load *load, double n_open, double n_targets)
 {
     const double n_by_rate =
@@ -147,8 +147,8 @@ static double get_horizon(const struct port_load *load, double n_open, double n_
                         HORIZON_OPEN_MAX * n_open + HORIZON_MAX_PER_TARGET * n_targets);
 }
 
-/* Returns the only target of three or more that stays without connections, or NULL. Its server may
- * refuse clients or close at once. With two targets, the other one might be hanging instead. */
+/* Returns the one target that gets new connections but keeps none open, or NULL. Its server may be
+ * failing clients. Two other targets must keep theirs: a single one might just be hanging. */
 static struct target_share *find_outlier(const struct port_shares *state)
 {
     struct target_share *outlier = NULL;
@@ -168,8 +168,8 @@ static struct target_share *find_outlier(const struct port_shares *state)
     return n_others >= 2 ? outlier : NULL;
 }
 
-/* Gives more share to targets with too few connections. find_outlier()'s target isn't compared, and
- * gets the highest share per weight of the others. */
+/* Gives more share to targets with too few connections. A target that keeps none open would so
+ * attract all clients. It gets only as much per weight as the best other target. */
 static void correct_shares(struct port_shares *state)
 {
     struct target_share *const end = state->targets + state->n_targets;

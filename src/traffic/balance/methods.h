@@ -8,7 +8,7 @@
 struct port_shares;
 
 struct method {
-    /* Sets the range of the port's targets that are in use. PLANNED has the port's choice. */
+    /* Sets in PLANNED which targets of PORT are in use. The caller has set PLANNED's CHOICE. */
     void (*choose_targets)(const struct service_port *port, const uint8_t *conditions,
                            struct plan_port *planned);
 
@@ -32,7 +32,6 @@ const struct method *method_of(const struct service_port *port);
 /* Returns the first reason that find_refusal() gives for a method of SERVICE, or NULL. */
 const char *methods_find_refusal(const struct service *service);
 
-/* True: a port of SERVICE has a method that needs readings of the open connections. */
 bool methods_need_readings(const struct service *service);
 
 #endif

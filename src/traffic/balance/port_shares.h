@@ -18,8 +18,8 @@ struct target_share {
     uint64_t start_ms;            /* When PHASE_RISING began. */
     struct target_count count;    /* The connections at the last reading. */
     struct target_count previous; /* The connections at the reading before the last. */
-    double speed;                 /* The learnt factor on FAIR: above 1 for a fast target. */
-    double n_while_empty; /* New connections during which the target has had hardly any open. */
+    double speed;                 /* The base share divided by FAIR: above 1 for a fast target. */
+    double n_while_empty; /* The target's new connections since it last had more than a few open. */
 
     /* The results of shares_set_weights(). Each sums to 1 over the port, and is 0 for a target that
      * gets no new clients. */
@@ -29,7 +29,7 @@ struct target_share {
 
 struct port_load {
     bool has_reading;
-    bool is_corrected; /* The port has had open connections, so its shares are corrected. */
+    bool is_corrected; /* Least connections is in effect: a reading has found open connections. */
     bool is_long_lived;
     uint64_t read_ms;
     uint64_t period_ms;

@@ -5,10 +5,10 @@
 #define READING_REST_FACTOR 19
 #define LOAD_REST_FACTOR    30
 
-/* The CPU time to make and compare the elements of one slot, and to replace some of them. */
+/* The estimated CPU time, for each slot, to load new weights into the kernel. */
 #define SLOT_COST_US 2
 
-/* A burst of connections may start a reading up to this long before NEXT_READING_MS. */
+/* A burst of connections may start a reading up to this long before it is due. */
 #define EARLY_MAX_MS 500
 
 static uint64_t get_busy_ms(const struct share_schedule *schedule, uint64_t now_ms)
@@ -43,8 +43,8 @@ uint64_t share_schedule_end_round(struct share_schedule *schedule, size_t n_slot
     return get_rest_ms(schedule, now_ms);
 }
 
-/* A burst may start a round even during the pause of SHARE_PAUSE_MS, which then begins anew. That
- * ends once the weights have kept changing for SHARE_BUSY_MS + SHARE_PAUSE_MS. */
+/* A burst may interrupt the pause that lets nft finish a listing (SHARE_PAUSE_MS). But no burst may
+ * once the weights have kept changing for SHARE_BUSY_MS + SHARE_PAUSE_MS. */
 bool share_schedule_allows_burst(const struct share_schedule *schedule, uint64_t now_ms)
 {
     return schedule->load_rest_ms <= SHARE_PERIOD_MS &&

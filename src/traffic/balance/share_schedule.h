@@ -26,7 +26,7 @@ struct share_schedule {
     /* Private. */
     uint64_t load_rest_ms;  /* The least wait after the last load, to limit the CPU use. */
     uint64_t busy_since_ms; /* When the weights first changed after the last pause. */
-    uint64_t idle_from_ms;  /* The last change of weights plus SHARE_PAUSE_MS. */
+    uint64_t idle_from_ms;  /* If no weight changes until this time, that counts as a pause. */
 };
 
 /* Notes that a reading took COST_MS of CPU time. Returns the expected ms until the next reading. */

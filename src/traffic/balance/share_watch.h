@@ -18,13 +18,13 @@ struct share_watch {
     struct counters_request request;
     bool has_listened;           /* The watch has tried to open LISTENER. */
     struct mnl_socket *listener; /* For connection_events.h. NULL: POLL is unused, too. */
-    uv_poll_t poll;              /* Polls LISTENER, but only while a round may start early. */
+    uv_poll_t poll;              /* Polls LISTENER while share_schedule_allows_burst(). */
     bool has_burst;
 };
 
 void share_watch_start(struct share_watch *watch, uv_loop_t *loop, struct vips *vips);
 
-/* Starts to update the weights regularly if a VIP has adapted ones. Call it after vips_settle(). */
+/* Starts the rounds if a VIP needs adapted weights. Call it after vips_settle(). */
 void share_watch_advance(struct share_watch *watch);
 
 /* The loop must run between share_watch_stop() and share_watch_free(). */

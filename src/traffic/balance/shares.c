@@ -100,8 +100,8 @@ static void inherit(struct shares *shares, const struct shares *before)
     }
 }
 
-/* True: TARGET needs a slow start when it returns. A refused probe counts: a server may restart
- * between two checks. An unknown status doesn't: a move or a restart of lbtrafficd can cause it. */
+/* True: TARGET needs a slow start when it returns. Refused quick probes suffice, as a server may
+ * restart between two checks. An unknown status doesn't: a restart of lbtrafficd causes it. */
 static bool is_down(const struct plan *plan, const bool *is_too_slow, const struct target *target)
 {
     const enum target_condition condition = plan_condition(plan, target);
@@ -223,7 +223,7 @@ static double advance_slow_start(struct shares *shares, struct target_share *tar
     return fmax((double)(now_ms - target->start_ms) / (double)length_ms, FIRST_PART);
 }
 
-/* Sets FAIR and SHARE of a port's targets by their weights. True: a slow start lowers one. */
+/* Divides a port's new connections among its targets by weight. True: one is in its slow start. */
 static bool divide_by_weight(struct shares *shares, const struct plan *plan, size_t index,
                              uint64_t now_ms)
 {

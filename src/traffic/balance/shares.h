@@ -22,9 +22,9 @@ struct shares_reading {
 };
 
 /* Returns the state of the slow starts and corrections for PLAN, or NULL if it needs none. Frees
- * the old state BEFORE; without one, no slow start begins. Call it for each new PLAN, and after
- * each change of IS_HELD or IS_TOO_SLOW (struct health). The result borrows the plan's service
- * until the next call.
+ * the old state BEFORE. If that is NULL, the usable targets begin with their whole weights. Call it
+ * for each new PLAN, and after each change of IS_HELD or IS_TOO_SLOW (struct health). The result
+ * borrows the plan's service until the next call.
  *
  * Nodes that don't hold the address follow the slow starts, too, so that these survive a move. */
 struct shares *shares_follow(struct shares *before, const struct plan *plan,

@@ -146,8 +146,8 @@ static enum single_state judge(enum single_state state, const struct target *cho
     if ((probe == SINGLE_PROBE_FAILED || state == SINGLE_WAITING) && have_all_failed(facts)) {
         return SINGLE_WAITING;
     }
-    /* After a network fault the targets return in random order, so the chosen one gets a new probe.
-     * But with a role check, a former primary that returns must not hold up its successor. */
+    /* After a network fault the targets return in any order, so probe the chosen one again before
+     * replacing it. With a role check, an ex-primary's single pass must not delay its successor. */
     if (state == SINGLE_WAITING ||
         (probe == SINGLE_PROBE_PASSED && !asks_role(facts->service, facts->port))) {
         return SINGLE_VERIFYING;

@@ -26,7 +26,7 @@ enum single_state {
 
 /* The state of one single port. Zeroed at first, except for the protocol and the listen port. */
 struct single_port {
-    struct single_target choice; /* With generation 0, no target is chosen, only preferred. */
+    struct single_target choice; /* With generation 0, it only names the host to try first. */
     enum single_state state;
 };
 
@@ -35,7 +35,7 @@ enum single_probe { SINGLE_PROBE_PENDING, SINGLE_PROBE_PASSED, SINGLE_PROBE_FAIL
 struct single_facts {
     const struct service *service;
     const uint8_t *conditions;       /* An enum target_condition for each check. */
-    const struct service_port *port; /* The port has a health check, or no targets. */
+    const struct service_port *port; /* If it has targets, it must have a health check. */
     bool may_choose;                 /* This node has the address, and is probing. */
     const struct ip *preferred; /* The target address to try first for a new choice, or NULL. */
 
@@ -59,7 +59,7 @@ void single_port_choose_targets(const struct service_port *port, const uint8_t *
                                 struct plan_port *planned);
 const char *single_port_find_refusal(const struct service *service);
 
-/* True: PORT chooses its own target. The ports that continue its range follow that choice. */
+/* True: PORT chooses a target. If a record's port range was split, only its first part does. */
 static inline bool single_port_has_choice(const struct service_port *port)
 {
     return port->balance == BALANCE_SINGLE && !port->continues;
@@ -83,8 +83,8 @@ enum single_action single_port_join(struct single_port *single, const struct sin
 bool single_ports_belong_together(const struct service *service, const struct service_port *a,
                                   const struct service_port *b);
 
-/* Merges OTHER, the port's choice on another node or in the store; the newer choice wins. But if
- * this node IS_ESTABLISHED, having held the address for some seconds, it keeps a usable target. */
+/* Merges OTHER, the port's choice on another node or in the store; the newer choice wins. But a
+ * node that has been the holder for some seconds (IS_ESTABLISHED) keeps its own, if usable. */
 enum single_action single_port_learn(struct single_port *single, const struct single_target *other,
                                      bool is_established);
 

@@ -28,8 +28,8 @@ struct vip_single_ports {
     struct queue in_news;
     int64_t version;             /* The version of the record. */
     int interface;               /* The index of the interface for the frames. 0: none. */
-    uint32_t switch_number;      /* The id of the change of target that awaits the kernel, or 0. */
-    uint64_t established_us;     /* ESTABLISHED_US after the takeover, or CLOCK_NEVER_US. */
+    uint32_t switch_number;      /* The id of the change of target that is ending flows, or 0. */
+    uint64_t established_us;     /* When this holder's choice begins to prevail. */
     struct port_choice *choices; /* One for each port of the service; stored behind PORTS. */
     size_t n_ports;
     struct chosen_port ports[];
@@ -96,7 +96,6 @@ static size_t count_ports(const struct service *service)
     return n;
 }
 
-/* Returns the port of OWN with the protocol and listen port of KEY, or NULL. OWN may be NULL. */
 static struct chosen_port *find_port(struct vip_single_ports *own, const struct single_target *key)
 {
     for (size_t i = 0; own != NULL && i < own->n_ports; i++) {
@@ -220,8 +219,8 @@ static void act(struct vip_single_ports *own, const struct chosen_port *port,
     }
 }
 
-/* Merges OTHER, a choice from another node or the store. The resulting action is carried out only
- * if it is LEAST or a later one in the enum. True: this node's choice has changed. */
+/* Merges OTHER, a choice from another node or the store. If OTHER is outdated and LEAST is
+ * SINGLE_TELL, this node answers with its own choice. True: this node's choice has changed. */
 static bool learn(struct vip_single_ports *own, const struct single_target *other,
                   enum single_action least)
 {
@@ -301,7 +300,7 @@ static void probe_anew(const struct single_port *single, const struct single_fac
     }
 }
 
-/* Returns the host that another port with the same hosts has chosen, or NULL. */
+/* Returns the host chosen by another port whose targets have the same addresses, or NULL. */
 static const struct ip *find_preferred(const struct vip_single_ports *own,
                                        const struct chosen_port *port)
 {

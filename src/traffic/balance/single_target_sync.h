@@ -26,7 +26,7 @@ struct single_target_sync {
 
     /* Private. */
     struct buffer restored; /* Sorted struct saved_single_target, until the records are loaded. */
-    struct queue all; /* All struct vip_single_ports, in the order of their next repeated frames. */
+    struct queue all;  /* All struct vip_single_ports. They take turns to resend their choices. */
     struct queue news; /* The struct vip_single_ports whose choices are to be sent at once. */
     uint32_t last_switch;
     uint64_t next_repeat_us;
@@ -44,8 +44,8 @@ void single_target_sync_restore(struct single_target_sync *choices,
 /* Appends a struct saved_single_target to OUT for each choice. Check buffer_failed(). */
 void single_target_sync_list(const struct single_target_sync *choices, struct buffer *out);
 
-/* Advances the choices of VIP, and lends them to INPUTS. VIP must have the health of RECORD. PARENT
- * is the interface of the address' route, or NULL if there is no working interface. */
+/* Updates the chosen targets of VIP's single ports, and points INPUTS at them. VIP must have the
+ * health of RECORD. PARENT is the interface of the address' route, or NULL if none works. */
 void single_target_sync_update(struct vip *vip, const struct catalog_record *record,
                                const char *parent, struct plan_inputs *inputs);
 

@@ -109,7 +109,7 @@ unsigned slots_choose_picker(const struct spread *spread)
         n_wanted < (size_t)usable.n_targets * SLOTS_PER_TARGET) {
         n_wanted = (size_t)usable.n_targets * SLOTS_PER_TARGET;
     }
-    /* The picker doesn't depend on the adapted weights, so their changes replace few slots. */
+    /* The number of slots ignores the adapted weights' values, so a change replaces few slots. */
     if (spread->plan->adapted_weights[port->targets[0].index] != 0) {
         n_wanted = MAX(n_wanted, (size_t)usable.n_targets * SLOTS_PER_ADAPTED_TARGET);
     }

@@ -559,7 +559,6 @@ static void read_record(struct catalog *catalog, struct entry *entry,
     }
 }
 
-/* Returns CATALOG_MEMBERS_MAX if the catalog doesn't know the member ID. */
 static size_t index_of_member(const struct catalog *catalog, uint64_t id)
 {
     size_t i = 0;

@@ -36,7 +36,7 @@ struct catalog {
     void (*on_changed)(void *data, const struct ip *address);
 
     bool is_loaded;         /* The watch has delivered all records at least once. */
-    bool routes_changed;    /* routes_check() must run again. vips.c clears the flag. */
+    bool routes_changed;    /* The networks' routes need a new check. vips.c clears the flag. */
     int64_t revision;       /* The revision of the last event. */
     int64_t whole_revision; /* The newest revision of any record on a bgp-routes network. */
     uint64_t history;       /* A hash of the database's epoch. 0: the catalog isn't loaded. */
@@ -44,14 +44,14 @@ struct catalog {
     size_t n_tenants; /* The number of networks that are tenants (tenants/usage_counts.h). */
 
     bool has_had_network; /* The database has had a network in its current epoch. */
-    bool is_emptied; /* The current epoch has had no network, but the previous epoch had one. */
+    bool is_emptied;      /* A restore or a recovery has left the database without its networks. */
 
-    /* True: the cluster's protocol level is unknown. Set at the start; catalog_set_level() clears
-     * it. Meanwhile events are dropped if the release has keys that depend on it (switches.h). */
+    /* True until catalog_set_level() tells whether all members can store the switches (switches.h).
+     * If this release has switches, records can't be read yet, so events are dropped. */
     bool awaits_level;
     bool lacks_additions; /* Some member is too old to store the config keys of additions.h. */
-    /* Events were dropped, or the values of switches.h have changed, so the catalog needs all
-     * records again (LBSTATE_WATCH_ALL). The caller that reloads clears the flag. */
+    /* The catalog needs all records again (LBSTATE_WATCH_ALL): it has dropped events, or
+     * LACKS_ADDITIONS has changed, and so how records are read. The caller clears the flag. */
     bool must_reload;
 
     /* Private. */

@@ -42,8 +42,8 @@ struct catalog_record {
     const char *project;
     const char *network;
     int64_t revision;
-    /* This node's own counter. It changes whenever SERVICE may change, even if the store's REVISION
-     * doesn't. */
+    /* Grows whenever this node builds SERVICE anew. Unlike the store's REVISION, it also follows
+     * changes of the network's defaults. */
     int64_t version;
 
     const struct service *service; /* NULL: the address is floating, or FAULT is set. */
@@ -56,7 +56,7 @@ struct catalog_record {
     struct client_ports *client_ports; /* The service ports of a floating address, or NULL. */
     struct catalog_backend *backends;  /* NULL for a forward. */
     size_t n_backends;
-    struct ip with; /* The address in traffic.with; its family is 0 if the key is unset. */
+    struct ip with; /* The VIP that this one moves with (traffic.with). Family 0: none. */
 
     uint64_t holder; /* The id of the member that holds the address; 0: there is no holder. */
     bool is_stranded;
@@ -89,7 +89,6 @@ void catalog_record_read_client_ports(struct catalog_record *record,
 /* Copies HEALTH to RECORD, whose HEALTH must be NULL. The record's owner calls free() on it. */
 void catalog_record_read_health(struct catalog_record *record, const struct lbstate_health *health);
 
-/* True: RECORD, which may be NULL, has direct return. */
 static inline bool catalog_record_is_direct(const struct catalog_record *record)
 {
     return record != NULL && record->service != NULL && record->service->is_direct;

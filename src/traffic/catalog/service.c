@@ -60,7 +60,6 @@ const struct service_check *service_find_check(const struct service *service,
                                             service_compare_checks);
 }
 
-/* Copies SIZE bytes to *NEXT, and advances *NEXT. Returns the copy. */
 static void *append(char **next, const void *data, size_t size)
 {
     void *copy = *next;

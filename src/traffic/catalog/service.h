@@ -42,7 +42,7 @@ struct service_port {
     uint8_t protocol; /* IPPROTO_TCP or IPPROTO_UDP. */
     uint16_t first;
     uint16_t last;
-    bool continues;  /* In the record, this range and the previous service_port are one range. */
+    bool continues;  /* The record's port range was split, and this isn't its first part. */
     bool is_first;   /* FIRST is the first listen port of an entry in the record's ports. */
     uint8_t balance; /* An enum balance. */
     uint32_t index;  /* The position in the service's ports. */
@@ -58,12 +58,12 @@ struct service_check {
     uint8_t protocol;
     uint16_t first;
     uint16_t last;
-    /* The listen port in the per-port keys that configure this check; 0: the general keys apply.
-     * Two port specifications may check the same target port differently. */
+    /* If a listen port has health check settings of its own: that port. Otherwise 0. It tells apart
+     * two checks of the same target port with different settings. */
     uint16_t listen_port;
 
     uint8_t settings;    /* An index into the service's settings. */
-    bool starts_offline; /* This flag and the next are copied from the settings. */
+    bool starts_offline; /* The target gets no connections before its first result. */
     bool has_second_try;
     bool is_elsewhere; /* The probes use another port or protocol than the clients. */
 };
@@ -76,14 +76,14 @@ struct service_source_pool {
 struct service {
     unsigned *n_references;
     struct ip address;
-    enum service_source source;     /* The kind of source address, with the network's default. */
-    struct source_keys source_keys; /* What the record's own keys say about SOURCE. */
+    enum service_source source;     /* The source that targets see, by record and network. */
+    struct source_keys source_keys; /* The record's own setting, without the network's default. */
     bool is_floating;               /* The service comes from service_from_floating(). */
-    bool is_guessed;                /* Floating: the clients' port is assumed to be the check's. */
+    bool is_guessed;                /* A floating address' client port is guessed from its check. */
     bool is_direct; /* Direct return. It implies only TCP ports, no NAT, and SOURCE_CLIENT. */
     bool is_bgp;    /* The network announces the address by BGP. The catalog sets the flag. */
-    /* Connections from this node to the listen address get that address as their source, although
-     * it isn't local (export_routes.h). True with bgp-routes, and for an IPv6 address with bgp. */
+    /* A client on this node that connects to the listen address can have that same address as its
+     * source (export_routes.h). True with bgp-routes, and for an IPv6 address with bgp. */
     bool lends_address;
     bool has_affinity;   /* A client's address alone chooses the target. */
     bool closes_offline; /* The flows to offline targets and to unused backups are ended. */
@@ -106,8 +106,8 @@ struct service {
 };
 
 /* Returns a service, with one reference, for the PORTS of a floating ADDRESS. The only target is
- * ADDRESS itself. The rules only observe its clients, so it must never be loaded as held.
- * IS_GUESSED: PORTS has just the port of the health check, which clients might not use. */
+ * ADDRESS itself. It serves only to observe clients; no rule may translate its packets. IS_GUESSED:
+ * PORTS has just the port of the health check, which clients might not use. */
 const struct service *service_from_floating(const struct ip *address,
                                             const struct client_ports *ports, bool is_guessed);
 

@@ -140,8 +140,8 @@ static unsigned measure_run(const struct destination *destinations, size_t n_des
     return n;
 }
 
-/* Adds the target to which D sends the listen ports of RUN, a part of the record's range LISTEN.
- * Then advances D's cursor past those ports. */
+/* Adds the backend D as a target for the listen ports of RUN, a part of the record's range LISTEN.
+ * Then moves D on to the target port for the next listen port. */
 static void add_target(struct builder *b, struct destination *d, const struct service_port *run,
                        const struct port_range *listen)
 {

@@ -22,13 +22,13 @@ struct health_target {
     uint8_t cause;            /* The enum probe_cause of REASON. */
     uint8_t bar;              /* The enum probe_cause that forces the target offline, if any. */
     uint8_t verdict; /* The enum target_condition from failed quick probes, else unknown. */
-    /* Both flags keep the previous version's or the store's value until a probe has a result. They
-     * then follow probe_is_slow() and probe_is_late(). */
+    /* The results of probe_is_slow() and probe_is_late() for the target. Until its first probe
+     * ends, they are copied from the store or from the record's previous version. */
     bool is_slow : 1;
     bool is_late : 1;
     bool was_quick : 1;  /* The stored health says that the target answers in time. */
     bool is_paused : 1;  /* A backend with this target is drained or off. */
-    bool was_paused : 1; /* IS_PAUSED in the previous version of the record. */
+    bool was_paused : 1; /* Before the last edit, the target was drained or off. */
 };
 
 static enum target_condition derive_condition(const struct health *health, size_t index)
@@ -81,7 +81,6 @@ static void set_reason(struct health_target *target, struct probe_reason reason)
     }
 }
 
-/* Copies the state of the check SAME, which may be NULL, in BEFORE to the check at INDEX. */
 static void inherit_check(struct health *health, size_t index, const struct health *before,
                           const struct service_check *same)
 {
@@ -102,8 +101,8 @@ static void inherit_check(struct health *health, size_t index, const struct heal
     }
 }
 
-/* Copies the targets' state from BEFORE for a port that has got its first per-port health check key
- * or lost its last. That changes the LISTEN_PORT by which the port's checks are looked up. */
+/* Copies the state from BEFORE for checks whose listen_port has changed, so that the usual lookup
+ * has missed them. That happens when a port gets or loses health check settings of its own. */
 static void inherit_by_ports(struct health *health, const struct health *before)
 {
     const struct service *service = health->service;
@@ -447,7 +446,7 @@ void health_start_probes(struct health *health, struct prober *prober)
             .rechecks_status = health->trust == HEALTH_RECHECK_ALL ||
                                (health->trust == HEALTH_RECHECK_OFFLINE && is_offline),
             .was_quick = health->targets[i].was_quick,
-            /* A dead host must answer to go online, although silence passes other UDP probes. */
+            /* Silence passes a UDP probe, but must not bring a dead host back online. */
             .expects_answer = is_offline && cause == CAUSE_DEAD_HOST,
             .on_change = on_probes_change,
         };
@@ -554,7 +553,7 @@ void health_give_up_unresponsive(struct health *health)
     }
 }
 
-/* A target after prober_give_up() is about to go offline, so IS_TOO_SLOW isn't set for it. */
+/* A target after prober_give_up() is about to go offline, so it isn't first reported as slow. */
 bool health_follow_plan(struct health *health, const struct plan *plan)
 {
     const struct service *service = health->service;

@@ -29,8 +29,8 @@ struct health {
     /* Private. */
     struct health_target *targets; /* One for each check. */
     bool *is_drained;              /* For each backend of the record: the drain has ended. */
-    /* For each backend: the sweep of flows has found no conntrack flow to it. With direct return
-     * that doesn't end the drain, because direct/conn_sync.c may still know of connections. */
+    /* For each backend: a scan of conntrack has found no flow to it. With NAT that ends the drain.
+     * With direct return, direct/conn_sync.c must also know of no connection to it. */
     bool *is_swept;
     size_t n_backends;
     /* Whether the first probe overrides a known status, once the probes start. */
@@ -116,10 +116,11 @@ bool health_is_source_refused(const struct health *health, size_t check, size_t 
  * port was answering. Call this after each ON_CHANGED. */
 void health_give_up_unresponsive(struct health *health);
 
-/* Sets IS_TOO_SLOW for the slow targets that the up-to-date PLAN diverts. True: a flag changed. */
+/* Marks the slow targets that PLAN diverts in HEALTH's IS_TOO_SLOW. True: a mark has changed. */
 bool health_follow_plan(struct health *health, const struct plan *plan);
 
-/* Wrappers of prober_hurry_one() and prober_get_connect_ms(). HEALTH must be probing. */
+/* HEALTH must be probing. The first function probes an online target now (prober_hurry_one()). The
+ * second returns the target's usual time to connect, or 0 if that is unknown. */
 void health_hurry(struct health *health, size_t check);
 uint32_t health_get_connect_ms(const struct health *health, size_t check);
 

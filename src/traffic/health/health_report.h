@@ -6,7 +6,8 @@
 #include "base/json_writer.h"
 #include "traffic/health/health.h"
 
-/* The most targets in a report. With more, it has only offline ones and a single port's choice. */
+/* The most targets in a report. The report of a service with more targets omits the online ones,
+ * except those that a port with traffic.balance=single has chosen. */
 #define HEALTH_REPORTED_MAX HEALTH_STORED_CHECKS_MAX
 
 /* True: a report would change the targets or the drained backends in the store. */

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* A holder that has lost a port's backends waits this long before it reports itself as unfit. By
- * then the leader knows whether the other nodes reach the backends, or have the same fault. */
+/* A holder that has lost a port's backends waits this long before it reports itself as unfit.
+ * Meanwhile the leader learns whether the other nodes have the same fault, or should take over. */
 #define NOTICE_US (FAILOVER_NOTICE_MS * UINT64_C(1000))
 
 /* How long a node stays unfit after failed probes have cost it the address twice in a row. Each
@@ -19,25 +19,25 @@
 
 #define NAME_SIZE 32
 
-/* Counts the active targets of one port by their state. CUT, WITHOUT_WAY_BACK and UNPROVEN point to
- * the address of the first target with that fault, for the text of a finding. */
+/* Counts the active targets of one port by their state. Each pointer to an address names the first
+ * target with that fault, for the text of a finding. */
 struct port_state {
     const struct service_port *port; /* NULL: the default target of a forward. */
     size_t n_active;
     size_t n_cut;         /* Targets to which the kernel has no working route. */
     size_t n_down;        /* Targets offline on this node, except for lack of a way back. */
-    size_t n_holder_down; /* Like N_DOWN, but in the stored health of another holder. */
+    size_t n_holder_down; /* Offline at another holder, except for lack of a way back. */
     size_t n_stored_down; /* Targets that are offline in the store, and not online here. */
     size_t n_stored_up;   /* Targets that aren't offline in the store. */
     size_t n_failing;     /* Targets without a route, or offline with a failed last probe. */
-    size_t n_answering;   /* Targets with another role or an error reply; also in N_DOWN. */
+    size_t n_answering;   /* Offline targets that answer with an error or another role. */
     size_t n_usable;      /* Targets that aren't offline. */
     size_t n_passing;     /* Usable targets whose last probe from this node has passed. */
     size_t n_reached;     /* Targets that pass the standby probe. */
     const struct ip *cut;
     enum way cut_way;
     const struct ip *without_way_back;
-    const char *reason;        /* Why the target WITHOUT_WAY_BACK is offline. */
+    const char *reason;        /* Why the first target without a way back is offline. */
     const struct ip *unproven; /* A target on another link, whose way back no probe has tested. */
 };
 
@@ -46,8 +46,8 @@ struct summary {
     /* A port with no route to any target. Without a health check, one target with no route
      * suffices. */
     struct port_state cut;
-    struct port_state down;        /* A port whose targets are all down. */
-    struct port_state failing;     /* A port whose targets are all failing. */
+    struct port_state down;        /* All its targets are offline, here or at the holder. */
+    struct port_state failing;     /* All its targets lack a route, or fail this node's probes. */
     struct port_state stored_down; /* A port whose targets are all down in the store. */
     /* A port that has a usable target, although the standby probe reaches none of its targets. */
     struct port_state missed;
@@ -56,7 +56,7 @@ struct summary {
     bool is_better;          /* The standby probe reaches a port that is down at the holder. */
     bool has_unpassed_port;  /* A checked port has no passing target. */
     bool has_unreached_port; /* The standby probe reaches no target of a checked port. */
-    bool has_hope; /* A port is down, but not all its targets have failed their last probe here. */
+    bool has_hope; /* A port is down, but a target of it hasn't failed its last probe here. */
     struct port_state without_way_back;
     struct port_state unproven;
 };
@@ -242,7 +242,7 @@ static void say_setup(struct finding_text *finding, const struct port_state *sta
     }
 }
 
-/* True: more ports are down than when the wait for UNFIT_US began, and the store is up to date. */
+/* True: a further port has gone down, and the store already has this node's health report on it. */
 static bool has_stored_news(const struct reach *reach, const struct reach_facts *facts,
                             const struct summary *summary)
 {
@@ -255,8 +255,8 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
                          const struct summary *summary, struct finding_text *finding)
 {
     bool is_cut = summary->cut.n_active > 0;
-    /* The node doesn't count as failing while a target of a down port may still pass its probe.
-     * Other nodes might see that recovery first, and would wrongly seem better. */
+    /* The node isn't failing while a port that is down has a target whose last probe hasn't failed.
+     * That target may be recovering, and a node that saw this first would seem better. */
     bool is_failing = summary->failing.n_active > 0 && !summary->has_hope;
     bool is_unfit;
 
@@ -274,16 +274,16 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
     reach->n_down_ports = MIN(reach->n_down_ports, summary->n_down_ports);
     is_unfit = reach->unfit_us != 0 && facts->now_us >= reach->unfit_us;
     reach->is_waiting = reach->unfit_us != 0 && !is_unfit;
-    /* If a further port goes down, the wait begins anew. HAS_FAILED stays set meanwhile, because
-     * the earlier finding may already be moving the address. */
+    /* If a further port goes down, the node again waits before it reports itself as unfit. It still
+     * counts as failed meanwhile, as its earlier finding may be moving the address. */
     reach->has_failed = !is_cut && (is_unfit || (reach->has_failed && reach->is_waiting));
     if (is_cut) {
         say_cut(finding, &summary->cut, is_unfit ? FINDING_UNFIT : FINDING_UNSERVED);
     } else if (is_unfit) {
         say_unreached(finding, &summary->failing);
     } else if (facts->stands_in && summary->stored_down.n_active > 0) {
-        /* Report the stored failure as this node's own. Otherwise the leader would prefer this
-         * stand-in to a holder with the same fault. */
+        /* The holder has stored that a port is down. Report that port as unreached from here, too,
+         * or the leader would move the address to this stand-in, which may have the same fault. */
         say_unreached(finding, &summary->stored_down);
     } else if (facts->health->service->source == SOURCE_LISTEN) {
         say_way_back(finding, summary);
@@ -358,7 +358,8 @@ static void update_standby_probe(struct reach *reach, const struct reach_facts *
     enum standby_occasion occasion = find_occasion(reach, facts);
     struct standby_probe *before;
 
-    /* Start anew after a hand-over request or a failure: earlier passes may predate the fault. */
+    /* Discard the standby probe's results if the holder has just asked for a hand-over, or has
+     * stored a passed target as offline. The passes may be older than the fault. */
     if (occasion == STANDBY_ASKED ||
         (reach->standby_probe != NULL && !is_outdated &&
          !standby_probe_follow_store(reach->standby_probe, facts->health))) {

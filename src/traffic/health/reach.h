@@ -11,7 +11,7 @@
 #include "traffic/health/target_routes.h"
 
 /* Whether this node reaches the backends of one address. The owner zeroes it, and sets
- * SERVICE_ROUTES.ON_CHANGED, which must lead to reach_update(). Standby probes call it, too. */
+ * SERVICE_ROUTES.ON_CHANGED to have reach_update() called after a new route or probe result. */
 struct reach {
     struct service_routes service_routes;
 
@@ -33,18 +33,18 @@ struct reach {
     bool was_held;
     bool was_asked;
     bool were_ports_up; /* At the last reach_update(), no port was down. */
-    int64_t version;    /* The version of the record for SERVICE_ROUTES and STANDBY_PROBE. */
+    int64_t version;    /* The record's version at the last reach_update(). 0: stopped. */
     struct standby_probe *standby_probe;
     uint64_t unfit_us;   /* When a port that is down makes this holder unfit. 0: no port is down. */
-    size_t n_down_ports; /* The ports that were down when UNFIT_US was set, and still are. */
-    /* How often HAS_FAILED has cost the node the address since the node last served all ports. */
+    size_t n_down_ports; /* How many ports were down when the wait began, and still are. */
+    /* How often failed probes have cost the node the address since it last served all ports. */
     unsigned n_losses;
-    uint64_t barred_us; /* The node stays unfit until then, as it lost the address repeatedly. */
+    uint64_t barred_us; /* Until then the node is unfit, as it lost the address repeatedly. */
 };
 
 struct reach_facts {
     const struct catalog_record *record;
-    struct health *health; /* For the version of RECORD. Borrowed until the next update. */
+    struct health *health; /* Made from this version of RECORD. Borrowed until the next update. */
     const struct plan *plan;
     const char *parent;
     bool is_held;

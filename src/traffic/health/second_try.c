@@ -20,23 +20,23 @@
 #define TICK_MS 100
 #define REST_MS 500 /* The pause before a target's next probe, after a verdict or a pass. */
 
-/* Limits on quick probes. Targets without a verdict (ASKED) and with one (JUDGED) count separately,
- * so neither kind starves the other. */
-#define ASKED_STARTS_MAX  48 /* The most probes that start in one tick. */
+/* Limits on quick probes. Each applies separately to the targets without a verdict (ASKED) and to
+ * those with one (JUDGED), so that neither kind can keep the other from being probed. */
+#define ASKED_STARTS_MAX  48 /* The most probes that start within TICK_MS. */
 #define JUDGED_STARTS_MAX 16
 #define RUNNING_MAX       160
 
-/* Each tenant, or else each address, has a quota of this many targets with quick probes. Its
- * further targets are probed last, and only while this many of RUNNING_MAX remain free. */
+/* A tenant, or an address without a tenant, may have this many targets with quick probes. Its
+ * further targets are probed last, and must leave this many of the RUNNING_MAX places free. */
 #define SHARE 16
 
-/* When a target fails its quick probes, up to this many other targets of the port are probed. A
- * lone client's next SYN then meets no further dead target, or gets a reset if all are dead. */
+/* When a target fails its quick probes, up to this many other targets of the port are probed, too,
+ * although no client waits for them. So the client's next SYN avoids those that are also dead. */
 #define SIBLINGS_MAX 8
 
-/* A control is a second probe without the listen address, which shows whether that address causes
- * the failure. Controls take time. So a target gets them only after its verdict, and only with one
- * in this many quick probes, unless its last control has passed. */
+/* A control (probe_attempt.h) shows whether the listen address causes a failure, but delays the
+ * result. So only a target with a verdict gets controls: with one in this many quick probes, or
+ * with each while its controls pass. */
 #define PROBES_PER_CONTROL 8
 
 /* The listen address counts as the cause after this many failed probes in a row whose controls have
@@ -46,7 +46,7 @@
 /* The targets that wait for a quick probe, either all with a verdict or all without one. */
 struct lane {
     struct queue waiting;
-    struct queue surplus; /* Targets beyond the quota, and probes from a source pool. */
+    struct queue surplus; /* Probed last: targets over their quota, or from a pool address. */
     unsigned n_started;   /* The probes that have started in this tick. */
     unsigned n_running;
 };
@@ -55,13 +55,13 @@ struct suspected_target {
     struct vip *vip;
     struct suspected_target *next; /* The next suspected target of the same VIP. */
     struct service_check key;
-    size_t check;         /* The index of KEY in the service's checks. */
+    size_t check;         /* The target's index in the service's checks. */
     uint16_t listen_port; /* The port at which clients wait. */
     bool is_sibling;      /* Probed only because another target of that port has failed. */
-    struct ip source;     /* An address of the source pool, or zeros for the usual source. */
+    struct ip source;     /* The pool address that the probes come from. Zeros: the usual one. */
     uint64_t tenant;
     bool is_surplus;
-    bool was_spared; /* The verdict was put off once, as no other target of the port worked. */
+    bool was_spared; /* As its port's last working target, it was excused one failure. */
 
     unsigned n_judged_probes;    /* The probes that have ended since the verdict. */
     unsigned n_blaming_controls; /* Probes in a row that failed only with the listen address. */
@@ -80,8 +80,8 @@ struct second_try {
 
     struct lane asked;           /* The targets without a verdict. */
     struct lane judged;          /* The targets with a verdict. */
-    struct queue resting;        /* Targets between two probes, sorted by RESTED_MS. */
-    struct usage_counts tenants; /* The number of suspected targets of each tenant. */
+    struct queue resting;        /* Targets that pause between two probes, the next due first. */
+    struct usage_counts tenants; /* For each tenant: how many targets get quick probes. */
 };
 
 static const struct ip usual_source = {.family = 0};
@@ -117,7 +117,6 @@ static void enqueue(struct suspected_target *suspected)
     queue_push(suspected->is_surplus ? &lane->surplus : &lane->waiting, &suspected->link);
 }
 
-/* Takes SUSPECTED out of its queue, or cancels its probe. */
 static void interrupt(struct suspected_target *suspected)
 {
     if (suspected->probe != NULL) {
@@ -328,8 +327,8 @@ static void judge_target(struct suspected_target *suspected, enum probe_outcome 
     const enum target_condition before = quick_probe_condition(suspected->state);
     const enum target_condition after = quick_probe_condition(next);
 
-    /* Put off the verdict on a port's last working target once, and probe the others again: in a
-     * rolling restart one may be back. After that verdict, all resets would reach the clients. */
+    /* Ignore the first verdict on a port's last working target, and probe the others again: in a
+     * rolling restart one may be back. Once all targets have a verdict, clients see the resets. */
     if (before == CONDITION_UNKNOWN && after != CONDITION_UNKNOWN && !suspected->was_spared &&
         is_last(suspected)) {
         suspected->was_spared = true;
@@ -374,7 +373,8 @@ static void on_probed(void *data, enum probe_outcome outcome, struct probe_reaso
     start_waiting(second_try);
 }
 
-/* Returns the port for a quick probe. In a range, only healthcheck.port is known to be open. */
+/* Returns the port for a quick probe. For a port range that is healthcheck.port, if it is set,
+ * because the server needn't listen on each port of the range. */
 static uint16_t choose_port(const struct service *service, const struct service_check *check)
 {
     uint16_t checked = service->settings[check->settings].port;
@@ -417,7 +417,7 @@ static void start_probe(struct lane *lane, struct suspected_target *suspected)
     if (probe_once_start(health->prober, &options, &suspected->probe, &error) == ERROR_NONE) {
         lane->n_running++;
     } else {
-        /* The probe can fail to start only for lack of memory, which the regular probes log. */
+        /* Out of memory. That isn't logged here, because the regular probes log it. */
         take_result(suspected, PROBE_UNKNOWN, CAUSE_NONE);
     }
 }

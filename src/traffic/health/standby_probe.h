@@ -7,12 +7,13 @@
 
 struct standby_probe;
 
-/* Why the standby probe begins. If the holder probes at the same time, one pass shows that this
- * node does better. Otherwise a target that may be offline must pass several times. */
+/* Why the standby probe begins. If the holder probes at the same time and fails, one pass here
+ * shows that this node does better. Otherwise the target may just have recovered, so it must pass
+ * several times. */
 enum standby_occasion {
     STANDBY_STORED,      /* The store has had the holder's failures for a while. */
     STANDBY_REPORTED,    /* The holder has just reported failures, and probes again now. */
-    STANDBY_ASKED,       /* The holder has just asked for a hand-over, and probes again now. */
+    STANDBY_ASKED,       /* The holder has just asked to hand over, and is probing, too. */
     STANDBY_STILL_ASKED, /* The holder's request for a hand-over is still open, but not new. */
 };
 
@@ -29,8 +30,8 @@ void standby_probe_free(struct standby_probe *standby_probe);
  * in the store. The passes may predate the failure, so the caller needs a new standby probe. */
 bool standby_probe_follow_store(struct standby_probe *standby_probe, const struct health *health);
 
-/* True: the target of the check with the index CHECK passes the standby probe. For a recovering
- * target that comes later than the holder sees it, so that a recovery doesn't move the address. */
+/* True: the target with the index CHECK passes the standby probe. After a target's recovery this
+ * becomes true only once the holder has had time to see it, so that the address doesn't move. */
 bool standby_probe_reaches(const struct standby_probe *standby_probe, size_t check);
 
 #endif

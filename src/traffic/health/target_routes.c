@@ -23,11 +23,11 @@ struct memo {
     struct ip address;  /* The family is 0 in an empty entry. */
     uint32_t front;     /* The packets' incoming interface. 0: they are this node's own. */
     struct ip next_hop; /* ADDRESS itself, or the router that leads to it. */
-    enum way way;       /* Never WAY_OTHER_LINK, which depends on the service. */
+    enum way way;       /* Never WAY_OTHER_LINK: that depends on the listen address. */
     uint32_t interface; /* The outgoing interface. 0: unknown, or the address is local. */
-    bool is_checked;    /* IS_CUT_OFF is valid: link_check_backends() has been asked. */
+    bool is_checked;    /* The interface's link was tested; the result is IS_CUT_OFF. */
     bool is_cut_off;
-    struct ip lent_source; /* The route's source address; set only if is_unnumbered(). */
+    struct ip lent_source; /* The route's IPv6 source, if the interface has no global one. */
 };
 
 struct target_routes {
@@ -40,7 +40,7 @@ struct target_routes {
 
     struct queue due;
     struct queue done;
-    bool is_outdated; /* Routes have changed: repeat the lookups of DONE once DUE is empty. */
+    bool is_outdated; /* Routes have changed: look all services up again after this pass. */
 
     struct memo memos[MEMO_SIZE]; /* A cache: many ports and services have the same targets. */
     unsigned n_lookups;           /* The lookups in the current run of the timer. */
@@ -91,7 +91,6 @@ static struct memo *look_up(struct target_routes *target_routes, const struct ip
     return memo;
 }
 
-/* Returns the index of the listen address' interface; 0: unknown. */
 static uint32_t find_listen_interface(struct target_routes *target_routes,
                                       const struct service_routes *service_routes)
 {
@@ -110,9 +109,9 @@ void target_routes_expect_gateway(struct target_routes *target_routes, int famil
     }
 }
 
-/* Sets *RET_WAY to the enum way to TARGET. False: out of memory. IS_CHECKED: TARGET has a health
- * check. Then the route of the probes is looked up instead of that of forwarded packets, and the
- * link isn't tested, because the probes notice a dead link. */
+/* Sets *RET_WAY to the enum way to TARGET. False: out of memory. If TARGET has a health check
+ * (IS_CHECKED), this looks up the route of the probes, which notice a dead link themselves.
+ * Otherwise it looks up the route of forwarded packets, and has link/ test the outgoing link. */
 static bool find_way(struct target_routes *target_routes, const struct service *service,
                      const struct ip *target, bool is_checked, uint32_t listen_interface,
                      uint8_t *ret_way)
@@ -170,7 +169,7 @@ static struct ip find_lent_source(struct target_routes *target_routes,
     return source;
 }
 
-/* Updates the IPv6 source that the routes name (LENT_SOURCE). True: it has changed. */
+/* Looks up LENT_SOURCE of SERVICE_ROUTES anew. True: it has changed. */
 static bool note_lent_source(struct target_routes *target_routes,
                              struct service_routes *service_routes)
 {
@@ -329,8 +328,8 @@ void target_routes_set(struct target_routes *target_routes, struct service_route
         want_slice(target_routes);
         return;
     }
-    /* A way wasn't WAY_USUAL, and may have a finding. Look the ways up at once, or the finding
-     * would be missing from the leases until the timer's lookup. */
+    /* The earlier service had an unusual route, which may have caused a finding. Look the routes up
+     * now instead of from the timer, or that finding would vanish for a moment. */
     queue_push(&target_routes->done, &service_routes->link);
     if (!find_ways(target_routes, service_routes, &has_changed)) {
         xalloc_die();

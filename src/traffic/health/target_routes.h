@@ -35,14 +35,14 @@ struct service_routes {
     uint8_t *ways;
     char parent[ROUTE_PARENT_SIZE]; /* Read-only. The interface of the service's route. */
 
-    /* Read-only; for direct return. A hash of the targets that are on a link, but outside the
-     * subnets of its interface; 0: there are none. target_routes_find_link() finds their
-     * interfaces. */
+    /* Read-only; for direct return. A hash of the targets that the kernel reaches without a router,
+     * although they are in no subnet of that interface. 0: there are none, so the subnets suffice
+     * to find each target's interface. */
     uint64_t odd_links;
 
-    /* Read-only; for IPv6 with SOURCE_NODE. The source address that the route names for a target
-     * behind an interface without a global address. Masquerading would ignore that source, and take
-     * any interface's address. The family is 0 if there is no such target. */
+    /* Read-only; for IPv6 with SOURCE_NODE. If a target is behind an interface without a global
+     * address: the source address of the route to it. The rules must set that source themselves, as
+     * masquerading would take any interface's address. Otherwise the family is 0. */
     struct ip lent_source;
 
     /* Private. */
@@ -50,22 +50,22 @@ struct service_routes {
     struct queue link;
 };
 
-/* Borrows LINK, which learns the targets' next hops, and PROBER, which probes at once when a
- * routing rule or setting has changed. ERROR_IO: a netlink socket fails. ERROR_NO_MEMORY. */
+/* Borrows LINK and PROBER. It tells LINK the targets' next hops, and has PROBER probe at once after
+ * a change of a routing rule or setting. ERROR_IO: a netlink socket fails. ERROR_NO_MEMORY. */
 MUST_CHECK int target_routes_open(uv_loop_t *loop, struct link *link, struct prober *prober,
                                   struct target_routes **ret_target_routes, struct error *error);
 
 /* Frees TARGET_ROUTES, which may be NULL, through the loop. All services must have been removed. */
 void target_routes_close(struct target_routes *target_routes);
 
-/* Follows the routes to the targets of SERVICE, which is borrowed, and replaces an earlier service.
- * PARENT is the interface of the listen address. WAYS is set soon, or at once if it had a way other
- * than WAY_USUAL. LENT_SOURCE is always set at once: a wrong source would get no answer. */
+/* Makes SERVICE_ROUTES follow the routes to the targets of SERVICE, which is borrowed. PARENT is
+ * the interface of the listen address. The call sets the member LENT_SOURCE, as clients need it at
+ * once. A timer sets WAYS soon; if an earlier service had an unusual way, the call does. */
 void target_routes_set(struct target_routes *target_routes, struct service_routes *service_routes,
                        const struct service *service, const char *parent);
 
-/* Adds FAMILY's default gateway to the neighbours by which link/ tests the interface with INDEX, if
- * the gateway is behind that interface. target_routes_set() does that by itself. */
+/* Has link/ also ask FAMILY's default gateway when it tests whether the link of the interface INDEX
+ * works. Does nothing if the gateway is elsewhere. target_routes_set() includes this. */
 void target_routes_expect_gateway(struct target_routes *target_routes, int family, uint32_t index);
 
 /* Schedules a new lookup of all ways. Call it when interfaces or their faults have changed. */

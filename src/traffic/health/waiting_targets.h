@@ -2,8 +2,8 @@
  * clients wait, and hide their resets, so that the clients repeat their SYNs.
  *
  * A target that has just accepted a connection is *proven* for 0.1 s, and its connections skip
- * these rules and the traces meanwhile. Any other SYN makes its target *waiting* until a connection
- * is accepted. So there is little to read while all is well. A target may drop one address of a
+ * these rules and trace.nft meanwhile. Any other SYN makes its target *waiting* until a connection
+ * is accepted. So there is little to read while all is well. A target may block one address of a
  * source pool, so it is proven or waiting separately for each such address.
  *
  * The sets doubted_* list the waiting targets. Those sets and the chains doubts_* keep their
@@ -20,10 +20,10 @@ struct mnl_socket;
 #define WAITING_TARGETS_MEMORY_MS 2000
 
 struct waiting_target {
-    struct ip address; /* The listen address, or the source pool's address that the clients got. */
+    struct ip address; /* The listen address, or the pool address that was the SYNs' source. */
     uint16_t port;
     bool is_direct;
-    uint32_t target_id; /* direct_target_id() if IS_DIRECT; otherwise TARGET is set. */
+    uint32_t target_id; /* With IS_DIRECT, names the target (direct_target_id()). */
     struct ip target;
     uint16_t target_port;
     uint32_t waited_ms; /* The time since the first unanswered SYN; at most 2 s. */

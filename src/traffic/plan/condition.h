@@ -12,7 +12,7 @@ enum target_condition {
     CONDITION_SLOW, /* The target answers its check later than the default timeout. */
 
     /* The target fails its quick probes (health/second_try.h), but isn't offline yet. */
-    CONDITION_SILENT,         /* The probes get no answer. */
+    CONDITION_SILENT,         /* The quick probes get no answer. */
     CONDITION_STILL_SILENT,   /* The silence has lasted longer than a server's pause would. */
     CONDITION_IGNORES_LISTEN, /* Only probes from the listen address get no answer. */
     CONDITION_REFUSING,       /* The probes get a reset or an ICMP error. */

@@ -3,7 +3,6 @@
 #include <netinet/in.h>
 #include <sys/param.h>
 
-/* How many targets of a port are in use and usable, and the best condition among them. */
 struct census {
     size_t n_usable;
     enum target_condition best;

@@ -27,7 +27,7 @@ bool diversion_helps(const struct plan *plan, const struct service_port *port);
 bool diversion_leaves(const struct plan *plan, const struct service_port *port,
                       const struct target *target);
 
-/* True: diversion_leaves() holds for some target of PORT, or of any port of PLAN, respectively. */
+/* True: PORT, or some port of PLAN, has a target that is silent but not diverted. */
 bool diversion_leaves_some(const struct plan *plan, const struct service_port *port);
 bool diversion_leaves_any(const struct plan *plan);
 

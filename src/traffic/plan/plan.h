@@ -12,7 +12,8 @@
 
 #define PLAN_PARENT_SIZE 16 /* The size of an interface's name, with the NUL. */
 
-/* Stands for the interface in SET_PARENTS if the address is behind BGP. No interface matches it. */
+/* Stored in the kernel in place of an interface's name, so that the next daemon knows that the
+ * address is behind BGP. */
 #define PLAN_PARENT_BGP "(bgp)"
 
 /* How this node reaches a target of direct return. */
@@ -30,8 +31,8 @@ struct port_choice {
 
 /* How this node uses the addresses of traffic.source_pool. The masks have one bit per address. */
 struct source_pool_use {
-    uint16_t held;     /* Packets for these addresses come to this node. */
-    uint16_t used;     /* New connections get these addresses as their source. */
+    uint16_t held;     /* The pool addresses whose packets come to this node. */
+    uint16_t used;     /* The pool addresses that new connections get as their source. */
     bool is_elsewhere; /* Behind BGP: this node also serves, but isn't the assigned holder. */
     bool was_unset;    /* The record has no source pool, but an earlier version had one. */
 };
@@ -41,15 +42,15 @@ struct source_pool_use {
 #pragma GCC diagnostic push
 #pragma GCC diagnostic error "-Wpadded"
 struct node_facts {
-    struct ip lent_source;  /* The IPv6 source address if the targets' link has none, or zeros. */
+    struct ip lent_source;  /* The source for IPv6 targets on a link without a global address. */
     uint32_t switch_number; /* The id of a single port's ongoing change of target; 0: none. */
     struct source_pool_use source_pool;
     bool has_own_target; /* One of the targets is this node. */
-    bool is_local;       /* Direct return: the listen address is configured on this node. */
-    /* traffic.allow overlaps the address' IPv4 route, which has bgp-routes. That admits the clients
-     * on the nodes themselves. */
+    bool is_local;       /* Direct return: an interface of this node has the listen address. */
+    /* Clients on the nodes themselves are admitted, because traffic.allow overlaps the IPv4 route
+     * that the network announces with bgp-routes. */
     bool allows_route;
-    /* Behind BGP: reset connections to backends that only other nodes reach, or they would hang. */
+    /* Behind BGP: the node resets connections to backends that it has lost and others reach. */
     bool closes_missed;
     /* The node has just given the address up, but balances its packets a little longer. */
     bool balances_after_move;
@@ -82,8 +83,8 @@ struct plan_target {
 
 /* A summary of the targets that share one health check. */
 struct plan_check {
-    bool is_chosen;   /* One of these targets is the chosen target of a single port. */
-    bool is_diverted; /* One of these targets is diverted. */
+    bool is_chosen;   /* A single port has chosen a target with this check. */
+    bool is_diverted; /* A target with this check is diverted. */
 };
 
 struct plan {
@@ -116,11 +117,10 @@ struct plan *plan_copy(const struct plan *plan);
 const struct plan *plan_ref(const struct plan *plan);
 void plan_unref(const struct plan *plan);
 
-/* Tells how AFTER differs from BEFORE, which may be NULL. PLAN_OTHER_WEIGHTS: only the results of
- * shares_set_weights() differ. */
+/* Tells how AFTER differs from BEFORE, which may be NULL. PLAN_OTHER_WEIGHTS: only ADAPTED_WEIGHTS
+ * and IS_LONG_LIVED differ. */
 enum plan_difference plan_compare(const struct plan *before, const struct plan *after);
 
-/* Returns how many targets of PORT are in use and usable. */
 size_t plan_count_usable(const struct plan *plan, const struct service_port *port);
 
 /* Returns a copy of PORT that has only the targets in use. */

@@ -15,8 +15,8 @@ static bool is_of_redis_replica(const char *line, size_t size)
            begins_with(line, size, "-MASTERDOWN");
 }
 
-/* True: DATA has a Redis error, and otherwise only "+OK" or "+PONG" for the check's other commands.
- * With any other reply the result is false, because that reply may show the server's role. */
+/* True: DATA has a Redis error, and no other replies than "+OK" or "+PONG". Any other reply may say
+ * that the server is a replica, and a role check must then judge the response. */
 static bool is_redis_error(const char *data, size_t size)
 {
     bool has_error = false;

@@ -18,16 +18,15 @@
 #define NEIGHBOUR_LOOK_MS 400
 #define NEIGHBOUR_WAIT_MS 1200 /* By then the kernel has repeated an unanswered ARP request. */
 
-#define PROBES_PER_LOOKUP 16 /* One in so many probes checks if a remote target is now local. */
+#define PROBES_PER_LOOKUP 16 /* One in so many probes looks up if the target is on this node. */
 
 _Static_assert(sizeof(struct probe_key) == sizeof(struct probe_target) + sizeof(struct ip) +
                                                sizeof(uint32_t) + sizeof(void *),
                "A key has no padding");
 
-/* The state of a target that is probed by UDP datagrams that need no answer (probe_udp.h). */
 struct probe_datagrams {
     struct udp_probe *probe;
-    struct udp_probe *control; /* NULL: the probe itself comes from the node's address. */
+    struct udp_probe *control; /* NULL if PROBE has the node's address, and needs no control. */
     struct probe_host *host;
 };
 
@@ -44,12 +43,12 @@ struct probe_attempt {
     bool has_control;       /* The control has been started. */
     bool was_established;   /* The probe's connection was established. */
     bool takes_own_address; /* Direct return: the probe now goes to the target's own address. */
-    bool takes_detour;      /* The proxy of a published port has passed; the container is probed. */
+    bool takes_detour;      /* The probe now goes to the container behind a published port. */
     bool has_pinged;
 
     struct probe_connection *connection; /* The probe's connection, and later the control's. */
     uint64_t connection_started_ms;
-    bool is_overdue; /* The time is up, but the result waits for the data in the TLS thread. */
+    bool is_overdue; /* The time is up, but the TLS thread may yet decrypt a timely answer. */
 };
 
 static void set_timer(struct probe_attempt *attempt, uv_timer_cb callback, uint64_t delay_ms)
@@ -99,8 +98,8 @@ static bool is_published(struct probe_subject *subject)
     return false;
 }
 
-/* True: the target's detour (detours.h) applies to clients, too. It needn't for a floating address:
- * that is probed at the node's own address, and a NAT rule may match only that address. */
+/* True: the NAT rule for the target's address (detours.h) is on the clients' path, too. A floating
+ * address is probed at the node's own address, and a rule for only that one misses clients. */
 static bool concerns_clients(const struct probe_subject *subject)
 {
     struct error error = ERROR_INIT;
@@ -121,8 +120,9 @@ static bool needs_detour(const struct probe_attempt *attempt)
            is_published(subject) && concerns_clients(subject);
 }
 
-/* Returns why a probe of direct return has failed, judging by its control, or CAUSE_NONE. A refused
- * connection shows that the backend has the address to which the connection went. */
+/* Returns why a probe of direct return has failed, or CAUSE_NONE. If the probe was refused, the
+ * backend has the listen address, so a passed control blames the server. If the probe failed
+ * otherwise, a control that is answered or refused shows that the backend lacks the address. */
 static enum probe_cause explain_direct(const struct probe_attempt *attempt)
 {
     const struct probe_result *control = &attempt->control;
@@ -147,8 +147,8 @@ static enum probe_cause explain(const struct probe_attempt *attempt)
                : CAUSE_NONE;
 }
 
-/* True: the probe has failed, and a control or a detour might show why. Not so if the answer shows
- * another role, which is no fault, or a full server, which may admit the control by chance. */
+/* True: the probe has failed, and a search for the cause is worthwhile. It isn't if the server has
+ * another role, which is no fault, or is full, when a control could pass by chance. */
 static bool lacks_explanation(const struct probe_attempt *attempt)
 {
     const struct probe_result *result = &attempt->result;
@@ -262,8 +262,8 @@ static void end_connection(struct probe_attempt *attempt, struct probe_result re
     } else if (needs_detour(attempt)) {
         start_detour(attempt);
     } else if (needs_control(attempt)) {
-        /* If the probe couldn't connect, the control only connects. Otherwise a slow response could
-         * fail the control, too, and hide that the target has no route to the listen address. */
+        /* If the probe couldn't connect, the control sends no request. A slow response could fail
+         * the control, and so hide that the target only lacks a route to the listen address. */
         attempt->has_control = true;
         start_connection(attempt, NULL,
                          is_established || !is_tcp ? subject->key.settings : &only_connects,
@@ -354,7 +354,7 @@ static void on_connection_timeout(uv_timer_t *timer)
         return;
     }
     end_ms = connection_end_ms(attempt);
-    if (attempt->subject->datagrams != NULL) { /* A UDP probe of a container; silence passes. */
+    if (attempt->subject->datagrams != NULL) { /* No error for a UDP detour: it passes. */
         end_soon(attempt);
     } else if (now_ms < end_ms) {
         set_timer(attempt, on_connection_timeout, end_ms - now_ms);
@@ -368,10 +368,10 @@ static void on_connection_timeout(uv_timer_t *timer)
     }
 }
 
-/* While a probe connects, fails it early if the target's host no longer answers ARP or neighbour
- * discovery, so that a dead host doesn't get the long timeout of a slow one. The kernel alone
- * trusts an ARP reply for up to 45 s, and its error doesn't reach a probe from the listen address.
- * If the kernel's neighbour table can't be read, the probe waits for its timeout. */
+/* Fails a connecting probe early if the target's host no longer answers ARP or neighbour discovery.
+ * Otherwise a dead host would get the long timeout of a slow one: the kernel trusts an old ARP
+ * reply for up to 45 s, and reports no ARP failure to a probe from the listen address. If the
+ * kernel's neighbour table can't be read, the probe waits for its timeout. */
 static void on_neighbour_look(uv_timer_t *timer)
 {
     struct probe_attempt *attempt = timer->data;
@@ -475,7 +475,7 @@ static void on_silence(uv_timer_t *timer)
 {
     struct probe_attempt *attempt = timer->data;
     const struct probe_subject *subject = attempt->subject;
-    /* Only the control can get the ICMP error for a dead host; the listen address gets none. */
+    /* The kernel reports failed ARP only to the control, whose source is the node's own address. */
     int late_errno = attempt->control.decision == PROBE_PENDING
                          ? udp_probe_take_late_error(subject->datagrams->control)
                          : 0;
@@ -608,8 +608,8 @@ bool probe_key_init(struct probe_key *key, struct probe_tools *tools,
     key->target = *target;
     key->target.port = settings->port != 0 ? settings->port : target->port;
     key->protocol = check_settings_resolve(&resolved, protocol);
-    /* With direct return, a UDP probe goes to the target's own address. At the listen address it
-     * would prove nothing, because the answer may come from any address of the backend. */
+    /* With direct return, a UDP probe goes to the target's own address. A backend may answer UDP
+     * from any of its addresses, so a probe of the listen address would prove nothing. */
     key->is_direct = is_direct && key->protocol == IPPROTO_TCP;
     key->listen = listen == NULL || is_direct != key->is_direct ? (struct ip){0} : *listen;
     key->settings = probe_settings_take(&tools->settings, &resolved);

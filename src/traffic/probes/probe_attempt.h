@@ -20,9 +20,9 @@
 struct probe_key {
     struct probe_target target;
     struct ip listen;   /* The probes' source. All zeros: the node's own address. */
-    uint16_t is_direct; /* 1: direct return; LISTEN is the probes' destination, not their source. */
+    uint16_t is_direct; /* 1: direct return, so the probes go to LISTEN instead of from it. */
     uint16_t protocol;
-    const struct check_settings *settings; /* Stored in the SETTINGS of struct probe_tools. */
+    const struct check_settings *settings; /* A shared copy, from probe_settings_take(). */
 };
 
 /* Makes the key for probes of TARGET with PROTOCOL. LISTEN may be NULL. The caller releases the

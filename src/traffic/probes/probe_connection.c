@@ -18,11 +18,11 @@ struct probe_connection {
     uv_poll_t poll;
     int fd;
     struct stream *stream;   /* For direct return, in place of POLL and FD. Else NULL. */
-    struct streams *streams; /* Kept open for STREAM, which may outlive its probe. */
+    struct streams *streams; /* A reference that keeps STREAM's packet socket open. */
     int events;              /* The events that POLL waits for. */
     void (*on_ready)(void *data);
     void *data;
-    struct probe_source source; /* SOURCE.TRANSLATOR is NULL unless FLOW is in conntrack. */
+    struct probe_source source; /* Set if FLOW was added to conntrack and must be deleted. */
     struct probe_flow flow;
 
     struct exchange exchange;

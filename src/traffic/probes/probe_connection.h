@@ -1,10 +1,10 @@
 /* probe_connection.h - a socket for one exchange with a target: a TCP connection, with or without
  * TLS, or a datagram that must get an answer.
  *
- * A connection ends with a reset, which leaves no TIME_WAIT here, and frees its conntrack entry soon.
- * Without an exchange the reset replaces the last step of the handshake, so the server accepts
- * nothing. After an exchange it follows the server's FIN or else our own, so the server reads an
- * orderly end. */
+ * A connection ends with a reset, which leaves no TIME_WAIT here, and frees its conntrack entry
+ * soon. If the probe only connects, the reset replaces the handshake's last ACK, so the server
+ * program sees no connection. Otherwise a FIN precedes the reset, so the server sees a normal
+ * end. */
 #ifndef LBSTATE_TRAFFIC_PROBE_CONNECTION_H
 #define LBSTATE_TRAFFIC_PROBE_CONNECTION_H
 
@@ -26,8 +26,8 @@ struct probe_connection_options {
     const struct check_settings *settings; /* Must have gone through check_settings_resolve(). */
     struct tls_thread *tls_thread;         /* Only for CHECK_HTTPS. */
     struct tls_trust *trust;               /* The CAs for HTTPS. NULL: any certificate passes. */
-    struct tls_ticket *ticket;             /* NULL: the handshake is a full one. */
-    bool takes_detour; /* Let the node's NAT rules translate TARGET (detours.h). SOURCE is NULL. */
+    struct tls_ticket *ticket;             /* The TLS session to resume. NULL: a full handshake. */
+    bool takes_detour; /* The node's NAT rules apply (detours.h). SOURCE must be NULL. */
 
     void (*on_ready)(void *data); /* The owner should call probe_connection_advance(). */
     void *data;
@@ -63,8 +63,8 @@ uint64_t probe_connection_own_ms(const struct probe_connection *c);
  * ON_READY follows when more arrives. */
 bool probe_connection_drain(struct probe_connection *c);
 
-/* Hands C to a new owner, with ON_READY and DATA, for draining. Of its options, C then needs only
- * LOOP, STREAMS and SOURCE's translator. Returns the ms that the server gets to finish. */
+/* Hands C to a new owner for draining, and replaces its ON_READY and DATA. C stops borrowing the
+ * settings and the TLS objects. Returns the ms that the server gets to finish its response. */
 uint32_t probe_connection_retire(struct probe_connection *c, void (*on_ready)(void *data),
                                  void *data);
 

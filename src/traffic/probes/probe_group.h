@@ -8,10 +8,10 @@
 
 #include "traffic/probes/probe_rules.h"
 
-/* Together, a group's members with the same status send at most about one probe in this time. */
+/* Each member of a large group adds this time to the interval of the members with its status. */
 #define PROBE_GROUP_GAP_MS 10
-/* In a large group, so many failures in a row of online members take all members offline. So many
- * passes in a row of offline members have all offline members probed soon. */
+/* If this many probes in a row of a large group's online members fail, all members go offline. If
+ * this many in a row of its offline members pass, all offline members are probed soon. */
 #define PROBE_GROUP_QUORUM 32
 
 /* A zeroed group is empty. */

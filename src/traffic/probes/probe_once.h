@@ -17,7 +17,7 @@ struct probe_once_options {
     const struct ip *destination; /* Direct return: the listen address to probe. SOURCE is NULL. */
     /* The check, whose times and counts are ignored. NULL: only connect, or send an empty datagram. */
     const struct check_settings *settings;
-    uint32_t timeout_ms; /* At least 1. With SOURCE or DESTINATION, a control adds up to 0.5 s. */
+    uint32_t timeout_ms; /* At least 1. After a failure, a control can take 0.5 s more. */
     bool skips_control;  /* No control (see probe_attempt.h) follows a failure to explain it. */
 
     void *data;

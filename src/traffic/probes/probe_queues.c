@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#define TLS_CONNECTIONS_MAX 512 /* The most running probes of QUEUE_TLS, on top of N_CONNECTIONS. */
+#define TLS_CONNECTIONS_MAX 512 /* The most probes of QUEUE_TLS that run at a time. */
 
 /* How far a tenant may get ahead of its rate limit. Probes become due in bursts. */
 #define LEAD_US 32000
@@ -26,11 +26,11 @@ struct quota {
     struct hash_entry entry;
     uint64_t tenant;
     size_t n_checks;
-    size_t load; /* The sum of probe_timing_load() over the tenant's checks. */
-    /* Each started probe adds its cost in time. The tenant waits while this is LEAD_US ahead of
-     * now. */
+    size_t load; /* The tenant's targets, weighted by probe_timing_load(). Stretches intervals. */
+    /* The rate limit: each started probe moves this time forward by its part of a second. While it
+     * is LEAD_US or more in the future, the tenant starts no probe. */
     uint64_t paced_us;
-    struct usage_counts sources; /* Counts the probes from each listen address, by its hash. */
+    struct usage_counts sources; /* For the hash of each listen address: the probes from it. */
     struct line lines[QUEUES];
 };
 

@@ -74,8 +74,8 @@ bool probe_queues_have_room(const struct probe_queues *queues, uint64_t tenant,
 bool probe_queues_have_waiting(const struct probe_queues *queues, uint64_t tenant,
                                enum queue_kind kind);
 
-/* The first counts a probe as running, which needs probe_queues_have_room(). The second counts it
- * as ended, and returns true if a waiting probe may now have room. */
+/* probe_queues_occupy() counts a probe as running; probe_queues_have_room() must be true.
+ * probe_queues_vacate() counts it as ended, and returns true if a waiting probe may now start. */
 void probe_queues_occupy(struct probe_queues *queues, uint64_t tenant, enum queue_kind kind);
 bool probe_queues_vacate(struct probe_queues *queues, uint64_t tenant, enum queue_kind kind);
 

@@ -26,7 +26,7 @@ enum probe_outcome {
     PROBE_NO_WAY_BACK, /* The probe has failed, but its control has reached the target. */
 };
 
-/* Why a target is offline. doc/reference/watch.md has the codes. */
+/* Why a target is offline. doc/reference/watch.md lists the names that users see. */
 enum probe_cause {
     CAUSE_NONE,  /* It isn't offline, or its stored code is unknown to this release. */
     CAUSE_OTHER, /* Only the reason's text tells why. */
@@ -46,7 +46,7 @@ enum probe_cause {
     CAUSE_DETOUR, /* The node translates the target's address again (detours.h). */
     CAUSE_LINK,   /* Direct return can't reach the target from this node. */
 
-    /* With the following, the target works, but not with the listen address. Another holder wouldn't help. */
+    /* From here on, the target works, but not with the listen address. So no move would help. */
     CAUSE_SOURCE,  /* The target passes a probe from the node's own address. */
     CAUSE_ADDRESS, /* Direct return: the host answers only at its own address. */
     CAUSE_SERVER,  /* Direct return: the server listens only at the host's own address. */
@@ -57,15 +57,15 @@ enum probe_cause {
 struct probe_result {
     enum probe_decision decision;
     enum probe_cause cause; /* Of a failure. Read it with probe_result_cause(). */
-    bool is_silent;         /* The probe has passed without an answer. */
-    uint16_t port;          /* The value of healthcheck.port, or 0. */
+    bool is_silent;         /* A UDP probe has passed because no ICMP error came. */
+    uint16_t port;          /* The healthcheck.port to name in a failure's text. 0: none. */
     /* Why the probe has failed or is void: ERRNO_VALUE, or TEXT if that is 0. */
     int errno_value;
     char text[PROBE_TEXT_SIZE]; /* Printable ASCII. */
 
-    /* These are set only for a probe that connects, or that needs an answer. */
+    /* The next two members stay 0 for a UDP probe that needs no answer. */
     bool is_timeout;
-    uint32_t waited_ms; /* The wait for the target, without a control or this node's delays. */
+    uint32_t waited_ms; /* How long the probe waited for the target, less this node's TLS work. */
 };
 
 struct probe_count {
@@ -75,8 +75,8 @@ struct probe_count {
 
 /* Counts how steady an offline target's reason of failure is, for probe_reason_yields(). */
 struct probe_streak {
-    uint32_t text_hash;     /* Of the last reason. */
-    uint16_t n_same_text;   /* Failures in a row with that reason. */
+    uint32_t text_hash;     /* The hash of the last failure's text. */
+    uint16_t n_same_text;   /* Failures in a row with that same text. */
     uint16_t n_other_cause; /* Failures in a row whose cause differs from the reported one. */
 };
 
@@ -119,11 +119,10 @@ static inline bool probe_cause_is_role(enum probe_cause cause,
     return cause == CAUSE_ANSWER && settings->asks_role;
 }
 
-/* Counts a further failure, with the reason LATEST, of a target that is offline for the reason
- * HELD. True: LATEST replaces HELD. That is a write to the store, so LATEST must first recur for
- * n_failures probes in a row, and at least two. A change to or from CAUSE_LINK, or a later cause in
- * the enum, counts at once. If HELD is another role (probe_cause_is_role()), only a recurring new
- * cause replaces it, and no new text. */
+/* Counts a further failure of an offline target. True: its reason LATEST replaces the reported
+ * reason HELD. Each change is a write to the store, so LATEST must first occur n_failures times in
+ * a row, and at least twice. But CAUSE_LINK and the causes after it in the enum come and go at
+ * once. If HELD says that the server has another role, only a recurring other cause replaces it. */
 bool probe_reason_yields(struct probe_streak *streak, struct probe_reason held,
                          struct probe_reason latest, const struct check_settings *settings);
 
@@ -137,9 +136,9 @@ bool probe_count(struct probe_count *count, bool has_passed, const struct check_
  * number SERIAL. Turns are INTERVAL_MS apart, and consecutive numbers spread over the interval. */
 uint64_t probe_turn_ms(uint32_t serial, uint32_t interval_ms, uint64_t earliest_ms);
 
-/* Returns when the next probe is due after one that began at STARTED_MS. The gap is half an
- * interval to a whole one, so as to return to the times of probe_turn_ms() within two probes. While
- * COUNT has results against its status, it is a whole interval, so no change comes early. */
+/* Returns when the next probe is due after one that began at STARTED_MS. A target that is off its
+ * schedule (probe_turn_ms()) returns to it by up to two shorter gaps, of at least half an interval.
+ * No gap is shortened while results contradict COUNT's status, which would change too early. */
 uint64_t probe_next_ms(uint32_t serial, uint32_t interval_ms, uint64_t started_ms,
                        const struct probe_count *count);
 

@@ -225,7 +225,7 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     }
     gap_ms = probe_timing_gap_ms(&probe->state.timing, &probe->state.count,
                                  interval_in_probe_group_ms(probe), settings);
-    /* After a late answer the next probe is due already. Wait a whole gap, to spare the server. */
+    /* After a late answer, count the gap from now, so that the slow server gets a pause. */
     wait_for_turn(
         probe, probe_timing_was_late(&probe->state.timing, settings)
                    ? uv_now(probe->scheduler->loop) + gap_ms
@@ -376,7 +376,8 @@ static void on_side_turn(struct alarm *alarm)
     }
 }
 
-/* Moves an attempt that has taken QUICK_MS to the slow queue. If that is full, it starts anew. */
+/* Moves an attempt that has taken QUICK_MS to the slow queue. If that queue has no room, the
+ * attempt is cancelled, and the probe waits there to start again. */
 static void on_not_quick(struct alarm *alarm)
 {
     struct probe *probe = probe_of(alarm);
@@ -401,7 +402,8 @@ static void on_not_quick(struct alarm *alarm)
     }
 }
 
-/* True: a control follows if this probe fails. False if the target would stay online anyway. */
+/* True: if this probe fails, a control looks for the cause. That is skipped if one more failure
+ * wouldn't take the target offline, because no cause would be reported. */
 static bool needs_explanation(const struct probe *probe)
 {
     return probe->state.count.status != CHECK_ONLINE || is_learning(probe) ||

@@ -8,16 +8,15 @@
 #include "traffic/probes/probe_group_table.h"
 #include "traffic/probes/probe_state.h"
 
-/* The schedule of all probes of a node. Embedded in its owner. */
 struct probe_scheduler {
     uv_loop_t *loop;
     struct probe_tools tools;
 
     /* Private. */
-    struct hash_table probe_groups; /* For probe_group_table.h. */
+    struct hash_table probe_groups; /* The groups of direct return's probes. */
     uint32_t last_serial;
     struct queue news; /* Probes whose subscribers must be brought up to date. */
-    uv_timer_t timer;  /* Starts queued probes, and delivers NEWS. */
+    uv_timer_t timer;  /* Starts queued probes, and updates the subscribers of those in NEWS. */
     struct alarms alarms;
     uint64_t next_warning_ms;
     void (*closed)(struct probe_scheduler *scheduler);
@@ -33,7 +32,7 @@ struct probe {
 
     /* Private. */
     struct probe_scheduler *scheduler;
-    struct queue news_link;  /* In the scheduler's NEWS. */
+    struct queue news_link;  /* Linked while the subscribers await an update. */
     struct side_probe *side; /* NULL: no side probe runs. */
 
     bool is_repeated; /* The last probe failed only from the listen address, and is retried. */

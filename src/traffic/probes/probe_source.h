@@ -39,8 +39,8 @@ struct probe_result probe_source_begin(const struct probe_source *source, int fd
 void probe_source_end(const struct probe_source *source, const struct probe_flow *flow);
 
 /* Deletes the conntrack flow from the UDP socket FD to TARGET, if TARGET is on this node. A flow
- * that is older than lbstate's rules may have another table's NAT (detours.h), which clients don't
- * get, and each probe would keep it alive. A failure is logged; the next probe tries again. */
+ * from before lbstate's rules may have been translated by another table (detours.h). Probes would
+ * keep it alive, and so test another path than that of clients. A failure is only logged. */
 void probe_source_forget_own(struct probe_translator *translator, int fd,
                              const struct probe_target *target);
 

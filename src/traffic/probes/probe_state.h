@@ -14,8 +14,8 @@ struct probe;
  * functions below rely on the order of the values. */
 enum probe_responsiveness {
     PROBE_PROMPT,
-    PROBE_LATE,         /* The target answers late, and has always done so or is offline. */
-    PROBE_SLOW,         /* The target isn't offline, but has begun to miss the timeout. */
+    PROBE_LATE,         /* Answers are late, but always were, or the target is offline anyway. */
+    PROBE_SLOW,         /* The target isn't offline, but now misses the default timeout. */
     PROBE_UNRESPONSIVE, /* The target used to answer in time, and has stopped answering. */
     PROBE_GIVEN_UP,     /* Unresponsive, and offline for one subscriber; see prober_give_up(). */
 };
@@ -27,7 +27,7 @@ enum probe_freshness {
     PROBE_BLOCKED, /* The last probes were void. prober_renew() resets this to PROBE_AWAITED. */
 };
 
-/* One user of a target's probes. Its owner sets the members up to EXPECTS_ANSWER; the rest is 0. */
+/* One user of a target's probes. Its owner zeroes it, and sets the members above "Read-only". */
 struct probe_subscriber {
     /* Called when a read-only member or the reason has changed, or a side probe of an unresponsive
      * target has failed. REASON says why the target is offline, is "" otherwise, and is valid
@@ -40,13 +40,13 @@ struct probe_subscriber {
     /* Direct return: the listen address to which the probes go. SOURCE is then NULL. */
     const struct ip *destination;
     bool rechecks_status; /* The known status is ignored: the first probe, sent at once, decides. */
-    bool was_quick;       /* The stored health says that the target answers in time. */
+    bool was_quick;       /* An earlier holder has found that the target answers in time. */
     bool expects_answer;  /* A UDP target fails unless it or its host answers. */
 
     /* Read-only. probe_state_tell() sets these members from the probes' state. prober_remind(),
      * prober_renew() and prober_give_up() also change them, at once. */
-    enum check_status status;   /* Until the first result, the status that prober_add() got. */
-    enum probe_cause cause;     /* The code of the last REASON. */
+    enum check_status status;   /* Online or offline; until a result, as prober_add() got it. */
+    enum probe_cause cause;     /* Why the target is offline, or CAUSE_NONE. */
     enum probe_outcome outcome; /* Of the last probe. */
     enum probe_responsiveness responsiveness;
     enum probe_freshness freshness;
@@ -60,22 +60,22 @@ struct probe_subscriber {
 struct probe_history {
     uint64_t started_ms;    /* When the last probe with a result began. 0: none has one. */
     uint64_t passing_ms;    /* When the first pass since the last failure ended. */
-    uint32_t n_failures;    /* Failed probes, except those for which probe_cause_is_role(). */
-    enum probe_cause cause; /* Of the last probe. */
+    uint32_t n_failures;    /* Failed probes, except those that found another server role. */
+    enum probe_cause cause; /* Why the last probe failed. CAUSE_NONE: it passed. */
 };
 
 /* What the probes of one target have found. It begins zeroed, apart from the status in COUNT. */
 struct probe_state {
     struct probe_count count;
     struct probe_timing timing;
-    char *reason; /* Why the target fails; see probe_reason_yields(). NULL: it never has. */
+    char *reason; /* The text of the failure to report. NULL: no probe has failed. */
     struct probe_streak streak;
     struct probe_history history;
 
     /* Bit fields save memory, as a node may probe 30,000 targets. While OUTCOME is unknown, the
      * status in COUNT is the one that the first subscriber passed to prober_add(). */
     enum probe_outcome outcome : 8;
-    enum probe_cause cause : 8; /* Of REASON. */
+    enum probe_cause cause : 8; /* The code of the failure that REASON describes. */
     bool has_new_reason : 1;    /* The subscribers haven't been told REASON yet. */
     bool is_awaited : 1;        /* Subscribers learn the next result even if it is the same. */
     uint8_t n_voids;            /* Probes in a row that this node failed to make; capped. */
@@ -116,7 +116,8 @@ void probe_state_add_to_history(struct probe_state *state, const struct check_se
                                 const struct probe_result *result, uint64_t started_ms,
                                 uint64_t now_ms);
 
-/* Keeps the reason of the failure RESULT, if probe_reason_yields() agrees. False: out of memory. */
+/* Stores the failure RESULT as the reason to report. An offline target keeps its old reason until
+ * probe_reason_yields() is true. False: out of memory. */
 bool probe_state_keep_reason(struct probe_state *state, const struct check_settings *settings,
                              const struct probe_result *result);
 

@@ -85,8 +85,8 @@ bool probe_timing_count(struct probe_timing *timing, const struct probe_result *
         count_miss(timing, settings);
     }
     if (has_hung && is_spared) {
-        /* Don't take the target offline early: its server may still be busy with old side
-         * probes. */
+        /* A target that is known to answer late may still be working off earlier side probes. So
+         * this timeout counts as only one failure. */
         return false;
     }
     timing->answer_ms = is_answer ? (uint16_t)MIN(result->waited_ms, UINT16_MAX) : 0;
@@ -192,7 +192,7 @@ struct probe_limits probe_timing_limits(const struct check_settings *settings, u
     if (settings->prompt_ms == 0 || limits.timeout_ms <= settings->prompt_ms) {
         return limits;
     }
-    /* A silent target is unresponsive after n_failures timeouts: one probe's, then side probes'. */
+    /* The time to become unresponsive: the probe is the first miss, side probes the others. */
     missed_ms = series_ms(MAX(settings->n_failures, 2) - 1, interval_ms, settings->prompt_ms);
     limits.offline_ms =
         MIN(limits.offline_ms, interval_ms + roundup(missed_ms, (uint64_t)settings->timeout_ms));

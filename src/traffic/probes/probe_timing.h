@@ -1,8 +1,8 @@
 /* probe_timing.h - what the short default times of a lan network mean for a target. Pure functions.
  *
- * The default timeout, PROMPT_MS of the settings, is provisional. A probe that misses it goes on until
- * TIMEOUT_MS, and its result counts as always. While it waits, *side probes* ask the target anew, one at
- * a time, and end after PROMPT_MS. So a target that hangs is found soon, and so is its recovery.
+ * A probe that *misses* the short default timeout, the settings' PROMPT_MS, doesn't fail yet, but
+ * waits until TIMEOUT_MS. Meanwhile *side probes* ask the target anew, one at a time, and end after
+ * PROMPT_MS. So a target that hangs is found soon, and so is its recovery.
  *
  *              n_failures misses in a row                  a late pass
  *     prompt ------------------------------> unresponsive -------------> slow
@@ -10,9 +10,10 @@
  * Only a target whose last answer came in time becomes unresponsive; any other becomes slow at once.
  * From both states, n_successes passes in time lead back to prompt.
  *
- * In both states, a target goes offline when a probe has waited for all of TIMEOUT_MS. But one that has
- * answered late gets no side probes, and its failures are counted as always. A load balancer with another
- * target gives up an unresponsive one at once (prober_give_up()). Without PROMPT_MS all stay prompt. */
+ * In both states, one probe that waits for all of TIMEOUT_MS takes the target offline. But a target
+ * that has answered late gets no side probes, and needs n_failures failed probes. An unresponsive
+ * target goes offline early if another one answers (prober_give_up()). If PROMPT_MS is 0, all
+ * targets stay prompt. */
 #ifndef LBSTATE_TRAFFIC_PROBE_TIMING_H
 #define LBSTATE_TRAFFIC_PROBE_TIMING_H
 
@@ -26,14 +27,14 @@ enum probe_timing_state { PROBE_TIMING_PROMPT, PROBE_TIMING_UNRESPONSIVE, PROBE_
 /* Whether a target has ever passed a probe within PROMPT_MS. */
 enum probe_quickness {
     QUICK_NEVER,
-    QUICK_BEFORE, /* The stored health says that it has, but this process hasn't seen it. */
+    QUICK_BEFORE, /* It has passed in time by the stored health, but not in this process. */
     QUICK_HERE,
 };
 
 /* How quickly one target answers. A zeroed one is that of a new target. */
 struct probe_timing {
     enum probe_timing_state state : 4;
-    enum probe_quickness quickness : 4; /* The owner may set QUICK_BEFORE at the start. */
+    enum probe_quickness quickness : 4; /* The owner may preset it from the stored health. */
 
     /* Private. */
     bool has_missed;    /* The running probe has been counted as missing PROMPT_MS. */
@@ -56,8 +57,8 @@ void probe_timing_count_side(struct probe_timing *timing, uint64_t waited_ms,
 /* Resets what TIMING knows of the running probe. Call it when a regular probe begins. */
 void probe_timing_begin(struct probe_timing *timing);
 
-/* Counts the RESULT of a probe, or of a side probe that has passed in its place. True: the target goes
- * offline, whatever its count of failures is. */
+/* Counts the RESULT of a regular probe, or of a side probe that passed first. True: the target goes
+ * offline now, without waiting for n_failures failures. */
 bool probe_timing_count(struct probe_timing *timing, const struct probe_result *result,
                         const struct check_settings *settings);
 
@@ -65,8 +66,8 @@ bool probe_timing_count(struct probe_timing *timing, const struct probe_result *
 bool probe_timing_was_late(const struct probe_timing *timing,
                            const struct check_settings *settings);
 
-/* True: the target answers later than PROMPT_MS. The result is stored for the next holder. To save
- * writes, a target that has ever answered in time counts as late only in PROBE_TIMING_SLOW. */
+/* True: the health report tells the next holder that the target answers later than PROMPT_MS. To
+ * save writes, that needs PROBE_TIMING_SLOW, unless the target has never answered in time. */
 bool probe_timing_is_late(const struct probe_timing *timing, const struct check_settings *settings);
 
 /* True: the target's probes exceed PROMPT_MS. False for a target that has always answered late. */
@@ -81,7 +82,7 @@ bool probe_timing_is_overdue(const struct probe_timing *timing, uint64_t waited_
 uint32_t probe_timing_gap_ms(const struct probe_timing *timing, const struct probe_count *count,
                              uint32_t interval_ms, const struct check_settings *settings);
 
-/* Returns the weight of a target with SETTINGS in the LOAD of probe_timing_interval_ms(). */
+/* Returns how much a target with SETTINGS adds to its tenant's load, which stretches intervals. */
 unsigned probe_timing_load(const struct check_settings *settings);
 
 /* Returns the interval in effect: a default interval grows with LOAD, the sum over a tenant's targets. */
@@ -98,7 +99,7 @@ struct probe_limits {
     uint32_t timeout_ms; /* The longest wait of one probe. */
     uint64_t
         offline_ms; /* A target that falls silent is offline within this time. 0: silence passes. */
-    uint64_t give_up_ms; /* The shorter time with prober_give_up(). 0: it isn't shorter. */
+    uint64_t give_up_ms; /* The shorter OFFLINE_MS if another target answers, or 0. */
 };
 
 /* SETTINGS and PROTOCOL come from check_settings_resolve(). INTERVAL_MS is the interval in effect. */

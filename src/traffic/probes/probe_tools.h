@@ -15,7 +15,7 @@
 struct probe_tools {
     uv_loop_t *loop;
     struct hash_table senders; /* Read-only: one entry for each listen address that is a source. */
-    struct udp_prober *udp;    /* For probes from the node's address. */
+    struct udp_prober *udp;    /* Sends the UDP probes whose source is the node's address. */
     struct probe_settings settings;
     struct probe_queues queues; /* The owner initialises and closes them. */
 

@@ -13,7 +13,7 @@
 #define ERROR_PAUSE_MS  1100
 #define DATAGRAM_GAP_MS 1 /* Between two datagrams to one host. */
 #define LATE_ERRORS_MAX 4
-#define REFUSAL_MS      3000 /* For so long after a client's ICMP error, a silent probe fails. */
+#define REFUSAL_MS      3000 /* Silent probes fail so long after the target refused a client. */
 #define READS_MAX       256  /* The most answers, and the most errors, read in one callback. */
 
 struct udp_socket {
@@ -50,7 +50,7 @@ struct udp_probe {
     void *data;
 
     enum { UDP_IDLE, UDP_WAITING, UDP_SENT } state;
-    struct queue link; /* In a queue of the host, unless the probe is idle. */
+    struct queue link; /* In the host's queue WAITING or SENT, as STATE says. */
     uint32_t silence_ms;
     uv_timer_t timer;
 
@@ -192,7 +192,7 @@ static bool read_error(struct udp_socket *socket)
     return true;
 }
 
-/* Handles one answer. False: none is waiting. A pending ICMP error makes one read fail. */
+/* Handles one answer. False: none is waiting. Other errors only repeat an ICMP error: read on. */
 static bool read_answer(struct udp_socket *socket)
 {
     union socket_address sender = {0};
@@ -296,7 +296,6 @@ static int open_socket(struct udp_prober *prober, bool is_ipv6)
     return 0;
 }
 
-/* Returns PROBE_PENDING if the datagram was sent. */
 static struct probe_result send_datagram(struct udp_prober *prober,
                                          const struct probe_target *target, const char *payload)
 {
@@ -323,7 +322,7 @@ static struct probe_result send_datagram(struct udp_prober *prober,
             return result;
         }
     }
-    /* sendto() may report another target's pending ICMP error, so only a lasting error counts. */
+    /* Retry, as sendto() can fail with an ICMP error for an earlier datagram to another target. */
     for (unsigned n_attempts = 0; n_attempts < 4; n_attempts++) {
         if (sendto(prober->sockets[is_ipv6]->fd, bytes, size, 0, &address.any, sizeof address) >=
             0) {

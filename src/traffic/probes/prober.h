@@ -34,8 +34,8 @@ void prober_find_behind(const struct prober *prober, struct usage_counts *out);
 void prober_hurry(struct prober *prober);
 
 /* Tells the prober that this UDP target has sent ICMP errors, and no answer, to clients with the
- * node's address as their source. Silence then fails its probes for a few seconds, because the
- * target's rate limit may drop the errors for them. */
+ * node's address as their source. Those errors can use up the host's rate limit, so that the probes
+ * get none. So for a few seconds, a probe without an answer fails. */
 void prober_note_refusal(struct prober *prober, const struct ip *address, uint16_t port);
 
 /* Returns the interval in effect for SETTINGS; see probe_timing_interval_ms(). */
@@ -53,8 +53,8 @@ void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                 const struct service_check *check, enum check_status known,
                 const struct check_settings *settings);
 
-/* Has ON_CHANGE soon repeat what the probes have found, by resetting the subscriber's status to
- * offline. For a subscriber that has forced the target offline, and ignored ON_CHANGE meanwhile. */
+/* Resets the subscriber's status to offline; ON_CHANGE then soon reports what the probes have
+ * found. Call it after ignoring ON_CHANGE for a target that was forced offline. */
 void prober_remind(struct probe_subscriber *subscriber);
 
 /* As prober_hurry(), for the subscriber's target. It does nothing after a failed probe, so that

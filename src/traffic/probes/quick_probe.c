@@ -14,11 +14,11 @@
  * before the kernel repeats the probe's SYN, after a second. */
 #define LONG_TIMEOUT_MS 900
 
-/* The timeout for a silent target if no control follows. It gives the target a second SYN, which
- * the kernel sends after 1 s. The result still comes before a waiting client's SYN at 3 s. */
+/* The timeout for a silent target if no control follows. It lasts beyond the probe's second SYN at
+ * 1 s, but ends before a waiting client repeats its own SYN at 3 s. */
 #define LAST_TIMEOUT_MS 1400
 
-/* A handshake this long has probably repeated its SYN. One such sample alone is ignored. */
+/* A handshake this long has probably lost a SYN. It counts as usual only if the last did, too. */
 #define REPEATED_MS  1000
 #define USUAL_MAX_MS 5000
 

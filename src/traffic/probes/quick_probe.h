@@ -39,16 +39,16 @@ void connect_time_add(struct connect_time *time, uint64_t sample_ms);
 
 /* In the functions below, USUAL_MS is the target's usual time to connect (struct connect_time). */
 
-/* True: a client's wait of WAITED_MS for its handshake calls for a quick probe. Direct return
- * allows longer: the node sees only the client's packets, so the way to the client counts, too. */
+/* True: a client has waited so long for its handshake that the target needs a quick probe. With
+ * direct return the limit is higher: the node sees no SYN-ACK, and must await the client's ACK. */
 bool quick_probe_is_needed(uint32_t waited_ms, uint32_t usual_ms, bool is_direct);
 
 /* Returns the time that the next probe has to connect. HAS_CONTROL: a control follows its failure. */
 uint32_t quick_probe_timeout_ms(enum quick_probe_state state, uint32_t usual_ms, bool has_control);
 
-/* Returns the state after a probe's result. A silent or refusing state stays after PROBE_UNKNOWN,
- * and after a CAUSE with probe_cause_has_advice(), which hides whether the probe timed out or was
- * refused. PROBE_UNKNOWN turns any other state into QUICK_PROBE_CLEARED. */
+/* Returns the state after a probe's result. A void probe (PROBE_UNKNOWN) leaves a silent or
+ * refusing state as it is, and clears any other. A silent or refusing state also stays after
+ * CAUSE_DETOUR or a later cause, because those don't tell a timeout from a refusal. */
 enum quick_probe_state quick_probe_next_state(enum quick_probe_state state,
                                               enum probe_outcome outcome, enum probe_cause cause);
 

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* All backends answer from the listen address to the same few ports. So the high 16 bits of a
- * stream's sequence numbers identify the stream, and all its data must fit into the low 16 bits. */
+/* All backends answer from the listen address to the same few ports, so addresses and ports can't
+ * identify a stream. The high 16 bits of its sequence numbers do; its data must not change them. */
 #define NUMBER_SHIFT 16
 #define SENT_MAX     0x8000U
 #define START_MASK   (~(uint32_t)0xc000)
@@ -253,8 +253,8 @@ static bool belongs_to(const struct stream *stream, const struct tcp_segment *se
            segment->acknowledged - (stream->start + 1) < next_sequence(stream) - stream->start;
 }
 
-/* Resets an earlier connection that the backend still has, and with whose numbers it has answered
- * STREAM's SYN (RFC 9293, 3.10.7.3). Any other backend ignores that reset. */
+/* The backend has answered STREAM's SYN with an ACK for an earlier connection from the same port.
+ * Resets that connection, so that a new SYN is accepted (RFC 9293, 3.10.7.3). */
 static void reset_former(struct stream *stream, const struct tcp_segment *segment)
 {
     send_segment(stream, TH_RST, segment->acknowledged, NULL, 0);
@@ -298,8 +298,8 @@ static void on_segment(void *data, const struct tcp_segment *segment)
     }
 }
 
-/* Chooses a free source port at random. False: all are in use. If the 16 ports took turns, each of
- * 16 targets would keep one port, and a firewall might mistake a probe for the previous one. */
+/* Chooses a free source port. False: all are in use. The choice is random, as a fixed order could
+ * give a target the same port each time, and a firewall might take a probe for the previous one. */
 static bool choose_port(struct stream *stream)
 {
     for (unsigned i = 0; i < WIRE_PORTS; i++) {

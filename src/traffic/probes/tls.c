@@ -37,7 +37,7 @@ struct tls_trust {
 struct tls_session {
     struct tls_thread *thread;
     struct queue link;
-    bool is_waiting; /* Queued for the TLS thread, in its BEGUN or FRESH. */
+    bool is_waiting; /* The session is queued, and the TLS thread hasn't taken it yet. */
 
     /* Only for the loop. */
     void (*on_step)(void *data); /* NULL: the session is closed, and freed after its step. */
@@ -417,7 +417,7 @@ void tls_session_note_success(struct tls_session *session)
         !SSL_SESSION_is_resumable(SSL_get0_session(session->ssl))) {
         return;
     }
-    /* Without this, SSL_free() would invalidate the ticket. The call sends nothing. */
+    /* Mark the session as properly closed, or SSL_free() would invalidate its ticket. */
     SSL_set_shutdown(session->ssl, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN);
     assert(ticket->state == NULL);
     ticket->state = SSL_get1_session(session->ssl);

@@ -15,7 +15,6 @@
 
 #define DROP BPF_STMT(BPF_RET | BPF_K, 0)
 
-/* A received segment and its interface, remembered for is_duplicate(). */
 struct arrival {
     uint32_t sequence;
     uint32_t acknowledged;

@@ -1,8 +1,8 @@
 /* wire.h - sends TCP segments of one family to a chosen MAC address, and receives the answers.
  *
- * Like the packets of direct return's clients, the segments bypass the node's routes and firewall. The
- * node's own TCP gets the answers too, and would reset them. So the segments come from a few ports
- * whose sockets discard everything. All functions and callbacks run on the loop. */
+ * The segments bypass the node's routes and firewall, as the packets of direct return's clients do.
+ * The kernel's TCP also gets the answers, and would send a reset for an unknown connection. So each
+ * source port has a socket that drops everything. All functions and callbacks run on the loop. */
 #ifndef LBSTATE_TRAFFIC_WIRE_H
 #define LBSTATE_TRAFFIC_WIRE_H
 
