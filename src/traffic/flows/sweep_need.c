@@ -12,33 +12,35 @@
 static enum sweep_need get_general(const struct address_state *loaded,
                                    const struct address_state *loading, bool is_rebuilt)
 {
-    const struct plan *old = address_state_get_translated(loaded);
-    const struct plan *new = address_state_get_translated(loading);
+    const struct plan *before = address_state_get_translated(loaded);
+    const struct plan *after = address_state_get_translated(loading);
     bool is_held = loading->is_held;
 
     if (loaded->is_held != is_held) {
         return SWEEP_URGENT;
     }
-    if (!is_held && new != NULL) {
+    if (!is_held && after != NULL) {
         return SWEEP_NONE;
     }
     /* Any NAT flows of a floating address belong to other programs. */
-    if (old == NULL && (address_state_is_floating(loaded) || address_state_is_floating(loading))) {
+    if (before == NULL &&
+        (address_state_is_floating(loaded) || address_state_is_floating(loading))) {
         return SWEEP_NONE;
     }
-    if (is_rebuilt || (old != NULL && new == NULL &&nat_has_datagrams(old->service))) {
+    if (is_rebuilt || (before != NULL && after == NULL && nat_has_datagrams(before->service))) {
         return SWEEP_URGENT;
     }
-    if (old == NULL || new == NULL) {
+    if (before == NULL || after == NULL) {
         return SWEEP_NONE;
     }
-    if (old->service->source != new->service->source ||
-        !allow_equal(&old->service->allowed, &new->service->allowed) ||
-        old->service->lends_address != new->service->lends_address ||
-        old->node.allows_route != new->node.allows_route || source_slots_lose_address(old, new)) {
+    if (before->service->source != after->service->source ||
+        !allow_equal(&before->service->allowed, &after->service->allowed) ||
+        before->service->lends_address != after->service->lends_address ||
+        before->node.allows_route != after->node.allows_route ||
+        source_slots_lose_address(before, after)) {
         return SWEEP_URGENT;
     }
-    return diversion_is_active(new) || nat_loses_target(old, new) ? SWEEP_LATER : SWEEP_NONE;
+    return diversion_is_active(after) || nat_loses_target(before, after) ? SWEEP_LATER : SWEEP_NONE;
 }
 
 /* Returns how soon SWEEPER_UNANSWERED must sweep. If a target is diverted, the flows of its waiting
@@ -46,16 +48,17 @@ static enum sweep_need get_general(const struct address_state *loaded,
 static enum sweep_need get_unanswered(const struct address_state *loaded,
                                       const struct address_state *loading)
 {
-    const struct plan *old = address_state_get_translated(loaded);
-    const struct plan *new = address_state_get_translated(loading);
+    const struct plan *before = address_state_get_translated(loaded);
+    const struct plan *after = address_state_get_translated(loading);
 
-    if (!loading->is_held || new == NULL) {
+    if (!loading->is_held || after == NULL) {
         return SWEEP_NONE;
     }
-    if (diversion_is_active(new) || (old != NULL && source_slots_lose_address(old, new))) {
+    if (diversion_is_active(after) ||
+        (before != NULL && source_slots_lose_address(before, after))) {
         return SWEEP_URGENT;
     }
-    return old != NULL && nat_loses_target(old, new) ? SWEEP_LATER : SWEEP_NONE;
+    return before != NULL && nat_loses_target(before, after) ? SWEEP_LATER : SWEEP_NONE;
 }
 
 static size_t count_disabled(const struct service *service)
@@ -90,27 +93,28 @@ static bool is_at_first_choice(const struct plan *plan, bool is_closed)
 static enum sweep_need get_closing(const struct address_state *loaded,
                                    const struct address_state *loading)
 {
-    const struct plan *old = address_state_get_translated(loaded);
-    const struct plan *new = address_state_get_translated(loading);
+    const struct plan *before = address_state_get_translated(loaded);
+    const struct plan *after = address_state_get_translated(loading);
 
     /* The ports of a new record get their first targets. That sweep can wait, because it can only
      * find flows that an earlier, deleted record has left. */
-    if (old != NULL && new != NULL && is_at_first_choice(old, true) &&
-        is_at_first_choice(new, false)) {
+    if (before != NULL && after != NULL && is_at_first_choice(before, true) &&
+        is_at_first_choice(after, false)) {
         return SWEEP_LATER;
     }
-    if (new != NULL &&new->node.switch_number != 0) {
+    if (after != NULL && after->node.switch_number != 0) {
         return SWEEP_URGENT;
     }
-    if (!loaded->is_held || !loading->is_held || old == NULL || new == NULL) {
+    if (!loaded->is_held || !loading->is_held || before == NULL || after == NULL) {
         return SWEEP_NONE;
     }
-    if (nat_has_datagrams(old->service) ||
-        (new->service->closes_offline &&
-         (!old->service->closes_offline || nat_loses_target(old, new)))) {
+    if (nat_has_datagrams(before->service) ||
+        (after->service->closes_offline &&
+         (!before->service->closes_offline || nat_loses_target(before, after)))) {
         return SWEEP_URGENT;
     }
-    return count_disabled(new->service) > count_disabled(old->service) ? SWEEP_URGENT : SWEEP_NONE;
+    return count_disabled(after->service) > count_disabled(before->service) ? SWEEP_URGENT
+                                                                            : SWEEP_NONE;
 }
 
 enum sweep_need sweep_need_get(enum sweeper_job job, const struct address_state *loaded,
