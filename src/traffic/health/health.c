@@ -277,7 +277,7 @@ static void set_status(struct health *health, struct health_target *target,
     const bool had_other_role = health->conditions[index] == CONDITION_OTHER_ROLE;
 
     target->status = (uint8_t)status;
-    health->is_too_slow[index] &= status != CHECK_OFFLINE;
+
     set_reason(target, reason);
     update_condition(health, index);
     if (before != status || had_other_role != (health->conditions[index] == CONDITION_OTHER_ROLE)) {

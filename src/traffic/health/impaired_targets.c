@@ -14,8 +14,9 @@ static enum impact get_impact(const struct plan *plan, const bool *is_too_slow,
     const enum target_condition condition = plan_condition(plan, target);
     const bool is_diverted = plan_is_diverted(plan, target);
 
+    /* A slow target that is diverted is shown as offline, or is given up and soon will be. */
     if (condition < CONDITION_SLOW || !target_is_usable(plan->conditions, target) ||
-        (is_diverted && is_too_slow[target->check])) {
+        (is_diverted && (condition == CONDITION_SLOW || is_too_slow[target->check]))) {
         return IMPACT_NONE;
     }
     if (condition == CONDITION_SLOW || is_diverted) {

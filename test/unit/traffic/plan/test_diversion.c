@@ -147,9 +147,13 @@ static void a_slow_target_is_named_unless_it_is_listed_as_offline(void **state)
 
     (void)state;
     make_service("Lh");
+    assert_false(impaired_targets_name_worst(plan(), is_too_slow, &obstacle));
+    make_service("Sh");
     is_too_slow[0] = true;
     assert_false(impaired_targets_name_worst(plan(), is_too_slow, &obstacle));
     is_too_slow[0] = false;
+    assert_true(impaired_targets_name_worst(plan(), is_too_slow, &obstacle));
+    make_service("LL");
     assert_true(impaired_targets_name_worst(plan(), is_too_slow, &obstacle));
     assert_int_equal(obstacle.finding.severity, FINDING_WARNING);
     assert_non_null(
