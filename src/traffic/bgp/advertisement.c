@@ -12,7 +12,7 @@
 /* A node is stale after this time without confirmation. It outlasts an election or a restart. */
 #define STALE_AFTER_US UINT64_C(10000000)
 
-/* The holder reports a failed backend at most one check interval plus this after another node. */
+/* How long the holder's report of a failed probe may take to reach this node. */
 #define REPORT_MS    1000
 #define GRACE_MAX_MS 11000
 
@@ -26,8 +26,8 @@ enum fitness {
 /* The reason for an offer's rank. choose_state() takes the first that applies. */
 enum offer_state {
     OFFER_STATE_REFUSED,     /* The node can't serve the address, or its network has no BGP. */
-    OFFER_STATE_PENDING,     /* The first offer waits for a lease, the rules or the flows. */
-    OFFER_STATE_ADOPTED,     /* The last run's rank stays until the first lease is answered. */
+    OFFER_STATE_PENDING,     /* No offer until a lease is answered and the kernel is ready. */
+    OFFER_STATE_ADOPTED,     /* The rank from before the restart stays until a lease works. */
     OFFER_STATE_WITHHELD,    /* Clients would fail here, or the node should get no clients. */
     OFFER_STATE_LAST_RESORT, /* A standby, because another node may serve better. */
     OFFER_STATE_USUAL,
@@ -66,9 +66,9 @@ static bool has_online_target(const struct health *health)
     return false;
 }
 
-/* While a port is down here, returns a check that fails here but not in the stored results, or
- * NULL. If it fails everywhere, no other node would serve better. Returns NULL on a confirmed
- * holder, because that reports its ports, and the leader moves the address if that helps. */
+/* If a port of VIP is down here, returns a check that fails here but not in the holder's stored
+ * results: another node may then serve better. Otherwise NULL. A confirmed holder always gets NULL,
+ * because it reports the port to the leader, which moves the address if that helps. */
 static const struct service_check *find_own_failure(const struct vip *vip,
                                                     const struct catalog_record *record)
 {
@@ -94,8 +94,8 @@ static struct vip *get_vip_in_grace_period(const struct queue *link)
     return queue_object(link, struct vip, advertisement.in_grace_periods);
 }
 
-/* Starts or ends VIP's grace period. During it, a port that is down only here doesn't lower the
- * rank, since the holder may soon report the same failure. RECORD is NULL unless VIP is served. */
+/* Starts or ends VIP's grace period. A port that is down only here lowers the rank only after it,
+ * as the holder may soon find the port down, too. RECORD is NULL unless this node serves VIP. */
 static void update_grace_period(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *own = &vip->advertisement;
@@ -166,8 +166,8 @@ static void update_outage(struct vip *vip, const struct catalog_record *record)
     }
 }
 
-/* Withholds the offer of each VIP that has no usable backend here, if the hellos of an unconfirmed
- * daemon say that it has backends. It first waits, because they may soon fail there, too. */
+/* Ends the offer of each VIP that has no usable backend here, once an unconfirmed daemon's hellos
+ * have said for outage.wait_ms that it has backends. By then it would have noticed dead ones. */
 static void review_outages(struct vips *vips)
 {
     struct advertisements *all = &vips->advertisements;
@@ -209,8 +209,8 @@ bool advertisement_has_backends(const struct vips *vips)
            all->n_unserved == 0 && all->uplinks != NULL && !uplinks_lack_peering(all->uplinks);
 }
 
-/* Returns how well this node serves VIP. A finding about backends for the whole node is a fault of
- * conntrack, which direct return doesn't need, so it counts only with NAT. */
+/* Returns how well this node serves VIP. Failed backends are judged by port, not by their findings.
+ * A finding about the whole node, such as a full conntrack table, counts only with NAT. */
 static enum fitness judge(const struct vip *vip, const struct catalog_record *record)
 {
     const struct vips *vips = vip->vips;
@@ -240,8 +240,8 @@ static bool is_hidden(const struct vip *vip, const struct catalog_record *record
            link_is_on_loopback(vips->link, &vip->address);
 }
 
-/* Sets IS_CUT_OFF if the node is stale and a link to VIP's backends is dead. The flag stays until a
- * leader confirms the node: once the clients have left, nothing shows the fault any more. */
+/* Updates IS_CUT_OFF: the node is stale, and a link to VIP's backends is dead. It lowers the rank,
+ * so clients leave and no longer reveal the fault. Thus only the leader's confirmation ends it. */
 static void update_cut_off(struct vip *vip)
 {
     const struct advertisements *all = &vip->vips->advertisements;
@@ -277,7 +277,7 @@ static enum offer_state choose_state(const struct vip *vip, const struct catalog
         (!vip->is_assigned && (!wants || fitness == FITNESS_NONE))) {
         return OFFER_STATE_WITHHELD;
     }
-    /* The last case: without health checks, only a dead link shows that the backends are lost. */
+    /* Without health checks, a holder learns only from a dead link that it has no backends. */
     if (fitness != FITNESS_FULL || (!wants && record->service->is_direct) ||
         (vip->is_assigned && record->service->n_checks == 0 && vip->advertisement.is_cut_off)) {
         return OFFER_STATE_LAST_RESORT;
@@ -285,8 +285,8 @@ static enum offer_state choose_state(const struct vip *vip, const struct catalog
     return OFFER_STATE_USUAL;
 }
 
-/* Updates N_UNSERVED, the number of VIPs with health checks that this node can't serve. While it is
- * above 0, the hellos report no backends, so no other node gives way. RECORD may be NULL. */
+/* Counts VIP if it has health checks and this node can't serve it. With any such VIP, the node's
+ * hellos deny having backends, so no other node ends an offer in its favour. RECORD may be NULL. */
 static void count_unserved(struct vip *vip, const struct catalog_record *record,
                            enum offer_state state)
 {
@@ -332,8 +332,8 @@ static bool report_missing_backends(struct vip *vip)
     return true;
 }
 
-/* A rank that is shared with NAT can't be lowered, so the node resets the connections instead. In a
- * grace period it doesn't: the rank is about to fall, and they survive at another node. */
+/* A node that misses backends can't lower a route that also has NAT addresses, so it resets the
+ * affected connections. Not in a grace period: the route is about to move, which saves them. */
 bool advertisement_closes_missed(const struct vip *vip, const struct catalog_record *record)
 {
     return vip->advertisement.missing_backends.is_behind &&
@@ -350,7 +350,7 @@ static bool report_resets(struct vip *vip, const struct catalog_record *record)
     return true;
 }
 
-/* Warns of a backend that fails here, but not in the holder's stored results. True: it warned. */
+/* Warns of a backend whose check fails here, but not on the holder. True: the finding is set. */
 static bool report_dissent(struct vip *vip, const struct catalog_record *record)
 {
     const struct service_check *check =
@@ -370,12 +370,12 @@ static bool report_dissent(struct vip *vip, const struct catalog_record *record)
 /* Which open connections keep an address without a usable backend from being withdrawn. */
 enum drain {
     DRAIN_NONE,
-    DRAIN_ELSEWHERE, /* Those on other nodes: ending a whole route's offer would move them, too. */
+    DRAIN_ELSEWHERE, /* Other nodes' connections, which would move if this node's route ended. */
     DRAIN_HERE,
 };
 
-/* Returns where VIP's draining backends may still have connections. A node without an offer uses
- * the holder's stored result. With direct return, DRAIN_HERE covers the other nodes too. */
+/* Returns where VIP's draining backends may still have connections. A node without an offer goes by
+ * the holder's report. With direct return, connections on any node give DRAIN_HERE. */
 static enum drain find_drain(const struct vip *vip, const struct catalog_record *record)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
@@ -402,8 +402,9 @@ static enum drain find_drain(const struct vip *vip, const struct catalog_record 
                : DRAIN_NONE;
 }
 
-/* Updates the progress of traffic.withdraw. After WITHDRAWAL_DONE, drains are ignored: each edit
- * seems to restart them, and a new offer would attract clients again. RECORD may be NULL. */
+/* Updates how far traffic.withdraw has got. Once VIP is withdrawn, draining backends no longer
+ * count, or each edit of the record would seem to restart their drain, and bring the offer back.
+ * RECORD may be NULL. */
 static void update_withdrawal(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *own = &vip->advertisement;
@@ -516,7 +517,7 @@ static enum serving judge_serving(const struct vip *vip, const struct catalog_re
     if (rank == OFFER_NONE) {
         return SERVING_NONE;
     }
-    /* The usual rank doesn't prove that all ports work: with NAT, it is standby on most nodes. */
+    /* Check the ports too: with NAT, a dead port may leave the usual rank (standby) unchanged. */
     return is_willing(vip->vips) && rank == get_usual_rank(vip, record) &&
                    !lacks_port(vip, record) &&
                    vip->vips->advertisements.records != RECORDS_OUTDATED &&
@@ -525,8 +526,8 @@ static enum serving judge_serving(const struct vip *vip, const struct catalog_re
                : SERVING_WEAK;
 }
 
-/* Passes VIP's offer to offers.h. Of a whole route, only one address (the anchor) is offered, at
- * the route's rank. A record without a valid service doesn't count for that rank. */
+/* Passes VIP's offer to offers.h. A whole route is offered through just one of its addresses, the
+ * anchor, at the route's rank. A record without a valid service doesn't affect that rank. */
 static void update_offer(struct vip *vip, const struct catalog_record *record,
                          const struct route *route, enum offer_state state)
 {
@@ -610,8 +611,8 @@ void advertisement_forget(struct vip *vip)
     missing_backends_forget(vip);
 }
 
-/* Returns the number of links to backends on which nobody answers. They count only if another
- * daemon is confirmed, or if a finding says that this node's clients fail. */
+/* Returns the number of links to backends on which nobody answers. A link may just be quiet, so the
+ * result is 0 unless another daemon is confirmed, or a finding says that clients fail here. */
 static size_t count_dead_links(struct vips *vips, const struct link_survey *survey)
 {
     return survey->n_isolated > 0 && (survey->has_confirmed ||

@@ -30,9 +30,9 @@ enum records_state {
 /* A VIP with health checks that has no usable backend on this node. */
 struct outage {
     uint64_t revision;  /* The revision of the address's record. */
-    uint64_t wait_ms;   /* How long after BETTER_US this node withholds its offer. */
-    uint64_t better_us; /* Since when an unconfirmed daemon has reported backends, or 0. */
-    bool gives_way;     /* This node withholds its offer in favour of that daemon. */
+    uint64_t wait_ms;   /* The delay from BETTER_US until this node ends its offer. */
+    uint64_t better_us; /* Since when another daemon's hellos say that it has backends, or 0. */
+    bool gives_way;     /* This node has ended its offer, as another daemon has backends. */
     struct queue link;
 };
 
@@ -43,12 +43,12 @@ struct advertisement {
     struct missing_backends missing_backends;
 
     /* Private. */
-    uint64_t n_reports; /* The record's N_REPORTS when the holder's results were last compared. */
+    uint64_t n_reports; /* The record's count of health reports, to notice the holder's next. */
     uint64_t holder;
     bool knows_holder;
-    /* The node is stale, and has found its link to one of the address's backends dead. */
+    /* No leader confirms the node, and its link to one of the address's backends is dead. */
     bool is_cut_off;
-    bool is_unserved; /* The VIP has checks and can't be served here; see N_UNSERVED. */
+    bool is_unserved; /* The VIP has health checks, and this node can't serve it. */
     enum withdrawal withdrawal;
     struct aggregate_member in_aggregate; /* Only with bgp-routes. */
     struct queue in_exceptions;
@@ -67,14 +67,14 @@ struct advertisements {
     struct queue missing_backends; /* The VIPs whose missed targets the node reports to others. */
 
     /* Private. */
-    size_t n_logged; /* N_OFFERED at the last log message. */
+    size_t n_logged; /* The number of offered addresses that was logged last. */
     enum records_state records;
     size_t n_dead_links;        /* Dead links to backends. 0 unless the node is stale. */
-    struct queue exceptions;    /* The VIPs whose ranks aren't the usual ones. */
+    struct queue exceptions;    /* The VIPs whose rank differs from offer_usual_rank(). */
     struct queue grace_periods; /* The VIPs in a grace period, ordered by GRACE_END_US. */
-    size_t n_unserved;          /* How many VIPs have IS_UNSERVED. */
+    size_t n_unserved;          /* The VIPs with health checks that this node can't serve. */
     struct queue outages;
-    uint64_t serving_revision; /* link_survey.serving_revision at the last review of OUTAGES. */
+    uint64_t serving_revision; /* The newest revision of a daemon that has backends, or 0. */
 };
 
 /* Sets the rank of VIP from its findings, which must be up to date. RECORD is NULL unless its
@@ -91,11 +91,11 @@ void advertisement_forget(struct vip *vip);
  * all VIPs behind BGP must be updated again. */
 bool advertisement_review(struct vips *vips);
 
-/* Call it instead of advertisement_review() until the catalog is loaded. If the node turns stale
- * meanwhile, the last run's whole routes are lowered to standby, as no health checks run. */
+/* Call it instead of advertisement_review() until the records are loaded. After 10 s without a
+ * leader, it lowers the whole routes from before the restart to standby: nothing checks them. */
 void advertisement_review_adopted(struct vips *vips);
 
-/* True: the node offers all its checked addresses, each with a usable backend. Hellos say so. */
+/* True: the node offers each address that has health checks, and has a usable backend for each. */
 bool advertisement_has_backends(const struct vips *vips);
 
 /* Warns of an uplink that is lost while another works. Call it when the uplinks have changed. */

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-/* A route counts as needed for this time after another node has reported a use of it. */
+/* How long another node's report that it has a backend or connection in a route stays valid. */
 #define NEEDED_US UINT64_C(5000000)
 
 void aggregates_close(struct aggregates *aggregates)
@@ -52,7 +52,7 @@ void aggregates_join(struct aggregates *aggregates, struct aggregate_member *mem
     if (member->aggregate == NULL) {
         member->aggregate = aggregate;
         queue_init(&member->in_served);
-        /* Only an adopted address is served when it joins. Keep offering its route, then. */
+        /* An address that joins as served was offered before the restart, so its route stays. */
         aggregate->rank = serving >= SERVING_WEAK ? OFFER_STANDBY : aggregate->rank;
     } else {
         aggregate->counts[member->serving]--;

@@ -32,8 +32,8 @@ struct aggregate {
     struct hash_entry entry;
     size_t counts[SERVING_FULL + 1];
     struct queue served; /* The members that are served or withdrawn. */
-    bool had_nat;        /* N_NAT was above 0 at the last aggregates_review(). */
-    uint64_t needed_us;  /* When another node last needed the route. 0: there was no review yet. */
+    bool had_nat;        /* A member used NAT at the last aggregates_review(). */
+    uint64_t needed_us;  /* When another node last said it uses the route. 0: not reviewed. */
 };
 
 /* One listen address in an aggregate. Embedded in its owner, who zeroes it. */
@@ -56,11 +56,11 @@ struct aggregates {
 /* Frees the table. All members must have left. */
 void aggregates_close(struct aggregates *aggregates);
 
-/* Puts MEMBER into the aggregate of ROUTE, or changes its SERVING there. It must be in no other. */
+/* Adds MEMBER to ROUTE's aggregate, or updates how well it is served. It must be in no other. */
 void aggregates_join(struct aggregates *aggregates, struct aggregate_member *member,
                      const struct ip_subnet *route, enum serving serving);
 
-/* Sets how MEMBER, which is in an aggregate, counts in N_NAT and N_NEEDING. */
+/* Stores whether the joined MEMBER uses NAT, and has a backend or connection here (IS_NEEDING). */
 void aggregate_describe(struct aggregate_member *member, bool is_nat, bool is_needing);
 
 /* Removes MEMBER, and returns its former aggregate. NULL: it had none, or was the last member. */
@@ -81,7 +81,8 @@ void aggregates_write(const struct aggregates *aggregates, struct json_writer *w
  * this node's lbstated has failed, so nobody can be asked. NOW_US is monotonic, here and below. */
 void aggregates_hear(struct aggregates *aggregates, const json_t *answer, uint64_t now_us);
 
-/* Updates each IS_UNNEEDED. True: one has changed, or a route has begun or ceased to have NAT. */
+/* Updates for each route whether other nodes still use it (IS_UNNEEDED). True: that has changed for
+ * a route, or a route has got its first NAT address or lost its last. */
 bool aggregates_review(struct aggregates *aggregates, uint64_t now_us);
 
 #endif

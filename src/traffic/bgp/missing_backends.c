@@ -4,20 +4,21 @@
 
 #include <sys/param.h>
 
-/* The most addresses and routes in "shortfalls". With more, the node reports none at all. */
+/* The most addresses and routes whose missed targets a node reports. With more, it reports none. */
 #define ADDRESSES_MAX   1024
 #define WEAK_ROUTES_MAX 16
 
-/* Reported instead of a count if this node's rank is lowered, so that no node gives way to it. */
+/* Sent instead of the count of missed targets if the rank is lowered, so that no node gives way. */
 #define WEAK (-1)
 
 /* The time for another node's count to arrive here, after its own probe of a backend has failed. */
 #define DELAY_MS 1000
 
-/* If no node has missed fewer targets for this time, the wait for CONFIRM_MS starts again. */
+/* After this time without a report of fewer missed targets, earlier ones no longer count. */
 #define GAP_US UINT64_C(1500000)
 
-/* IS_BEHIND ends if no other node has been better for this time, which outlasts a lost probe. */
+/* A node stops giving way this long after the last report of fewer missed targets than its own. The
+ * time outlasts one lost probe on the other node. */
 #define HOLD_US UINT64_C(6000000)
 
 static void count_target(struct vip *vip, const struct target *target)
@@ -100,7 +101,7 @@ struct census {
     const struct aggregate *routes[WEAK_ROUTES_MAX];
 };
 
-/* Counts VIP towards the limits of an answer to another node. False: a limit is exceeded. */
+/* Counts VIP's address or route in CENSUS. False: there are too many to tell another node. */
 static bool add_to_census(struct census *census, const struct vip *vip)
 {
     const struct aggregate *route = get_weak_route(vip);
@@ -154,9 +155,9 @@ void missing_backends_write(const struct vips *vips, struct json_writer *w)
     json_write_object_end(w);
 }
 
-/* True: another node, whose counts are TOLD, misses fewer of VIP's targets. It reports N_UNCERTAIN,
- * which is compared with the stricter N_FAILING here, so a node that only probes later doesn't win.
- * Once this node is behind, N_OFFLINE is compared, so it stays so until its targets are online. */
+/* True: another node, whose counts are TOLD, misses fewer of VIP's targets. That node counts each
+ * target in doubt, and this one only those that surely fail, so probing later is no advantage. A
+ * node that already gives way counts all its offline targets, so it waits until they are online. */
 static bool is_better(const json_t *told, const struct vip *vip)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
@@ -175,8 +176,8 @@ static bool is_better(const json_t *told, const struct vip *vip)
     return n >= 0 && n < (own->is_behind ? own->n_offline : own->n_failing);
 }
 
-/* True: VIP's whole route has NAT, and this node isn't preferred, so IS_BEHIND must stay false.
- * Otherwise it would reset connections once it is preferred again, before its targets recover. */
+/* True: VIP's whole route has NAT, and this node isn't preferred for it. IS_BEHIND then stays
+ * false, or the node would reset connections to recovering targets as soon as it is preferred. */
 static bool awaits_return(const struct vip *vip)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;

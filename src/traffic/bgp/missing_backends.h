@@ -23,15 +23,15 @@ struct missing_backends {
     bool is_weak;
     uint32_t n_uncertain; /* Targets that aren't online, or whose last probe hasn't passed. */
     uint32_t n_offline;   /* The targets that are offline. */
-    uint32_t n_failing;   /* The offline targets whose last probe has failed, too. */
-    uint32_t confirm_ms;  /* Another node must be better so long before IS_BEHIND is set. */
-    uint64_t first_us;    /* Since when another node has been better. 0: none is. */
+    uint32_t n_failing;   /* The offline targets that aren't passing probes again yet. */
+    uint32_t confirm_ms;  /* How long another node must miss fewer before this one gives way. */
+    uint64_t first_us;    /* Since when another node has missed fewer targets. 0: none does. */
     uint64_t last_us;     /* When another node last reported that it misses fewer targets. */
     struct queue link;
 };
 
 /* Counts the targets of VIP that this node misses. VIP's health must be up to date. IS_WEAK: the
- * address is behind BGP, and its rank is lowered for another reason than IS_BEHIND. */
+ * node has another reason to lower VIP's rank, so other nodes must not give way to it. */
 void missing_backends_update(struct vip *vip, bool is_weak);
 
 /* Removes VIP from advertisements.missing_backends. Call it before VIP is freed. */
@@ -41,8 +41,9 @@ void missing_backends_forget(struct vip *vip);
  * nothing if this node has no offer or BGP session, and so can't be the better one. */
 void missing_backends_write(const struct vips *vips, struct json_writer *w);
 
-/* Compares this node's counts with TOLD, another node's "shortfalls", and marks each VIP whose
- * IS_BEHIND changes. While no node answers, pass NULL every few seconds. NOW_US is monotonic. */
+/* Compares this node's missed targets with TOLD, from another node's missing_backends_write().
+ * Schedules an update of each VIP that begins or ceases to give way. While no node answers, pass
+ * NULL every few seconds. NOW_US is monotonic. */
 void missing_backends_compare(struct vips *vips, const json_t *told, uint64_t now_us);
 
 #endif

@@ -154,8 +154,8 @@ static void repair(struct offers *offers, uint64_t now_us)
     }
 }
 
-/* Dequeues the next change; there must be one. Ending a whole route's offer is put off once, until
- * the other queued changes, which may replace it, are done. */
+/* Dequeues the next change; there must be one. A change that ends a whole route's offer first goes
+ * to the queue's end once, so that the offers which replace the route are made before. */
 static struct offer *get_next_change(struct offers *offers)
 {
     for (;;) {

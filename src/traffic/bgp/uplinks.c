@@ -21,8 +21,8 @@
 /* A peer is remembered for longer than a routing daemon waits to reconnect: BIRD up to 5 min. */
 #define PEER_MEMORY_US (600 * UINT64_C(1000000))
 
-/* A router may keep the routes of a lost session for STALE_ROUTES_US, as in a graceful restart. In
- * that time, its packets prove that the family is announced only for SHORT_PROOF_US. */
+/* A packet from a router proves that its family is announced. But a router may keep a lost
+ * session's routes for STALE_ROUTES_US; meanwhile a packet is a proof only for SHORT_PROOF_US. */
 #define STALE_ROUTES_US (360 * UINT64_C(1000000))
 #define SHORT_PROOF_US  (20 * UINT64_C(1000000))
 
@@ -49,7 +49,7 @@ struct peered {
 
 struct family {
     struct router gateway;   /* The last default gateway. It is kept when the route disappears. */
-    uint64_t lacks_after_us; /* LACKS_PEERING is set then, unless a session is seen before. */
+    uint64_t lacks_after_us; /* When the family counts as without a session, unless one is seen. */
     bool lacks_peering;
     bool has_had_peering;
     uint64_t proven_until_us; /* Until then a router's packet proves the family is announced. */
@@ -220,7 +220,7 @@ static bool find_gateway(struct uplinks *uplinks, int family)
     return compare_routers(gateway, &before) != 0;
 }
 
-/* Updates FAMILY's LACKS_PEERING. True: it has changed. NULL PEERINGS count as a session. */
+/* Updates whether FAMILY lacks a BGP session. True: that changed. NULL PEERINGS: assume one. */
 static bool judge_family(struct uplinks *uplinks, const struct peerings *peerings, int family)
 {
     struct family *state = &uplinks->families[family == 6];

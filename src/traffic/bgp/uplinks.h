@@ -29,7 +29,7 @@ struct uplink_router {
 struct uplinks;
 
 /* INTERFACES must outlive the uplinks. ON_CHANGED is called when sessions or routes have changed
- * the result of a function below. ERROR_IO, ERROR_NO_MEMORY. */
+ * the result of a function below. The errors are those of route_lookup_open(). */
 MUST_CHECK int uplinks_open(uv_loop_t *loop, const struct interfaces *interfaces,
                             void (*on_changed)(void *data), void *data,
                             struct uplinks **ret_uplinks, struct error *error);
@@ -61,8 +61,8 @@ bool uplinks_lack_peering(const struct uplinks *uplinks);
  * another interface still has one; or NULL. The text is valid until uplinks_close(). */
 const char *uplinks_find_lost(const struct uplinks *uplinks);
 
-/* Returns whether FAMILY has its own BGP session, has lost it, or may use the other family's. A
- * loss counts only after the time for a restart. SESSIONS_PROVEN changes without ON_CHANGED. */
+/* Returns whether FAMILY has its own BGP session, has lost it for longer than a restart takes, or
+ * may use the other family's. ON_CHANGED isn't called for a change to or from SESSIONS_PROVEN. */
 enum offer_sessions uplinks_get_sessions(const struct uplinks *uplinks, int family);
 
 /* True: the caller should watch for a router's packets to a listen address of FAMILY. Only the

@@ -44,8 +44,8 @@ struct client_search {
     bool is_found;
 };
 
-/* Sets IS_FOUND if ELEMENT, a listen address, protocol and port from the set served_routed, shows a
- * recent client behind the gateway. UDP is skipped, as its elements include clients on the link. */
+/* Sets IS_FOUND if ELEMENT, a VIP's port in the set served_routed, has recently served a client
+ * behind the gateway. Only TCP counts: a UDP port also enters the set for clients on the link. */
 static void note_port(void *data, const struct raw_element *element)
 {
     struct client_search *search = data;
@@ -98,8 +98,8 @@ static bool may_be_harmless(const struct vip *vip)
     return gateway->is_backup || gateway->has_clients;
 }
 
-/* True: clients probably fail because GATEWAY does. A gateway that has never answered any node may
- * be unused. With direct return, only one that has answered this node counts. */
+/* True: clients probably fail because GATEWAY does. A gateway that has never answered may be
+ * unused, so it counts only with NAT, and only if another node's gateway or an earlier one did. */
 static bool loses_clients(const struct gateway *gateway, bool is_direct)
 {
     if (is_direct) {
@@ -124,8 +124,8 @@ static enum finding_severity judge(const struct vip *vip, const struct catalog_r
     return loses_clients(vip->gateway, vip->is_direct) ? FINDING_UNSERVED : FINDING_WARNING;
 }
 
-/* True: GATEWAY gets a finding. A missing default route gets one only if another node's gateway
- * answers, because an `ip rule` may route the replies. host/host_path.h covers the other cases. */
+/* True: GATEWAY gets a finding. Without a default route, an `ip rule` may still route the replies,
+ * so that counts only with NAT, and if another node's gateway answers. See also host_path.h. */
 static bool has_fault(const struct gateway *gateway, bool is_direct)
 {
     return gateway->state == GATEWAY_SILENT ||

@@ -10,12 +10,11 @@ struct route;
 struct vip;
 struct vips;
 
-/* FIND_ROUTE and HAS_SERVED of struct gateways (link/gateways.h). DATA is the struct vips. */
+/* The two callbacks of struct gateways; link/gateways.h describes them. DATA is a struct vips. */
 struct default_route gateway_reach_find_route(void *data, const struct interface *interface,
                                               int family);
 bool gateway_reach_has_served(void *data, const struct gateway *gateway, unsigned age_ms);
 
-/* Closes the gateways of VIPS, which has no VIP left. */
 void gateway_reach_close(struct vips *vips);
 
 /* Sets or clears VIP's finding about its gateway, in each update after VIP's state is decided.

@@ -105,8 +105,8 @@ static void request(struct vip *vip)
 {
     bool is_sent;
 
-    /* A new daemon may have been frozen, and have probed the backends only after they recovered.
-     * Asking now would move the address for nothing, so this node first probes them again. */
+    /* A daemon has appeared since the last request. If it was frozen, it missed the backends'
+     * outage, and would take the address although they work here again too. So probe them first. */
     if (note_daemons(vip) && vip->handover.state == HANDOVER_REQUESTED && vip->health != NULL &&
         vip->reach.lacks_port) {
         health_repeat_failed(vip->health);

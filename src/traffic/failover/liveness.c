@@ -147,7 +147,7 @@ static void unite(struct liveness *liveness, struct liveness_group *group)
     }
 }
 
-/* GROUP keeps its pinged address: with another one, the echo replies must prove reliable anew. */
+/* GROUP keeps pinging the same address: a new one would need a new series of echo replies. */
 void liveness_regroup(struct liveness *liveness, struct liveness_group *group,
                       const struct silence *silence)
 {
@@ -231,7 +231,6 @@ size_t liveness_count_served(const struct liveness *liveness)
     return n;
 }
 
-/* Counts the groups whose successor has no member id. Only a node that has yielded pings those. */
 size_t liveness_count_yielded(const struct liveness *liveness, const struct link *link)
 {
     size_t n = 0;
@@ -307,7 +306,7 @@ static uint64_t write_heard(const struct liveness *liveness, const struct link *
             write_silence(w, "kernel_silent_ms", silence->kernel_ms, liveness->extra_failover_ms,
                           &left_ms);
         }
-        /* A daemon without records checks no backend, so its "not failing" isn't passed on. */
+        /* Leave "failing": false out for a daemon without records, which checks no backend. */
         if (silence->is_private &&
             (silence->speaker.revision != 0 || silence->speaker.is_failing)) {
             json_write_integer_member(w, "failing", silence->speaker.is_failing);

@@ -11,7 +11,7 @@
 struct liveness {
     struct liveness_group *groups; /* A linked list, or NULL. Read-only. */
 
-    /* How much longer than FAILOVER_SILENT_MS the leader waits for a holder. Set by the owner. */
+    /* How much longer than FAILOVER_SILENT_MS the leader waits for a holder. Set by core/. */
     unsigned extra_failover_ms;
 
     bool has_changed; /* Private. */
@@ -22,7 +22,8 @@ struct liveness_key {
     uint64_t holder_id; /* The holder that the store names. */
     uint64_t member_id; /* The pinged machine: the holder, or its successor's liveness_id_of(). */
     int interface;
-    bool is_stranded; /* The holder may be alive but not answer for these, so leases ignore that. */
+    /* A live holder may not answer for these addresses, so leases don't report their silence. */
+    bool is_stranded;
 };
 
 /* Which addresses a group takes: all, or only those of load balancers, or only floating ones. */
@@ -35,9 +36,9 @@ struct liveness_group {
     struct queue addresses; /* Only the first address is pinged. */
     size_t n_addresses;
     size_t n_taken;  /* The addresses for which this node stands in. */
-    size_t n_served; /* Of those, the addresses for which it already answers on the link. */
+    size_t n_served; /* The addresses for which this node stands in, and already answers. */
     struct pinged *pinged;
-    /* The member has just claimed an address, so liveness_settle() will reset its silence. */
+    /* The pinged machine has just claimed an address; liveness_settle() will reset its silence. */
     bool restarts;
 
     /* Private. */
@@ -51,7 +52,7 @@ struct liveness_group {
 
 struct liveness_facts {
     struct liveness_key key;
-    struct route route; /* Its subnet.address is replaced by the listen address. */
+    struct route route; /* The network's route, but with the listen address in subnet.address. */
     bool is_quick;      /* The network has a traffic.failover_ms below the default. */
     bool is_floating;
     bool is_taken;
@@ -76,9 +77,9 @@ void liveness_set(struct liveness *liveness, struct liveness_address *entry,
 
 void liveness_remove(struct liveness *liveness, struct liveness_address *entry);
 
-/* While the pinged daemon has no records, splits GROUP into load balancers and floating addresses:
- * that daemon may serve one kind but not the other. Afterwards it unites the two groups again. Call
- * it with each new SILENCE. It may add a group at the list's head, and frees none. */
+/* Splits GROUP into one of load balancers and one of floating addresses while the pinged daemon has
+ * no records, since it may then serve only one of the two. Merges them once it has records. Call it
+ * with each new SILENCE. It may add a group at the list's head, and frees none. */
 void liveness_regroup(struct liveness *liveness, struct liveness_group *group,
                       const struct silence *silence);
 
@@ -91,7 +92,7 @@ static inline bool liveness_is_member(uint64_t id)
     return id != 0 && id <= INT64_MAX;
 }
 
-/* Passes the changes of the groups on to LINK, which sends the pings. Frees empty groups. */
+/* Makes LINK ping one address of each group, after addresses have changed. Frees empty groups. */
 void liveness_settle(struct liveness *liveness, struct link *link);
 
 /* Returns for how many addresses this node answers as a stand-in. */

@@ -11,8 +11,8 @@
 /* The time for open connections to finish. New clients wait meanwhile; many give up after 1 s. */
 #define DRAIN_MS 500
 
-/* Without a leader, the others take the addresses after FAILOVER_SILENT_MS of silence. The daemon
- * falls silent, and waits this long before the drain, so that ends just before the move. */
+/* Without a leader, the other nodes take the addresses after FAILOVER_SILENT_MS of silence. The
+ * drain starts this long after the daemon falls silent, and thus ends just before they do. */
 #define SILENT_BEFORE_PAUSE_MS 200
 
 static_assert(SILENT_BEFORE_PAUSE_MS + DRAIN_MS < FAILOVER_SILENT_MS,

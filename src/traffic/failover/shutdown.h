@@ -11,7 +11,7 @@ enum shutdown_drain { DRAIN_NONE, DRAIN_BEFORE_LEAVING, DRAIN_WHILE_SILENT };
 struct shutdown {
     /* Private. */
     enum shutdown_drain drain;
-    uv_timer_t timer; /* Only with DRAIN_BEFORE_LEAVING. */
+    uv_timer_t timer; /* Ends the drain. Initialized only with DRAIN_BEFORE_LEAVING. */
     struct paused_address *addresses;
     size_t n_addresses;
     struct syn_relay *relay; /* NULL: no relay of SYNs was started. */

@@ -14,7 +14,8 @@
 #define SYN_PAUSE_MS    2000
 #define SYN_PAUSE_GROUP 27748 /* The NFLOG group of the dropped SYNs. */
 
-/* Drops the SYNs to ADDRESS for SYN_PAUSE_MS, if the rules are loaded. Doesn't block. ERROR_IO. */
+/* Makes the rules, if loaded, drop the SYNs to ADDRESS for SYN_PAUSE_MS. Doesn't block. ERROR_IO:
+ * the packet that tells the rules couldn't be sent. */
 MUST_CHECK int syn_pause_begin(const struct ip *address, struct error *error);
 
 #endif

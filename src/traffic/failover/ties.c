@@ -21,8 +21,8 @@ static struct vip_tie *find_root(struct vip_tie *tie)
     return tie;
 }
 
-/* Returns the tie whose group TIE joins: that of the address in its traffic.with. If that address
- * has no record, returns the first tie that named it (kept in MISSING), or NULL for the first. */
+/* Returns the tie of the address in TIE's traffic.with. Ties that name the same address without a
+ * record still form a group: MISSING keeps the first, which gets NULL, and the later get it. */
 static struct vip_tie *find_partner(struct vips *vips, struct hash_table *missing,
                                     struct vip_tie *tie)
 {

@@ -17,18 +17,18 @@ struct tie_facts {
     bool is_unfit;   /* This node is unfit for the address, for a reason other than its gateway. */
     bool lacks_gateway; /* This node is unfit for the address, because of its gateway. */
     bool is_taken;      /* This node stands in for the address, because its holder is silent. */
-    /* IS_TAKEN, and this node's link works, so it may also take the addresses tied to this one. */
+    /* This node stands in for the address and its link works, so it may take the tied ones, too. */
     bool pulls;
     /* Another machine has the address, or is about to. The address would stay there if the rest of
      * its group were handed over to this node. */
     bool would_stay;
-    /* What a received hand-over request asks for, if this node could serve the address. */
+    /* The kind of node that a received hand-over request wants, if this node could serve. */
     enum handover_need offer;
     bool fails;          /* This node has the address, and its clients fail. */
-    bool loses_clients;  /* This node has the address, and LACKS_GATEWAY. */
+    bool loses_clients;  /* This node has the address, but is unfit because of its gateway. */
     bool is_apart;       /* Another stand-in has the address, and answers. */
     bool is_with_holder; /* The holder has the address, and answers. */
-    bool has_lower;      /* IS_APART, and that stand-in has a lower member id than this node. */
+    bool has_lower;      /* Another stand-in with a lower member id has the address, and answers. */
 };
 
 /* Embedded in struct vip, and zeroed at first. All members are private. */

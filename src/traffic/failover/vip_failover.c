@@ -10,8 +10,8 @@
 /* A confirmed holder waits this long for the leader to assign a yielded address to its stand-in. */
 #define HAND_OVER_US UINT64_C(3000000)
 
-/* A holder that has been silent this long may have lost its link, and be about to lose all its
- * addresses there. This silence is reached before its first hand-over request. */
+/* After this silence, a holder's address is expected to move to a stand-in. It is shorter than the
+ * wait for a hand-over request, so a holder that is losing its link is noticed before it asks. */
 #define FALLING_SILENT_MS (FAILOVER_HANDOVER_GAP_MS - 2 * PINGS_INTERVAL_MS)
 
 enum takeover vip_failover_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit)
@@ -54,7 +54,7 @@ static void take_from(struct vip *vip, uint64_t peer_id, const char *reason)
 static void note_successor(struct vip *vip, uint64_t successor)
 {
     if (vip->handover.state == HANDOVER_ASKED) {
-        handover_forget(vip); /* The requests came from the machine that has lost the address. */
+        handover_forget(vip); /* The previous machine asked for a hand-over, not this one. */
     }
     vip->failover = (struct vip_failover){.was_pulled_in_vain = vip->failover.was_pulled_in_vain,
                                           .holder = vip->failover.holder,
@@ -62,7 +62,6 @@ static void note_successor(struct vip *vip, uint64_t successor)
                                           .has_spoken = true};
 }
 
-/* Gives the address up to the sender of FRAME. */
 static void yield(struct vip *vip, const struct frame *frame, const char *reason)
 {
     vip_enter(vip, vip->is_assigned ? VIP_YIELDED : VIP_BACKUP,
@@ -95,14 +94,14 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
         *s = (struct vip_failover){0};
     }
     s->holder = holder;
-    /* An address that was adopted from the last run's rules, but has another holder, may have been
-     * one for which the node stood in. Keep standing in: a live holder wins the contest. */
+    /* If the rules from before the restart serve an address that has another holder, this node was
+     * probably standing in. It goes on doing so; if the holder is alive, that wins the contest. */
     if (vip->is_adopted && vip->vips->member_id != 0) {
         vip->is_adopted = false;
         stands_in = vip_is_answered(vip) && !is_assigned && holder != 0;
     }
-    /* Forget the successor once the store names it as the holder, unless it has this node's id (a
-     * cloned machine). Only the assigned node remembers a successor whose member id is unknown. */
+    /* A successor that the store now names is simply the holder, unless it is a clone with this
+     * node's id. A successor without a member id matters only to the stored holder. */
     if ((s->successor == holder && holder != vip->vips->member_id) ||
         (!is_assigned && !liveness_is_member(s->successor))) {
         s->successor = 0;
@@ -188,13 +187,13 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
     if (vip_is_answered(vip) || s->holder == 0) {
         return false;
     }
-    /* Don't yield to the old holder, which still answers pings while this node loads its rules. */
+    /* This node is taking the address from a live holder, so ignore that holder's answers. */
     if ((s->is_pulled || s->is_handed_over) && frame->is_private &&
         frame->priority < PRIORITY_PULLED) {
         return false;
     }
-    /* This node is about to answer, and yields instead. But the assigned node yields only to a
-     * stand-in, and only before it has begun to translate the address. */
+    /* Another daemon serves the address that this node was about to take, so this node yields. The
+     * stored holder yields only to a stand-in, and only while its rules lack the address. */
     if (vip_is_wanted(vip)) {
         if (vip->is_assigned && !(is_stand_in && !vip->is_held)) {
             return false;
@@ -276,8 +275,8 @@ static struct tie_facts describe(const struct vip *vip)
                       link_get_silence(vip->vips->link, group->pinged, &silence) &&
                       silence.daemon_ms >= FAILOVER_PULL_MS && !silence.line.is_isolated;
     } else if (vip->failover.successor != 0) {
-        /* A successor has the address. Pulls take only from the stored holder, so the address moves
-         * here only if the successor asks for its hand-over. */
+        /* Another stand-in has the address. This node never pulls from a stand-in, so it gets the
+         * address only if that stand-in asks for a hand-over. */
         facts.would_stay = !is_asked_and_passes(vip);
         facts.is_apart =
             get_silence(vip->vips, group, &silence) && silence.daemon_ms < FAILOVER_SILENT_MS;
@@ -289,8 +288,8 @@ static struct tie_facts describe(const struct vip *vip)
     return facts;
 }
 
-/* Begins to stand in for VIP's silent holder. The node skips the challenges only if it is the first
- * of the possible stand-ins, and has heard the holder's private frames before the silence. */
+/* Begins to stand in for VIP's silent holder. The node announces without challenges if it is the
+ * first possible stand-in and the holder's private frames have stopped: no rival is likely then. */
 static void take(struct vip *vip, const struct silence *silence, enum takeover takeover)
 {
     bool is_machine = takeover == TAKEOVER_MACHINE_SILENT;
@@ -361,8 +360,8 @@ static void grant(struct vip *vip, struct tie_facts facts)
     vip->conflict_check.usage = USAGE_SERVED;
 }
 
-/* Requests come in bursts, and this handles a whole burst with one ties_gather(). It must not wait
- * for a timer: only if all nodes take the addresses together does one node win all contests. */
+/* Handles a whole burst of hand-over requests at once, without a timer. Several nodes may grant
+ * them, and only if each takes all the addresses together does the same node win every contest. */
 void vip_failover_grant(struct vips *vips)
 {
     if (!vips->failovers.has_offers) {
@@ -404,8 +403,8 @@ static bool may_stand_in(const struct vip *vip, const struct line *line)
                                           (vip->floating == NULL || floats_passes(vip)));
 }
 
-/* Takes each address of GROUP whose holder has been silent long enough, with two exceptions. On a
- * split link the holder may serve the other side. Outdated records may list a deleted address. */
+/* Takes each address of GROUP whose holder has been silent long enough. It takes none on a split
+ * link, where the holder may serve the other side, or if its records may list a deleted address. */
 static void consider(struct vips *vips, const struct liveness_group *group,
                      const struct silence *silence)
 {
@@ -447,8 +446,8 @@ static enum handover_need find_group_need(const struct vips *vips, struct tie_fa
                : NEED_NONE;
 }
 
-/* True: the holder still has addresses that are tied to VIP, and answers again on VIP's link. This
- * stand-in would then never get the rest of the group, so it must give VIP back. */
+/* True: this stand-in must give VIP back, as the holder answers again and still has addresses tied
+ * to VIP. A node pulls those only while VIP's holder is silent, so they would stay apart. */
 static bool misses_pull(const struct vip *vip, struct tie_facts facts,
                         const struct silence *silence)
 {
@@ -457,8 +456,8 @@ static bool misses_pull(const struct vip *vip, struct tie_facts facts,
            silence->daemon_ms < FALLING_SILENT_MS;
 }
 
-/* Keeps tied addresses together: pulls each address of GROUP that is tied to one for which this
- * node stands in, even if its holder answers. If that is confirmed, the leader acts instead. */
+/* Pulls each address of GROUP that is tied to one for which this node stands in, even from a holder
+ * that answers. A confirmed holder is spared, because the leader moves its addresses. */
 static void follow_ties(const struct liveness_group *group, const struct silence *silence)
 {
     bool may_pull = group->key.member_id == group->key.holder_id && silence->is_private &&
@@ -477,7 +476,7 @@ static void follow_ties(const struct liveness_group *group, const struct silence
             s->group_need = need;
             vips_mark(vip);
         }
-        /* If a pulled group fails here, it goes back to the holder. Don't pull it again then. */
+        /* Remember that pulled addresses have failed here, so that they aren't pulled again. */
         s->was_pulled_in_vain = facts.fails && (s->is_pulled || s->was_pulled_in_vain);
         if (s->is_pulled && !facts.is_taken) {
             stop_standing_in(vip, "The address to which it is tied has left");
@@ -545,8 +544,8 @@ void vip_failover_take(struct vips *vips)
     }
 }
 
-/* Prefers a successor that answers, is confirmed and is willing: moving the address back to this
- * node would reset its connections again. */
+/* The successor should keep VIP if it answers, is confirmed and is willing, because moving the
+ * address back to this node would reset its connections again. */
 bool vip_failover_hands_over(const struct vip *vip)
 {
     const struct vips *vips = vip->vips;
@@ -581,8 +580,8 @@ static bool is_better_off(const struct vip *vip)
            silence.daemon_ms < FAILOVER_SILENT_MS;
 }
 
-/* The node waits HAND_OVER_US for the leader to reassign the yielded addresses. A lease reports
- * only a few hundred of them, so the wait starts again whenever their number changes. */
+/* The node waits HAND_OVER_US for the leader to reassign the yielded addresses. That may take many
+ * leases, each with a few hundred addresses, so the wait restarts whenever their number changes. */
 void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirmed)
 {
     struct vip_failovers *all = &vips->failovers;

@@ -19,7 +19,7 @@ struct vip_failover {
     bool was_pulled_in_vain; /* The node pulled the address, and its tied group fails here. */
 
     /* Private. */
-    enum handover_need group_need; /* Which kind of node should take this stand-in's tied group. */
+    enum handover_need group_need; /* To whom this stand-in wants to hand the tied addresses. */
     enum handover_need offer; /* What a received hand-over request asks for, until it is judged. */
     bool is_handed_over;      /* The holder has asked for the hand-over, so it is still alive. */
     bool has_spoken;          /* The successor has just claimed the address. */
@@ -32,7 +32,7 @@ struct vip_failovers {
 
     /* Private. */
     bool has_offers;
-    size_t n_yielded;       /* The number of yielded addresses at the last confirmation. */
+    size_t n_yielded;       /* The yielded addresses when the leader last answered a lease. */
     uint64_t takes_back_us; /* When the node stops waiting, and takes yielded addresses back. */
 };
 
@@ -57,8 +57,8 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
 void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
                         const struct route *route);
 
-/* These handle ON_YIELDED and ON_USAGE of link/link.h for VIP. If vip_failover_on_usage() returns
- * true, the caller must schedule an update of VIP. */
+/* Call the first when the link has yielded VIP to FRAME's sender, and the second when FRAME shows
+ * that another daemon serves VIP. True: the caller must schedule an update of VIP. */
 void vip_failover_on_yielded(struct vip *vip, const struct frame *frame);
 bool vip_failover_on_usage(struct vip *vip, const struct frame *frame);
 

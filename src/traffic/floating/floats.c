@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The kernel answers for an address so many seconds after the daemon last vouched. That outlasts a
- * stall too short for a failover, and ends before a new holder has finished announcing it. */
+/* The kernel answers for an address so many seconds after the daemon last vouched. So a brief stall
+ * of the daemon harms nobody, but after its death the new holder's announcements come last. */
 #define ANSWER_S MUTE_VOUCH_MIN_S
 #define TURN_US  UINT64_C(500000)
 
@@ -230,8 +230,8 @@ bool floats_has_other_role(const struct vip *vip)
     return own_service_has_other_role(&vip->floating->service);
 }
 
-/* Before its check's first result, a node refuses the address only if another node holds it. A new
- * address would otherwise be moved away at once, with the addresses that are tied to it. */
+/* Until its check has a result, a node refuses only an address that another node holds. If it
+ * refused a new address too, the leader would at once move that away, with all tied addresses. */
 const char *floats_get_refusal(const struct vip *vip, bool has_other_holder)
 {
     const struct floating *floating = vip->floating;
@@ -252,7 +252,7 @@ static void report(struct vip *vip)
 {
     const struct floating *floating = vip->floating;
 
-    /* A service in another role, such as replica, gets a finding only on the holder. */
+    /* On a node that isn't the holder, a service in another role, such as replica, is no fault. */
     if (floats_has_other_role(vip) && !floats_is_ready(vip) && !vip->is_assigned) {
         findings_clear(vip->findings, OWNER_FLOATS);
     } else {
@@ -389,7 +389,7 @@ static int review(struct vips *vips, enum upkeep upkeep, struct error *error)
     return rv;
 }
 
-/* Adds the missing addresses. One that another node may have waits, or two kernels answer. */
+/* Adds the missing addresses, but none that another node may have: both kernels would answer. */
 static void add_missing(struct vips *vips)
 {
     QUEUE_FOR_EACH(struct floating, i, &vips->floats.all, link) {
@@ -450,7 +450,7 @@ void floats_settle(struct vips *vips)
     }
 }
 
-/* The addresses that stay get a short lifetime, because mute.nft won't silence the kernel now. */
+/* The daemon ends vouching for good, so only a short lifetime stops the kernel from answering. */
 void floats_part(struct vips *vips)
 {
     struct floats *floats = &vips->floats;

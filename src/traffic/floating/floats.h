@@ -24,7 +24,7 @@ struct floating {
     /* Private. */
     struct vip *vip;
     struct queue link;
-    bool is_vouched; /* The last vouching (mute.h) worked, so the lifetime is LIFETIME_S. */
+    bool is_vouched; /* The daemon has vouched for the address, so it has its long lifetime. */
     unsigned extra_failover_ms; /* How far traffic.failover_ms exceeds the default. */
     bool passes;
     uint64_t grace_end_us; /* Until then the node takes the address despite a failed check, or 0. */

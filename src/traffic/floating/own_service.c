@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-/* IS_DEAF is set only after this time, as some services need a moment to bind a new address. */
+/* How long a service may take to listen at a new floating address, before it gets a finding. */
 #define DEAF_AFTER_US UINT64_C(2000000)
 
 static bool is_probed(const struct own_service *service)
@@ -34,8 +34,8 @@ static bool has_new_rules(const struct own_service *service)
     return service->firewall_epoch != service->readings->firewall_epoch;
 }
 
-/* True: the listening socket may be Docker's proxy. Docker's firewall rules would tell, but they
- * were read before the socket opened, or have changed since the check was chosen. */
+/* True: the listening socket may be Docker's proxy, not the service. Only Docker's firewall rules
+ * show that, and this node's copy is older than the socket, or newer than the choice of check. */
 static bool may_be_proxy(const struct own_service *service)
 {
     return service->readings->firewall.has_docker &&

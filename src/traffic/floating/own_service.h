@@ -28,24 +28,24 @@ struct own_service {
     char reason[PROBE_REASON_SIZE]; /* Why the status is CHECK_OFFLINE. */
     enum probe_cause cause;         /* The code for REASON. */
     bool asks_role;
-    /* The service passes without a probe, because it listens only at the floating address. */
+    /* The service listens only at the floating address, where no probe goes, and so passes. */
     bool has_socket;
     /* For 2 s, the service has listened at the node's own address, but not at the floating one. */
     bool is_deaf;
 
     /* Private. */
-    struct probe_subscriber subscribers[2]; /* CURRENT is in use; a new check takes the other. */
+    struct probe_subscriber subscribers[2]; /* A changed check starts before the old one ends. */
     unsigned current;
     struct prober *prober;
     int64_t version;
     const struct host_readings *readings;
     uint64_t firewall_epoch; /* The version of the firewall's rules by which CHECK was chosen. */
     bool trusts_socket;      /* The check only connects, so a listening socket can replace it. */
-    /* Since when a socket listens at the floating address. 0: unchecked. UINT64_MAX: none. */
+    /* Since when a socket listens at the floating address. UINT64_MAX: none. 0: since the start. */
     uint64_t opened_us;
     uint64_t time_to_fail_us; /* How long failing probes would take to set the service offline. */
-    uint64_t listens_us;      /* HAS_SOCKET stays true until then. */
-    uint64_t deaf_since_us;   /* Since when only the node's address has had a socket, or 0. */
+    uint64_t listens_us;      /* Until then the socket last seen there counts as a pass. */
+    uint64_t deaf_since_us;   /* Since when the service ignores the floating address, or 0. */
 };
 
 /* Returns the protocol of the probes for RECORD, which must have a check of its own. */
@@ -55,8 +55,8 @@ uint8_t own_service_protocol(const struct catalog_record *record);
  * RECORD names, or else the port of its check, if it has one. */
 struct client_ports own_service_list_ports(const struct catalog_record *record);
 
-/* Starts or updates the probes of the node's address OWN with RECORD's check. The status is kept if
- * OWN or RECORD changes. PROBER and READINGS are borrowed. Call it again after ON_CHANGED. */
+/* Starts or updates RECORD's check against the node's address OWN, and keeps the status. PROBER and
+ * READINGS are borrowed. Call it again after ON_CHANGED, as Docker's rules may have changed. */
 void own_service_follow(struct own_service *service, struct prober *prober,
                         const struct host_readings *readings, const struct catalog_record *record,
                         const struct ip *own);
@@ -64,7 +64,7 @@ void own_service_follow(struct own_service *service, struct prober *prober,
 /* Ends the probes, and forgets their results. */
 void own_service_stop(struct own_service *service);
 
-/* Updates HAS_SOCKET and IS_DEAF from the listening sockets. Call it about twice a second.
+/* Looks at which of the two addresses the service listens. Call it about twice a second.
  * HAS_ADDRESS: the node has the floating address. ERROR_IO: the kernel can't be asked. */
 MUST_CHECK int own_service_look(struct own_service *service, bool has_address, struct error *error);
 

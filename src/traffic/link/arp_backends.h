@@ -13,7 +13,7 @@
 
 struct arp_backend {
     struct mac mac;
-    struct ip address; /* The listen address that the backend has last used on the link. */
+    struct ip address; /* The listen address in the backend's last ARP or ND frame. */
 
     /* Private. */
     int interface;

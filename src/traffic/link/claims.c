@@ -22,13 +22,13 @@
 #define ROUND_GAP_US           (200 * MS)
 #define ROUND_GAP_PER_CLAIM_US (MS / 4)
 
-/* How many ARP frames the rate limit lets pass at once. A defence, or the challenge of an
- * unverified claim, has the higher limit, so it is sent even if announcements use up the rate. */
+/* How many ARP frames the rate limit lets pass at once. Replies to a rival's claim, and challenges
+ * of an unverified claim, get the higher number, so routine announcements can't block them. */
 #define BURST          3
 #define REACTION_BURST 4
 
-/* More first announcements than this in one second are a flood. Their first repetitions then bypass
- * the rate limit, too: either the switch has no ARP limit, or that is exceeded already. */
+/* After more first announcements than this in a second, their first repetitions bypass the rate
+ * limit, too. If the switch limits ARP, the announcements have exceeded its limit anyway. */
 #define FLOOD 15
 
 static const struct {
@@ -234,9 +234,9 @@ static bool may_react(const struct claims *claims, uint64_t now_us)
     return now_us >= pace_due_us(&claims->pace, REACTION_BURST);
 }
 
-/* Asks whether another daemon has the address of CLAIM. False: the challenge wasn't sent. Above the
- * ARP rate limit it is a private frame, which some links drop. Only an unverified claim may use the
- * whole rate, or frequent challenges would delay the announcements for ever. */
+/* Asks whether another daemon has the address of CLAIM. False: not sent. It uses ARP or ND if the
+ * rate limit allows, and else a private frame, which some links drop. A verified claim turns to
+ * private frames earlier, so that its frequent challenges leave room for announcements. */
 static bool challenge(struct claims *claims, struct claim *claim, uint64_t now_us)
 {
     unsigned burst = claims_is_unverified(claim) ? REACTION_BURST : BURST - 1;
@@ -322,12 +322,12 @@ static bool compare_priorities(struct claims *claims, struct claim *claim,
     enum claim_priority own = claims_get_priority(claims, claim, contest->is_isolated, now_us);
 
     if (own == PRIORITY_CONFIRMED && frame->priority == PRIORITY_CONFIRMED) {
-        /* Both keep the address for now: the leader will soon stop confirming one of them. */
+        /* Both nodes are confirmed. Both keep the address until one's confirmation runs out. */
         defend(claims, claim, now_us);
         return true;
     }
-    /* Don't yield to a sender that hears nobody, because its clients fail. Once this node's claim
-     * is verified, it has the higher priority. */
+    /* Don't yield to a sender that hears nobody: it can't serve clients. It outranks this node only
+     * until this node's challenges have ended. */
     if (claims_is_unverified(claim) && contest->is_deaf &&
         (frame->priority == PRIORITY_ISOLATED_STAND_IN ||
          frame->priority == PRIORITY_ISOLATED_HOLDER)) {
@@ -339,14 +339,14 @@ static bool compare_priorities(struct claims *claims, struct claim *claim,
         return true;
     }
     if (!claims_is_unverified(claim)) {
-        /* This node has lost. The challenge shows the winner that, so it announces the address. */
+        /* Tell the winner this node's priority, so that it announces the address again. */
         claims->send(claims->data, claim, FRAME_CHALLENGE, true);
     }
     return false;
 }
 
-/* Handles another daemon's announcement of the address, which carries no priority. Challenges that
- * daemon to learn its priority, and schedules an announcement in case it can't hear this node.
+/* Another daemon has announced the address by ARP or ND, which carries no priority. Asks it for
+ * that by a private challenge, and schedules an announcement in case it can't hear this node.
  * False: this node yields, because CLAIM is unverified or the daemon sends no private frames. */
 static bool ask_for_priority(struct claims *claims, struct claim *claim,
                              const struct contest *contest, uint64_t now_us)
@@ -361,9 +361,9 @@ static bool ask_for_priority(struct claims *claims, struct claim *claim,
     return true;
 }
 
-/* True: this new stand-in ignores the private FRAME, whose sender may not have seen the
- * announcement yet. That holds for answers to pings, and for the daemon that asked for the
- * hand-over. If the sender keeps the address, the next announcement starts a contest. */
+/* True: ignore the private FRAME, as it may predate this new stand-in's first announcement. That
+ * applies to answers to pings, and to frames of the daemon that asked for the hand-over. If the
+ * sender really keeps the address, the next announcement starts a contest. */
 static bool may_be_outdated(const struct claim *claim, const struct frame *frame)
 {
     return claim->is_stand_in &&
@@ -382,8 +382,8 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
         return may_be_outdated(claim, frame) ||
                compare_priorities(claims, claim, frame, contest, now_us);
     }
-    /* The sender doesn't hear this node, so it may hear no client either: keep the address. If the
-     * real fault is that this node's frames get lost, its announcements get lost too. */
+    /* The sender doesn't hear this node, so it may hear no client either: keep the address. If
+     * instead this node's frames get lost, that does no harm, as nobody gets its announcements. */
     if (frame->kind == FRAME_CLAIM && contest->is_deaf && !claims_is_unverified(claim)) {
         claims->send(claims->data, claim, FRAME_CLAIM, true);
         schedule(claims, claim, CLAIM_ANNOUNCE, now_us);
@@ -407,7 +407,7 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
 }
 
 /* True: STEP bypasses the rate limit. Challenges and the first announcement do, since clients wait
- * for them. So does the first repetition after a FLOOD, in which frames may get lost. */
+ * for them. So does the first repetition after many announcements, as some may have got lost. */
 static bool is_rushed(const struct claims *claims, size_t step, uint64_t due_us)
 {
     return step <= CLAIM_CHALLENGE ||

@@ -44,7 +44,7 @@ struct claim {
     enum claim_step step;
     bool is_stand_in;
     bool is_pulled;
-    struct mac predecessor; /* Cleared when the announcement is first repeated. */
+    struct mac predecessor; /* The daemon that handed the address over; briefly ignored. */
     bool is_announced;
     uint64_t due_us;
     uint64_t next_defence_us; /* When the node may next defend the address against a daemon. */
@@ -71,8 +71,8 @@ struct claims {
     uint64_t next_refresh_us; /* The earliest time to announce all addresses again. */
     uint64_t next_reminder_us;
     struct pace pace;
-    uint64_t rush_start_us; /* The start of the second in which N_RUSHED is counted. */
-    unsigned n_rushed;      /* The first announcements in that second; see FLOOD in claims.c. */
+    uint64_t rush_start_us; /* The start of the current second of counting announcements. */
+    unsigned n_rushed;      /* The addresses first announced since RUSH_START_US. */
     uint64_t flood_until_us;
     struct queue round; /* The claims for which claims_compare() has yet to send a challenge. */
     bool wants_round;
@@ -83,8 +83,8 @@ struct claims {
 struct contest {
     struct mac own;      /* The MAC address of this node's interface. */
     bool is_isolated;    /* This node is isolated; see segments_is_isolated(). */
-    bool tells_priority; /* That daemon's private frames arrive, so its priority can be learnt. */
-    bool is_deaf;        /* That daemon doesn't hear this node: it answers no hello. */
+    bool tells_priority; /* The rival's private frames arrive, so its priority can be learnt. */
+    bool is_deaf;        /* The rival doesn't hear this node: it answers no hello. */
 };
 
 /* Initializes CLAIMS. The caller has set the public members, and zeroed the others. */
@@ -127,8 +127,8 @@ bool claims_is_unverified(const struct claim *claim);
 /* Announces the address of CLAIM again, because a foreign machine has claimed it. */
 void claims_defend(struct claims *claims, struct claim *claim, uint64_t now_us);
 
-/* Sends soon the announcements that claims_defend() has delayed by 10 s. Call it when the foreign
- * machine turns out to be a daemon. */
+/* Sends soon the announcements that claims_defend() has delayed by 10 s. Call it when a machine
+ * that claimed an address turns out to be a daemon: the delay is meant for foreign machines. */
 void claims_hurry_defences(struct claims *claims, uint64_t now_us);
 
 /* Schedules one more announcement of CLAIM. Call it when a foreign machine has given the address

@@ -173,8 +173,8 @@ static void note_arp_backend(struct conflicts *conflicts, struct acd *acd, const
     }
 }
 
-/* True: FRAME is from a backend with direct return for ACD's address. False at first for a machine
- * that runs lbtrafficd, as it may answer as a holder; keeps_conflict() decides that later. */
+/* True: FRAME is from a backend with direct return for ACD's address. A sender that runs lbtrafficd
+ * may be answering as a holder, so it counts only after keeps_conflict() agrees. */
 static bool is_from_arp_backend(struct conflicts *conflicts, struct acd *acd,
                                 const struct frame *frame, bool is_daemon)
 {
@@ -288,8 +288,8 @@ void conflicts_hear(struct conflicts *conflicts, const struct received_frame *re
     if (frame->kind == FRAME_CLAIM && !frame->is_private && !frame->is_by_proxy) {
         note_conflict(conflicts, acd, frame, is_daemon, now_us);
     } else if (frame->kind == FRAME_REQUEST && acd->arp_backends != 0) {
-        /* A backend may answer this neighbour too, by a unicast that this node can't see.
-         * ON_CHANGED makes the link announce the address again, which corrects the cache. */
+        /* A backend may answer this request too, unseen by this node, and the asker would cache its
+         * MAC. ON_CHANGED makes the link announce the address again, which corrects that. */
         conflicts->on_changed(conflicts->outlet.data, acd);
     } else if (frame->kind == FRAME_ECHO_REPLY) {
         acd->conflict.is_owner = true;
@@ -376,12 +376,12 @@ static enum acd_step choose_recheck(const struct conflicts *conflicts, const str
     return may_be_released ? ACD_RECHECK_SOON : ACD_RECHECK;
 }
 
-/* Takes the due step of a new address. False: the first probe wasn't sent, and is tried again. */
+/* Probes a new address, or decides whether it is free. False: the first probe must be retried. */
 static bool take_step(struct conflicts *conflicts, struct acd *acd, uint64_t now_us)
 {
     if (acd->step == ACD_PROBE) {
         if (!probe(conflicts, acd, false)) {
-            schedule(conflicts, acd, ACD_PROBE, now_us); /* To the queue's end, so others go on. */
+            schedule(conflicts, acd, ACD_PROBE, now_us); /* Retry after the other addresses. */
             return false;
         }
         schedule(conflicts, acd, ACD_PROBE_AGAIN, now_us);
@@ -393,7 +393,7 @@ static bool take_step(struct conflicts *conflicts, struct acd *acd, uint64_t now
         }
         schedule(conflicts, acd, ACD_DECIDE, now_us);
     } else if (acd->has_conflict && keeps_conflict(conflicts, acd, now_us)) {
-        /* If the rate limit stops the probe, pretend an answer, so that no miss is counted. */
+        /* If the rate limit blocks the probe, mark the host as heard: it had nothing to answer. */
         acd->conflict.was_heard = !probe(conflicts, acd, true);
         schedule(conflicts, acd, choose_recheck(conflicts, acd), now_us);
     } else if (!acd->has_conflict && waits_for_link(conflicts, acd)) {

@@ -36,7 +36,7 @@ struct conflict {
     bool is_daemon; /* The host runs lbtrafficd, and may just be giving the address up. */
     bool is_owner;  /* The host has shown that it has the address, so it is no ARP proxy. */
     bool is_arp_backend;
-    unsigned decoys;     /* Bit I: the host has answered for decoy I, as an ARP proxy would. */
+    unsigned decoys;     /* A bit for each unrelated address for which the host has answered. */
     bool was_heard;      /* The host has used the address since the last probe. */
     bool has_answered;   /* The host has answered since the last probe. */
     unsigned n_answered; /* How many probes the host has answered. */
@@ -68,7 +68,7 @@ struct conflicts {
     void (*on_changed)(void *data, const struct acd *acd);
     /* True: MAC is a backend of ADDRESS with direct return. Gets OUTLET's data. May be NULL. */
     bool (*is_backend)(void *data, const struct ip *address, const struct mac *mac);
-    uint64_t confirmed_until_us; /* Until then the store confirms this node's addresses. */
+    uint64_t confirmed_until_us; /* When the leader's last confirmation of this node runs out. */
 
     struct arp_backends arp_backends; /* Read-only. */
 
@@ -76,7 +76,7 @@ struct conflicts {
     unsigned n_questions; /* Calls of IS_BACKEND for received frames, in this turn. */
     struct hash_table acds;
     struct queue steps[ACD_STEPS]; /* Each queue is ordered by its entries' due times. */
-    uint64_t next_round_us;        /* The earliest time to probe the next address in ACD_REST. */
+    uint64_t next_round_us;        /* The earliest time for the next periodic probe. */
 };
 
 /* Initializes CONFLICTS. The caller has set the public members, and zeroed the others. */
@@ -98,8 +98,8 @@ void conflicts_locate(struct conflicts *conflicts, const struct interfaces *inte
 void conflicts_hear(struct conflicts *conflicts, const struct received_frame *received,
                     bool is_daemon, uint64_t now_us);
 
-/* Sends the due probes for new addresses, or declares them free. Each of the first three ACD steps
- * handles at most BURST addresses. First pass the frames that have arrived to conflicts_hear(). */
+/* Sends the due probes for new addresses, or declares them free: at most BURST first probes, second
+ * probes and decisions each. First pass the frames that have arrived to conflicts_hear(). */
 void conflicts_run(struct conflicts *conflicts, unsigned burst, uint64_t now_us);
 
 /* Returns when conflicts_run() has work, or CLOCK_NEVER_US if there is none. */

@@ -9,7 +9,6 @@
 #include <netinet/icmp6.h>
 #include <string.h>
 
-/* Offsets in the Ethernet frame. */
 enum {
     AT_RECEIVER = 0,
     AT_SENDER = 6,
@@ -63,7 +62,7 @@ enum {
     AT_ROUTER_REPORT_MINUTES = 79,
     AT_ROUTER_REPORT_END = 81,
 
-    AT_CHOICE_TARGET_PORT = 79, /* FRAME_SINGLE_TARGET reuses AT_REPORT_* for its listen port. */
+    AT_CHOICE_TARGET_PORT = 79, /* FRAME_SINGLE_TARGET; its listen port is at AT_REPORT_*. */
     AT_CHOICE_TARGET = 81,
     AT_CHOICE_GENERATION = 97,
     AT_CHOICE_END = 101,

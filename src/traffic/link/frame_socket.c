@@ -25,8 +25,8 @@
 
 #define RAW_ICMP_FILTER 1 /* ICMP_FILTER of linux/icmp.h, which clashes with the C library. */
 
-/* SOCKET_ND uses ETH_P_ALL, which gets a packet before the IPv6 stack. Newer kernels serve
- * ETH_P_IPV6 after the stack, and must then copy each packet that they forward. */
+/* SOCKET_ND uses ETH_P_ALL, which gets a packet before the IPv6 stack does. An ETH_P_IPV6 socket
+ * would get it afterwards on newer kernels, which must then copy each packet that they forward. */
 static const uint16_t protocols[N_PACKET_SOCKETS] = {
     [SOCKET_ARP] = ETH_P_ARP, [SOCKET_ND] = ETH_P_ALL, [SOCKET_PRIVATE] = FRAME_PRIVATE_TYPE};
 

@@ -37,17 +37,17 @@ struct frame_batch {
 };
 
 /* Opens a non-blocking socket. RET_FD is -1 for SOCKET_ECHO_IPV6 if the kernel has no IPv6.
- * ERROR_FORBIDDEN: the process lacks CAP_NET_RAW. ERROR_IO, ERROR_NO_MEMORY. */
+ * ERROR_FORBIDDEN: no CAP_NET_RAW. ERROR_IO, ERROR_NO_MEMORY: a system call has failed. */
 MUST_CHECK int frame_socket_open(enum socket_kind kind, int *ret_fd, struct error *error);
 
-/* Reads up to FRAME_SOCKET_BATCH frames without blocking. ERROR_IO, ERROR_NO_MEMORY. */
+/* Reads up to FRAME_SOCKET_BATCH frames without blocking. ERROR_IO, ERROR_NO_MEMORY: it failed. */
 MUST_CHECK int frame_socket_receive(int fd, struct frame_batch *ret_batch, struct error *error);
 
 /* True: the queue of the packet socket FD has overflowed since the last call. */
 bool frame_socket_has_dropped(int fd);
 
 /* Sends FRAME on INTERFACE through FD, which is any packet socket. ERROR_UNAVAILABLE: the interface
- * is busy, down or gone. ERROR_IO, ERROR_NO_MEMORY. */
+ * is busy, down or gone. ERROR_IO, ERROR_NO_MEMORY: sending has failed for another reason. */
 MUST_CHECK int frame_socket_send(int fd, int interface, const struct frame *frame,
                                  struct error *error);
 

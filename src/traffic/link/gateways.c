@@ -14,8 +14,8 @@
 /* One lost request is no fault: a gateway may lose one, or ignore all unicast requests. */
 #define LOST_MAX 1
 
-/* After the other daemons have lost their gateways too, PEERS_BETTER stays for so many turns. The
- * nodes notice a router's death one by one, and the first must not seem fitter than the others. */
+/* For so many turns this node still counts as worse off, after the other daemons' gateways have
+ * failed too. Otherwise the node that noticed a router's death first would briefly seem fitter. */
 #define BETTER_LINGERS (500 / PINGS_INTERVAL_MS)
 
 _Static_assert(LOST_MAX + 2 < GATEWAY_MOVE_AFTER,
@@ -177,8 +177,8 @@ static bool ask(const struct gateway *gateway, const struct interface *interface
            turn->outlet->send(turn->outlet->data, interface, &frame, false);
 }
 
-/* Sets N_EXCUSED if GATEWAY misses requests but clients are served through it, as with a router
- * that limits ARP. Only clients since the last request count, so a dead router isn't excused. */
+/* Keeps a silent GATEWAY from counting as a fault while clients are served through it, as when a
+ * router limits ARP. Only clients since the last request count, so a dead router has none. */
 static void look_for_clients(const struct gateways *gateways, struct gateway *gateway)
 {
     gateway->n_excused -= gateway->n_excused > 0;

@@ -8,12 +8,12 @@
 
 #include "traffic/link/segments.h"
 
-/* A gateway gets a request each second. It is silent after 4 misses in a row, which outlasts a VRRP
+/* A gateway gets a request each second. It is silent after 4 unanswered ones, which outlasts a VRRP
  * failover. An address moves only after 6, so that other nodes can first report the same fault. */
 #define GATEWAY_SILENT_AFTER 4
 #define GATEWAY_MOVE_AFTER   6
 
-/* After a client was served through a silent gateway, HAS_CLIENTS lasts for so many requests. */
+/* One client served through a silent gateway shows for so many requests that the gateway works. */
 #define GATEWAY_CLIENT_COUNTS_FOR 10
 
 enum gateway_state {
@@ -26,7 +26,7 @@ enum gateway_state {
 enum gateway_peers {
     PEERS_NO_BETTER,
     PEERS_BETTER,
-    PEERS_BETTER_FOR_LONG, /* PEERS_BETTER has held for GATEWAY_MOVE_AFTER requests in a row. */
+    PEERS_BETTER_FOR_LONG, /* The other gateway has worked for GATEWAY_MOVE_AFTER requests. */
 };
 
 struct default_route {
@@ -48,7 +48,7 @@ struct gateway {
     bool has_worked;   /* This gateway or an earlier one has answered on the interface. */
     bool has_answered; /* The gateway at ADDRESS has answered at least once. */
     bool is_backup;    /* The node prefers a route through another interface. */
-    bool has_clients;  /* The gateway is silent, but routed clients are served. */
+    bool has_clients;  /* The gateway doesn't answer, but clients behind it are served. */
     size_t n_users;
 
     /* Private. */
@@ -61,8 +61,8 @@ struct gateway {
     unsigned n_turns;   /* Turns since the last request. */
     unsigned n_missed;  /* Unanswered requests in a row. */
     unsigned n_worse;   /* Misses in a row while another daemon's gateway has answered. */
-    unsigned n_excused; /* HAS_CLIENTS stays true for so many more unanswered requests. */
-    unsigned n_lingering; /* Turns for which PEERS stays PEERS_BETTER after its cause ended. */
+    unsigned n_excused; /* For so many more unanswered requests, the last client still counts. */
+    unsigned n_lingering; /* Turns left in which another node's gateway counts as working. */
 };
 
 /* All gateways of the node. The owner zeroes the struct, and sets the first three members. */
@@ -74,7 +74,7 @@ struct gateways {
     bool (*has_served)(void *data, const struct gateway *gateway, unsigned age_ms);
 
     struct gateway *all; /* A linked list, or NULL. Read-only. */
-    bool has_changed;    /* The findings about gateways need an update. The owner clears it. */
+    bool has_changed;    /* The findings about gateways need an update. core/vips.c clears it. */
 
     /* Private. */
     unsigned n_turns;
@@ -82,7 +82,6 @@ struct gateways {
     unsigned arp_pause; /* Turns until the next ARP request to any gateway. */
 };
 
-/* The arguments of gateways_turn(). All pointers are borrowed. */
 struct gateways_turn {
     const struct interfaces *interfaces;
     const struct segments *segments;

@@ -10,7 +10,7 @@ struct held {
     struct place place;
     struct claim claim;            /* Valid while the address has an interface. */
     struct membership *membership; /* IPv6: the solicited-node group, joined at the first send. */
-    struct claim_terms terms;      /* The terms for the next claim to the address. */
+    struct claim_terms terms;      /* Passed to claims_add() once there is an interface. */
 };
 
 static struct held *find(const struct holdings *holdings, const struct ip *address)
@@ -63,8 +63,8 @@ static bool send_for_claim(void *data, struct claim *claim, enum frame_kind kind
                                  : place_make_frame(&held->place, kind));
 }
 
-/* True: nobody on CLAIM's link answers this node, although it has asked neighbours. A node that
- * knows no neighbour gets false, because it would never notice that its link works again. */
+/* True: this node has asked neighbours on CLAIM's link, and nobody answers. False if it knows no
+ * neighbour to ask: it would then stop announcing, and never learn that the link works again. */
 static bool is_unanswered(void *data, const struct claim *claim)
 {
     const struct segments *segments = ((const struct holdings *)data)->segments;
@@ -211,8 +211,8 @@ static void answer(struct holdings *holdings, struct held *held, const struct fr
     }
 }
 
-/* True: treat SENDER, which has announced HELD, as a daemon. While this node challenges, an unknown
- * sender counts as one: release 0.2.0 answers a challenge by announcing, a kernel by unicast. */
+/* True: treat SENDER, which has announced HELD, as a daemon. An unknown sender counts while this
+ * node challenges: a kernel would answer by unicast, but a daemon of release 0.2.0 announces. */
 static bool is_from_daemon(const struct held *held, enum sender sender)
 {
     return sender == SENDER_UNKNOWN ? claims_is_unverified(&held->claim) : sender != SENDER_FOREIGN;
@@ -226,7 +226,7 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
     struct held *held = frame_has_asker(frame) ? find(holdings, &frame->asker) : NULL;
 
     holdings->now_us = now_us;
-    /* A daemon, not a foreign machine, has announced a held address: send the delayed defences. */
+    /* The machine that announced a held address is a daemon, so announce again without delay. */
     if (frame->is_private && mac_equal(&frame->sender, &holdings->stranger)) {
         holdings->stranger = (struct mac){0};
         claims_hurry_defences(&holdings->claims[0], now_us);

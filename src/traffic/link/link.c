@@ -21,8 +21,8 @@
 #define BURST_PERIOD_US (CLAIMS_PERIOD_MS * UINT64_C(1000))
 #define LATENESS_MAX_US (3 * BURST_PERIOD_US)
 
-/* The most batches of frames that one call reads, so that a flood leaves time for other work.
- * Before a turn judges silence, the limit is high enough to empty a full queue. */
+/* The most batches of frames that one call reads, so that a flood leaves time for other work. A
+ * turn first empties even a full queue, so that no unread answer counts as missing. */
 #define BATCHES_MAX         8
 #define BATCHES_BEFORE_TURN 256
 
@@ -39,11 +39,11 @@ struct link {
     struct segments segments;
     struct queue lookups;
     struct speaker speaker;
-    bool excuses_forwarding[2]; /* For IPv4 and IPv6. */
+    bool excuses_forwarding[2]; /* Whether IP forwarding may be off, for IPv4 and IPv6. */
 
-    /* The time until the next turn. With quick pings, the timer ticks several times in a turn. */
+    /* The time until the next turn. The timer may also tick in between, to send faster pings. */
     unsigned turn_left_ms;
-    bool has_missed[N_FRAME_SOCKETS]; /* In this turn, the socket dropped or left a frame. */
+    bool has_missed[N_FRAME_SOCKETS]; /* Frames were lost or left unread in this turn. */
 
     uint64_t last_awake_us;
     uint64_t next_burst_us; /* The earliest time for on_burst_due() to send more frames. */
@@ -100,8 +100,8 @@ static bool send_frame(void *data, const struct interface *interface, const stru
     if (code != ERROR_NONE && code != ERROR_UNAVAILABLE) {
         warn(link, "Could not send on the link", LOG_TEXT("error", error.message));
     }
-    /* Hellos and requests test the link. If the interface refuses them, they count as sent and stay
-     * unanswered, so the link is found dead. */
+    /* A hello or request counts as sent even if sending fails. It then stays unanswered, so an
+     * interface that can't send is found dead. */
     return code == ERROR_NONE || frame->kind == FRAME_HELLO || frame->kind == FRAME_REQUEST;
 }
 

@@ -29,16 +29,16 @@ struct link_options {
      * link_check_*() may have other results now. */
     void (*on_interfaces)(void *data);
 
-    /* Called when this node has yielded the address of FRAME to a daemon with a better claim. Here
-     * and in ON_USAGE, even an ARP or ND frame has SPEAKER.MEMBER_ID, if that is known. */
+    /* Called when this node has yielded the address of FRAME to a daemon with a better claim. The
+     * link fills in FRAME's speaker.member_id if it knows the sender, also for on_usage(). */
     void (*on_yielded)(void *data, const struct frame *frame);
 
     /* Called when link_inspect() changes for ADDRESS. The callback may call no link function. */
     void (*on_acd_changed)(void *data, const struct ip *address);
 
     /* Called when FRAME shows that another daemon serves an address, held here or not. Also called
-     * for FRAME_BLOCKED, FRAME_HANDOVER, the reports and FRAME_SINGLE_TARGET. The callback may call
-     * link_release(). */
+     * for FRAME_BLOCKED, FRAME_HANDOVER, FRAME_*_REPORT and FRAME_SINGLE_TARGET. The callback may
+     * call link_release(). */
     void (*on_usage)(void *data, const struct frame *frame);
 
     /* Called after each round of pings, because link_get_silence() may have grown. */
@@ -66,7 +66,7 @@ struct link_report {
     enum segment_fault fault;            /* The fault of the link behind INTERFACE. */
 };
 
-/* Opens the sockets. ERROR_FORBIDDEN: the process lacks CAP_NET_RAW. ERROR_IO, ERROR_NO_MEMORY. */
+/* Opens the sockets. ERROR_FORBIDDEN: no CAP_NET_RAW. ERROR_IO, ERROR_NO_MEMORY: a call failed. */
 MUST_CHECK int link_open(const struct link_options *options, struct link **ret_link,
                          struct error *error);
 void link_close(struct link *link, void (*closed)(void *data), void *data);
@@ -93,8 +93,8 @@ void link_excuse_forwarding(struct link *link, bool for_ipv4, bool for_ipv6);
 const char *link_find_excused_fault(const struct link *link, const struct ip *address,
                                     const char *parent);
 
-/* As link_check_route(), but without hellos, for a route behind BGP. The errors are those of
- * interfaces_check(). */
+/* Checks that ROUTE, which is behind BGP, has a working interface. Unlike link_check_route(), it
+ * starts no hellos. The errors are those of interfaces_check(). */
 MUST_CHECK int link_check_interface(const struct link *link, const struct ip_subnet *route,
                                     const char *parent, struct error *error);
 
@@ -153,7 +153,7 @@ bool link_is_on_loopback(const struct link *link, const struct ip *address);
 void link_start_acd(struct link *link, const struct ip *address, const char *parent, bool is_new);
 void link_stop_acd(struct link *link, const struct ip *address);
 
-/* Gets the result of conflict detection for ADDRESS, which must be under ACD. */
+/* Gets the result of conflict detection for ADDRESS. Call link_start_acd() first. */
 void link_inspect(const struct link *link, const struct ip *address,
                   struct link_report *ret_report);
 

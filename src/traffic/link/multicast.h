@@ -20,8 +20,8 @@ struct multicast {
 /* Closes the sockets, which ends all remaining memberships. */
 void multicast_close(struct multicast *multicast);
 
-/* Joins GROUP on the interface with that index. Callers that join the same group there get the same
- * membership, and each of them must leave it. ERROR_IO, ERROR_NO_MEMORY. */
+/* Joins GROUP on INTERFACE, an index. Callers that join the same group there share a membership,
+ * and each must leave it. ERROR_IO: the kernel refuses. ERROR_NO_MEMORY. */
 MUST_CHECK int multicast_join(struct multicast *multicast, int interface, const struct ip *group,
                               struct membership **ret_membership, struct error *error);
 

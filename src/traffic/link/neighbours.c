@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#define ROUND_MIN          10 /* A round's fewest turns, so that members' rounds overlap. */
+#define ROUND_MIN          10 /* The fewest turns per round, so all members ask at the same time. */
 #define ROUND_REQUESTS_MIN 4
 #define ROUND_HINTS_MAX    2
 
@@ -71,8 +71,8 @@ static bool ask_neighbour(const struct neighbours *all, const struct interface *
     return outlet->send(outlet->data, interface, &frame, true);
 }
 
-/* While no known neighbour answers, sends a request for HINT, or else for an address in EXPECTED. A
- * machine that answers becomes a known neighbour. True: a request was sent. */
+/* While no known neighbour answers, asks for an address that the leader has suggested (HINT), or
+ * else one from neighbours_expect(). Whoever answers becomes known. True: a request was sent. */
 static bool ask_hint(struct neighbours *all, const struct interface *interface,
                      const struct outlet *outlet)
 {
@@ -121,7 +121,7 @@ bool neighbours_ask(struct neighbours *all, const struct interface *interface,
 
         end_round(all, has_asked ? NEIGHBOURS_SILENT : NEIGHBOURS_NONE);
     } else if (all->result == NEIGHBOURS_NONE || all->result == NEIGHBOURS_SILENT) {
-        /* The link works again. Report that one round later, when all members have noticed it. */
+        /* The link works again. Report no result for one round, until all members have noticed. */
         end_round(all, NEIGHBOURS_UNASKED);
     } else {
         end_round(all, NEIGHBOURS_ANSWERING);

@@ -21,14 +21,14 @@ struct neighbours {
     size_t n_known;
     enum lease_neighbours result; /* The result of the last round. */
 
-    /* A neighbour has answered in the running round of requests. segments.c sets this and HINT. */
+    /* A neighbour has answered in the running round of requests. segments.c sets it. */
     bool has_round_answer;
     struct ip hint; /* Another member's neighbour, to ask next. Its family is 0 if there is none. */
 
     /* Private. */
     struct ip expected[NEIGHBOURS_EXPECTED_MAX]; /* The most recently added comes first. */
     size_t n_expected;
-    /* Requests for EXPECTED and for hints, since the last answer of any neighbour. */
+    /* The requests to machines that aren't known neighbours, since any neighbour last answered. */
     size_t n_expected_requests;
     unsigned n_round_turns;
     unsigned n_round_requests;

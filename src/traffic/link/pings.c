@@ -13,10 +13,10 @@
 #define KERNEL_RARE_GAP_MS   5000
 
 /* Limits that decide whether the holder's kernel answers echo requests reliably. */
-#define KERNEL_PROOF    8 /* So many replies in a row are reliable; a rate limit passes fewer. */
-#define KERNEL_FILTERED 3 /* So many misses while the daemon answers mean a firewall. */
+#define KERNEL_PROOF    8 /* Echo replies in a row; a rate limit would let fewer pass. */
+#define KERNEL_FILTERED 3 /* Lost echoes, while the daemon answers, that show a firewall. */
 
-/* After so many answered quick pings without reliable echo replies, LACKS_KERNEL is set. */
+/* The node warns if a holder answers so many quick pings, but its kernel keeps missing echoes. */
 #define KERNEL_LACKING 200
 
 /* Only the first so many possible stand-ins send echo requests to a holder. Its kernel verifies
@@ -24,7 +24,7 @@
 #define KERNEL_ASKERS 2
 
 struct question {
-    unsigned awaited_ms;   /* The time allowed for the last request's answer. 0: none is due. */
+    unsigned awaited_ms;   /* How long the last request may stay unanswered. 0: none is open. */
     uint64_t n_unanswered; /* Unanswered requests in a row. */
     uint64_t silent_ms;    /* The sum of the waits of the unanswered requests. */
 };
@@ -47,14 +47,14 @@ struct pinged {
     struct mac mac;
 
     struct question daemon;
-    struct question voice;  /* Counts like DAEMON, but any private frame ends this silence. */
+    struct question voice;  /* The time without any private frame from the holder's daemon. */
     enum way way;           /* How the daemon has last answered. */
     struct speaker speaker; /* The holder's state in its last answer. */
     bool was_asked_publicly;
     uint64_t next_public_ms; /* The next public ping is due when the silence reaches this. */
 
     struct question kernel;
-    bool is_translated;  /* The daemon has said that it holds the address, so echoes should work. */
+    bool is_translated;  /* The holder says that it serves the address, so it gets echo requests. */
     uint64_t n_echoes;   /* Echo replies in a row. */
     uint64_t skipped_ms; /* The time since the last echo request. */
     unsigned n_unproven; /* Quick pings answered while the echo replies were unreliable. */
@@ -126,8 +126,8 @@ void pings_remove(struct pinged *pinged)
     }
 }
 
-/* Returns this node's position among the possible stand-ins for PINGED's holder. If the holder has
- * another database, as after a restore, this node's records are outdated (IS_BEHIND). */
+/* Returns how many possible stand-ins for PINGED's holder there are, and come before this node. A
+ * holder with another database, as after a restore, makes this node's records count as outdated. */
 static struct line get_line(const struct pings *pings, const struct pinged *pinged)
 {
     int index = pinged->place.interface->index;
@@ -190,8 +190,8 @@ static void hear_kernel(struct pinged *pinged)
     pinged->kernel = (struct question){0};
 }
 
-/* Ends VOICE's silence, because the holder's daemon has sent FRAME. FRAME may set IS_STOPPING, but
- * only an answered ping clears it: a restarting daemon sends other frames before it serves. */
+/* Records that the holder's daemon is alive, because it has sent FRAME. Any frame can mark it as
+ * stopping, but only an answered ping undoes that: a restarted daemon sends before it serves. */
 static void hear_voice(struct pinged *pinged, const struct frame *frame)
 {
     pinged->voice = (struct question){0};
@@ -205,7 +205,7 @@ static void hear_daemon(struct pinged *pinged, const struct frame *frame, uint64
 {
     uint64_t member_id = frame->speaker.member_id;
 
-    /* An answer of a stand-in, a proxy or a foreign owner must not hide that the holder is dead. */
+    /* Ignore the answer of a stand-in, proxy or foreign owner: the holder may still be dead. */
     if ((member_id != 0 && member_id != pinged->member_id && pinged->member_id <= INT64_MAX) ||
         (!frame->is_private && pinged->way == WAY_PRIVATE &&
          !mac_equal(&frame->sender, &pinged->mac))) {
@@ -263,8 +263,8 @@ static bool send_ping(const struct pinged *pinged, struct frame frame, bool is_p
     return outlet->send(outlet->data, pinged->place.interface, &frame, is_paced);
 }
 
-/* Pings by ARP or ND, if private pings go unanswered. If the holder answers only those, they bypass
- * the rate limit: it sends ten such pings a second itself, so the switch allows that rate. */
+/* Pings by ARP or ND, if private pings go unanswered. Pings to a holder that answers only ARP or ND
+ * bypass the rate limit: that holder pings ten times a second too, so the switch allows it. */
 static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
 {
     uint64_t silent_ms = pinged->daemon.silent_ms;
@@ -272,8 +272,8 @@ static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
     bool is_due =
         silent_ms >= pinged->next_public_ms &&
         (pinged->way == WAY_UNKNOWN ? pinged->daemon.awaited_ms > 0 : silent_ms >= PUBLIC_AFTER_MS);
-    /* The first ARP or ND ping bypasses the rate limit, because a new holder's silence counts only
-     * after it. Requests on a dead link could otherwise use up the rate for ever. */
+    /* A holder that has never answered counts as silent only after an ARP or ND ping. So the first
+     * bypasses the rate limit, which other requests on a dead link might use up for ever. */
     bool is_paced = !is_usual && (pinged->was_asked_publicly || pinged->way != WAY_UNKNOWN);
 
     if ((is_usual || is_due) && !(pinged->is_floating && pinged->way == WAY_PRIVATE) &&
@@ -298,8 +298,8 @@ static void ask_daemon(struct pinged *pinged, unsigned interval_ms, const bool *
     enum socket_kind public = pinged->place.address.family == 4 ? SOCKET_ARP : SOCKET_ND;
     bool is_sent;
 
-    /* Count silence only if no frame was missed. A holder that hasn't answered privately must also
-     * have been pinged by ARP or ND. */
+    /* Don't count silence if the sockets have lost frames, which may include the answer. A holder
+     * that doesn't answer private pings is silent only once it was pinged by ARP or ND, too. */
     if (has_heard_all[SOCKET_PRIVATE] &&
         (pinged->way == WAY_PRIVATE || (pinged->was_asked_publicly && has_heard_all[public]))) {
         count_silence(&pinged->daemon, interval_ms);

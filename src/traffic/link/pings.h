@@ -19,13 +19,13 @@ struct pings {
 struct pinged;
 
 struct ping_order {
-    uint64_t member_id; /* The expected holder. Above INT64_MAX: any member's answer counts. */
+    uint64_t member_id; /* The expected holder. Above INT64_MAX: unknown, so any may answer. */
     struct ip address;
     const char *parent; /* The name of the interface. NULL: chosen by subnet. */
-    bool is_quick;    /* Ping every PINGS_QUICK_MS, if this node is the first or second stand-in. */
-    bool is_taken;    /* This node stands in for some of the member's addresses. */
-    bool restarts;    /* The member has just claimed the address, so its silence is over. */
-    bool is_floating; /* The address is floating, so the kernel answers ARP without a daemon. */
+    bool is_quick;      /* Ping every PINGS_QUICK_MS, if at most one node would stand in earlier. */
+    bool is_taken;      /* This node stands in for some of the member's addresses. */
+    bool restarts;      /* Reset the measured silence: the member has just claimed the address. */
+    bool is_floating;   /* The address is floating, so the kernel answers ARP without a daemon. */
 };
 
 struct silence {
@@ -35,7 +35,7 @@ struct silence {
     /* KERNEL_MS is valid: the holder's kernel has answered echo requests reliably before. */
     bool asks_kernel;
     uint64_t kernel_ms; /* With ASKS_KERNEL: how long the kernel hasn't answered. */
-    bool lacks_kernel;  /* For seconds the daemon has answered, but echoes were unreliable. */
+    bool lacks_kernel;  /* The daemon answers pings, but its kernel keeps missing echoes. */
 
     bool is_private;        /* The daemon's last answer was a private frame, so SPEAKER is valid. */
     struct speaker speaker; /* With IS_PRIVATE: what the last answer said of the holder. */

@@ -10,7 +10,7 @@ struct place {
     /* The configured interface, or "". One byte longer, so that a truncated name matches none. */
     char parent[INTERFACE_NAME_SIZE + 1];
     const struct interface *interface; /* NULL: the address has no working interface. */
-    uint64_t epoch;                    /* The epoch of INTERFACE, or 0. */
+    uint64_t epoch;                    /* INTERFACE's epoch, to notice an outage; or 0. */
 };
 
 /* The callback through which the modules of this folder send their frames. */

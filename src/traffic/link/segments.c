@@ -12,9 +12,9 @@
 /* In turns: the time between hellos, between broadcast hellos, and until a verdict expires. */
 #define HELLO_GAP     2
 #define BROADCAST_GAP 4
-#define VERDICT_LIFE  20 /* A verdict outlasts the election of a leader. */
+#define VERDICT_LIFE  20 /* Longer than the election of a leader takes. */
 
-/* The bits of UNANSWERED_TURNS that must all be set for the node to be isolated. */
+/* The node is isolated if all these turns, as bits of unanswered_turns, had no answer. */
 #define ISOLATED_TURNS                                                                             \
     (((UINT32_C(1) << FAILOVER_ISOLATED_MS / PINGS_INTERVAL_MS) - 1)                               \
      << FAILOVER_ISOLATED_SKIP_MS / PINGS_INTERVAL_MS)
@@ -23,7 +23,7 @@
  * (no answers), quiet (no frames at all) or gone (no answers for long). */
 #define DEAF_AFTER   2 /* One hello isn't enough: the link may have been repaired just after it. */
 #define SILENT_AFTER (FAILOVER_SILENT_MS / (HELLO_GAP * PINGS_INTERVAL_MS))
-/* Longer than the gap between broadcast hellos, which may be all that a deaf daemon sends. */
+/* This exceeds the gap between broadcast hellos: a daemon that hears nobody may send only those. */
 #define QUIET_AFTER (BROADCAST_GAP / HELLO_GAP + 1)
 #define GONE_AFTER  50 /* A gone daemon gets only the broadcast hellos. */
 
@@ -33,7 +33,7 @@ struct daemon {
     struct speaker speaker; /* The daemon's state in its last private frame. */
     bool awaits_answer;
     unsigned n_unanswered; /* Unanswered hellos in a row. */
-    /* How long the hellos have gone unanswered. UINT64_MAX: the daemon has never answered. */
+    /* For how long the daemon has answered no hello. UINT64_MAX: it has never answered. */
     uint64_t silent_ms;
     unsigned n_quiet; /* Hellos since the daemon's last private frame, up to QUIET_AFTER. */
     /* Hellos that the daemon hasn't answered, although it has spoken after each. */
@@ -48,7 +48,7 @@ struct segment {
     /* A bit for each turn without an answer. The lowest bit is the present turn. */
     uint32_t unanswered_turns;
 
-    /* With HAS_ROUTE, NAME is the link's lowest route, so all members report the same name. */
+    /* The link's name in leases, if HAS_ROUTE. All members use the route that sorts first. */
     bool has_route;
     char name[LEASE_LINK_NAME_SIZE];
     /* The link's name in leases if it has no route, but leads to backends. "": it never did. */
@@ -224,7 +224,6 @@ static struct daemon *add_daemon(struct segment *segment, const struct mac *mac)
     return daemon;
 }
 
-/* Marks the present turn as answered, because a daemon or a neighbour has answered. */
 static void note_contact(struct segment *segment)
 {
     segment->unanswered_turns &= ~UINT32_C(1);
@@ -318,7 +317,7 @@ bool segments_hear(struct segments *segments, const struct interface *interface,
     if (daemon == NULL || !daemon->is_private) {
         hear_neighbour(segments, segment, frame, outlet);
     } else if (neighbours_is_from_expected(&segment->neighbours, frame)) {
-        note_answer(segment); /* An expected backend on a node's machine has answered. */
+        note_answer(segment); /* The expected machine runs a daemon, but counts as a neighbour. */
     }
     return false;
 }
@@ -426,7 +425,7 @@ struct link_survey segments_survey(const struct segments *segments, uint64_t his
 
     QUEUE_FOR_EACH(const struct segment, i, &segments->all, link) {
         survey.n_isolated += i->back_name[0] != '\0' && segments_is_isolated(segments, i->index);
-        /* On a link without hellos, what is known of the daemons may be outdated. */
+        /* Skip a link on which this node sends no hellos: its list of daemons may be outdated. */
         for (size_t k = 0; k < i->n_daemons && needs_hellos(i); k++) {
             const struct speaker *other = &i->daemons[k].speaker;
 

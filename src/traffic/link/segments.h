@@ -12,7 +12,7 @@
 /* What is known to be wrong with the link behind an interface. */
 enum segment_fault {
     SEGMENT_WORKS,
-    SEGMENT_SPLIT, /* A member isn't reached, and it is unknown whose link is at fault. */
+    SEGMENT_SPLIT, /* Members don't hear each other; the leader can't tell whose fault it is. */
     /* No neighbour answers ARP or ND. In addition, no daemon answers, or the link is split. */
     SEGMENT_DESERTED,
     SEGMENT_CUT_OFF, /* The leader has found that another member is better connected. */
@@ -21,7 +21,7 @@ enum segment_fault {
 /* This node's position in the line of daemons that could stand in for a holder on a link. */
 struct line {
     unsigned n_others; /* The daemons that answer and are willing, without the holder. */
-    /* How many of N_OTHERS come before this node, in the order of ids after the holder's. */
+    /* The daemons that would stand in before this node: by rising id, starting after the holder. */
     unsigned n_before;
     bool is_behind;   /* The holder or another willing daemon has newer records than this node. */
     bool is_split;    /* The link has the fault SEGMENT_SPLIT. */
@@ -29,7 +29,7 @@ struct line {
 };
 
 struct segments {
-    unsigned extra_failover_ms; /* Set by the owner; see link_set_extra_failover_ms(). */
+    unsigned extra_failover_ms; /* Leases list a silent daemon as heard for this much longer. */
     /* True: ADDRESS has a record. Set by the owner, and may be NULL. Gets the outlet's data. */
     bool (*is_listen_address)(void *data, const struct ip *address);
     struct queue all; /* Private. */
@@ -46,7 +46,7 @@ void segments_clear_routes(struct segments *segments);
  * router there. Unlike segments_add_route(), this works while the daemon has no records. */
 void segments_add_address(struct segments *segments, const struct interface *interface);
 
-/* Starts hellos on INTERFACE, and names its link by ROUTE and PARENT. False: out of memory. */
+/* Starts hellos on INTERFACE. Leases name its link after ROUTE and PARENT. False: out of memory. */
 MUST_CHECK bool segments_add_route(struct segments *segments, const struct interface *interface,
                                    const struct ip_subnet *route, const char *parent);
 
@@ -55,9 +55,8 @@ MUST_CHECK bool segments_add_route(struct segments *segments, const struct inter
 MUST_CHECK bool segments_add_backends(struct segments *segments, const struct interface *interface,
                                       const struct ip_subnet *subnet);
 
-/* Remembers ADDRESS, such as a gateway, as a machine that should answer on the interface INDEX. If
- * no other machine answers, the last four are asked to test the link. Needs
- * segments_add_route(). */
+/* Adds ADDRESS, such as a gateway, to the four machines that are asked to test the link of INDEX if
+ * no other answers. It replaces the oldest. Does nothing before segments_add_route(). */
 void segments_expect(struct segments *segments, int index, const struct ip *address);
 
 /* Updates the segments' interfaces. Call it after the interfaces have changed. */
@@ -78,7 +77,7 @@ const struct speaker *segments_find_speaker(const struct segments *segments, int
 /* True: the daemon with MAC answers private frames. */
 bool segments_reach_daemon(const struct segments *segments, int interface, const struct mac *mac);
 
-/* True: the daemon with MAC keeps sending private frames, but answers no hello. */
+/* True: the daemon with MAC doesn't hear this node: it sends frames, but answers no hello. */
 bool segments_is_deaf(const struct segments *segments, int interface, const struct mac *mac);
 
 /* Returns where this node (OWN) comes among its cluster's possible stand-ins for HOLDER_ID. */
@@ -96,15 +95,15 @@ struct link_survey {
     size_t n_daemons;        /* A daemon counts once for each link on which it answers. */
     bool has_confirmed;      /* The store confirms at least one of the daemons. */
     size_t n_isolated;       /* The links to backends on which this node is isolated. */
-    /* The newest revision among the willing, unconfirmed daemons that have backends, or 0. */
+    /* The newest revision of a daemon that could take BGP clients without a leader, or 0. */
     uint64_t serving_revision;
 };
 
 /* Summarizes the daemons whose records have HISTORY, which are those of one cluster. */
 struct link_survey segments_survey(const struct segments *segments, uint64_t history);
 
-/* True: nobody has answered on INTERFACE for two seconds, up to half a second ago. Later answers
- * don't count, so just after a repair the result still shows which node was cut off. */
+/* True: nobody answered on INTERFACE in the two seconds that ended half a second ago. With that
+ * delay, a node still knows just after a repair that it was the one cut off. */
 bool segments_is_isolated(const struct segments *segments, int interface);
 
 /* Broadcasts a hello on each link now, so that all daemons learn this node's state at once. */
@@ -115,13 +114,13 @@ void segments_broadcast_hello(const struct segments *segments, const struct outl
 void segments_judge(struct segments *segments, const char *name, enum split_status verdict,
                     const struct ip *hint);
 
-/* Sends the hellos and the requests to neighbours that are due. Call it in each turn. HAS_HEARD_ALL
- * is as for pings_tick(). True: a link's fault has changed. */
+/* Sends the due hellos and requests to neighbours. Call it in each turn. HAS_HEARD_ALL: for each
+ * socket, whether no frame was lost since the last turn. True: a link's fault has changed. */
 bool segments_turn(struct segments *segments, const bool has_heard_all[N_FRAME_SOCKETS],
                    const struct outlet *outlet);
 
-/* True: the node should announce its addresses again, because a silent daemon may have stood in for
- * it. Since the last call, such a daemon has answered again, or the link has come back. */
+/* True: since the last call, a silent daemon has answered again, or a link has come back. The node
+ * should announce its addresses again, because another node may have stood in meanwhile. */
 bool segments_take_reunion(struct segments *segments);
 
 enum segment_fault segments_fault(const struct segments *segments, int interface);
@@ -129,8 +128,8 @@ enum segment_fault segments_fault(const struct segments *segments, int interface
 /* True: the node has asked its neighbours on INTERFACE, and none has answered lately. */
 bool segments_are_silent(const struct segments *segments, int interface);
 
-/* True: a test of a link is asking neighbours, so other ARP should leave the rate limit to it. A
- * link that is already known to be silent counts only if it is that of INTERFACE. */
+/* True: a link is being tested by requests to neighbours, so other ARP should wait. The test of a
+ * link that is already known to be silent counts only if that link is on INTERFACE. */
 bool segments_are_asking(const struct segments *segments, int interface);
 
 /* Writes the array "links" of a lease. */

@@ -35,10 +35,10 @@ void export_interface_close(struct export_interface *exports);
 MUST_CHECK int export_interface_adopt(struct export_interface *exports, struct buffer *all);
 
 /* Makes each bridge that is missing, and replaces one that is down or has no carrier.
- * ERROR_CONFLICT: another kind of interface has the name. ERROR_IO. */
+ * ERROR_CONFLICT: another kind of interface has the name. ERROR_IO: the kernel refuses. */
 MUST_CHECK int export_interface_repair(struct export_interface *exports, struct error *error);
 
-/* Removes the bridges with all their addresses. It is no error if there are none. ERROR_IO. */
+/* Removes the bridges, if they exist, with all their addresses. ERROR_IO: the kernel refuses. */
 MUST_CHECK int export_interface_remove(struct export_interface *exports, struct error *error);
 
 /* Adds the address SHOWN to its bridge, or renews it. SHOWN never has the rank OFFER_NONE. */

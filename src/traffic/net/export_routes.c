@@ -6,7 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
-/* The added routes' metric. They lose to a DSR backend's local route, but beat an offer's own. */
+/* The added routes' metric. They rank below a backend's local route, but above the offer's own. */
 #define METRIC 27746
 
 /* The lifetime of an added IPv6 route. It is longer than that of any offered address. */
@@ -77,8 +77,8 @@ static bool delete_kernel_route(struct request *request, struct ip address)
     return finish(request);
 }
 
-/* Makes export_routes_source a local address, by a route that lasts while the bridge has an IPv4
- * address. The route also makes the kernel decide by routes alone whether a source is local. */
+/* Makes export_routes_source local, by a route that lasts while the bridge has an IPv4 address.
+ * With any such route, the kernel checks packets' sources against routes, not against addresses. */
 static bool add_source(struct request *request)
 {
     const struct ip_subnet host = {export_routes_source, 32};
@@ -185,8 +185,8 @@ static struct ip choose_source(struct request *request)
 }
 
 /* Replaces the kernel's local route for OFFERED by an ordinary one. True: there was a local route.
- * Adding an existing route doesn't update its source, so a route with an outdated source is
- * replaced. That is skipped if the address is still local, as on a backend of direct return. */
+ * An ordinary route with an outdated source address is deleted and added again, since adding alone
+ * changes nothing. It stays if a backend of direct return on this node has the address. */
 static bool disown_ipv6(struct request *request, const struct ip_subnet *offered)
 {
     const struct ip wanted = choose_source(request);

@@ -17,8 +17,8 @@ struct mnl_socket;
 /* The local address of each point-to-point IPv4 offer, and the source for clients on this node. */
 extern const struct ip export_routes_source;
 
-/* Deletes the local route for OFFERED, and adds one for this node's clients. Call it whenever
- * OFFERED is added or renewed. False: no local route existed; IPv6 adds it a moment later. */
+/* Replaces the local route for OFFERED by a route for clients on this node. Call it whenever
+ * OFFERED is added or renewed. False: there was no local route; IPv6 adds that a moment later. */
 bool export_routes_disown(struct mnl_socket **socket, uint32_t index,
                           const struct ip_subnet *offered);
 

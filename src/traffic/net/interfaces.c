@@ -135,9 +135,9 @@ static const struct interface *find_name(const struct inventory *inventory, cons
     return NULL;
 }
 
-/* Returns the Ethernet interface with the narrowest subnet around SUBNET. Of two such, the working
- * one wins, unless the kernel still routes replies into the dead one. Then the dead one wins for
- * both families, so that all addresses fail over: other nodes ping only one of them. */
+/* Returns the Ethernet interface with the narrowest subnet around SUBNET. In a tie a working one
+ * wins, unless the kernel still routes replies into a dead one. That then wins in both families:
+ * other nodes ping just one address of this node, so all its addresses must fall silent. */
 static const struct interface *find_subnet(const struct inventory *inventory,
                                            const struct ip_subnet *subnet)
 {

@@ -31,7 +31,7 @@ struct interface {
     bool forwards_ipv4;
     bool forwards_ipv6;
     bool host_forwards_ipv4; /* net.ipv4.ip_forward. */
-    uint32_t tag;            /* net.ipv4.conf.NAME.tag. */
+    uint32_t tag;            /* INTERFACE_OWN_TAG if lbtrafficd has enabled its forwarding. */
     struct ip ipv4;          /* The first IPv4 address. Its family is 0 if there is none. */
     bool has_ipv6;
     struct ip ipv6; /* If HAS_IPV6: one of its addresses, link-local if it has one. */
@@ -56,7 +56,7 @@ static inline bool interface_has_plain_name(const struct interface *interface)
     return strpbrk(interface->name, "\"\\*") == NULL;
 }
 
-/* Reads the interfaces. ERROR_IO, ERROR_NO_MEMORY. */
+/* Reads the interfaces. The errors are those of inventory_watch_open() and inventory_read(). */
 MUST_CHECK int interfaces_open(struct interfaces **ret_interfaces, struct error *error);
 void interfaces_close(struct interfaces *interfaces);
 
@@ -65,11 +65,11 @@ void interfaces_close(struct interfaces *interfaces);
 int interfaces_fd(const struct interfaces *interfaces);
 bool interfaces_read_notifications(struct interfaces *interfaces);
 
-/* True: a change of routes may change the interfaces' state, so call interfaces_reload() then. */
+/* True: routes decide between two interfaces in a subnet, so reload the interfaces with them. */
 bool interfaces_depend_on_routes(const struct interfaces *interfaces);
 
 /* Reads the interfaces again. Earlier pointers stay valid only if this fails, or nothing has
- * changed. ERROR_UNAVAILABLE: a change has interrupted the reading. ERROR_IO, ERROR_NO_MEMORY. */
+ * changed. The errors are those of inventory_read(). */
 MUST_CHECK int interfaces_reload(struct interfaces *interfaces, bool *ret_has_changed,
                                  struct error *error);
 
@@ -94,7 +94,6 @@ const struct interface *interfaces_locate(const struct interfaces *interfaces,
 const struct interface *interfaces_next(const struct interfaces *interfaces,
                                         const struct interface *previous);
 
-/* Returns the interface with INDEX, or NULL. */
 const struct interface *interfaces_get(const struct interfaces *interfaces, int index);
 
 /* Returns the lowest address of the interface INDEX, IPv4 first, with its prefix; or NULL. */

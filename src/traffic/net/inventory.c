@@ -221,7 +221,7 @@ static int dump(uint16_t type, size_t header_size, mnl_cb_t add, struct inventor
 
     rtnetlink_begin(&buffer, type, NLM_F_DUMP, header_size);
     if (type == RTM_GETLINK) {
-        /* With any mask, the kernel sizes each part of the dump for the largest interface. */
+        /* Setting any filter makes the kernel use messages big enough for each interface. */
         mnl_attr_put_u32(&buffer.header, IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS);
     }
     return rtnetlink_ask(NULL, &buffer, add, inventory);

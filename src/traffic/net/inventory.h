@@ -26,10 +26,10 @@ struct inventory {
 struct inventory_watch;
 
 /* Fills INVENTORY, which must be zeroed, and needs inventory_close() after a failure, too.
- * ERROR_UNAVAILABLE: a change has interrupted the reading. ERROR_IO, ERROR_NO_MEMORY. */
+ * ERROR_UNAVAILABLE: a change has interrupted the dump. ERROR_IO, ERROR_NO_MEMORY: it failed. */
 MUST_CHECK int inventory_read(struct inventory *inventory, struct error *error);
 
-/* Subscribes to the notifications. ERROR_IO, ERROR_NO_MEMORY. */
+/* Subscribes to changes of interfaces. ERROR_IO: the netlink socket failed. ERROR_NO_MEMORY. */
 MUST_CHECK int inventory_watch_open(struct inventory_watch **ret_watch, struct error *error);
 
 /* Ends the subscription, and frees WATCH, which may be NULL. */

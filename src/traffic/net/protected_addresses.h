@@ -14,7 +14,8 @@
 
 struct protected_addresses;
 
-/* Starts the checks. ON_CHANGED reports a changed address or port. ERROR_IO, ERROR_NO_MEMORY. */
+/* Starts to look up the gateways each second. ON_CHANGED is called when a member's or gateway's
+ * address, or a member's port, has changed. The errors are those of route_lookup_open(). */
 MUST_CHECK int protected_addresses_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
                                         struct protected_addresses **ret_protected_addresses,
                                         struct error *error);

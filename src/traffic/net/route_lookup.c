@@ -258,7 +258,7 @@ struct hop route_lookup_find(struct route_lookup *route_lookup, const struct ip 
     return ask(route_lookup, address, NULL, 0, 0);
 }
 
-/* The second lookup needs a source address that could arrive on FRONT, and uses LISTEN for that. */
+/* To look up a forwarded packet, the kernel needs its source. LISTEN stands in for a client's. */
 struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const struct ip *address,
                                        const struct ip *listen, uint32_t front)
 {
@@ -405,7 +405,7 @@ bool route_lookup_find_neighbour(struct route_lookup *route_lookup, uint32_t ind
         memcpy(&entry, mnl_nlmsg_get_payload(answer), sizeof(entry));
         is_known = read_mac(answer, ret_mac);
     }
-    /* NTF_USE would overwrite a permanent entry, or one that another program manages. */
+    /* Resolve the address, unless the entry is valid, permanent or managed by another program. */
     if (answer != NULL && (entry.ndm_state & ~(NUD_STALE | NUD_FAILED)) == 0 &&
         (entry.ndm_flags & ~NTF_ROUTER) == 0) {
         ask_of_neighbour(route_lookup, buffer, NEIGHBOUR_USE, address, index);

@@ -33,10 +33,9 @@ struct hop {
     bool refuses_forwarding;
     bool host_forwards;     /* net.ipv4.ip_forward. */
     bool has_strict_filter; /* rp_filter is 1, or has that effect. */
-    bool lacks_loose_mode;  /* Without an IPv4 address, even rp_filter=2 acts like 1 here. */
+    bool lacks_loose_mode;  /* Even rp_filter=2 is strict: the interface has no IPv4 address. */
 };
 
-/* The bits in the result of route_lookup_refresh(). */
 enum {
     ROUTE_LOOKUP_CHANGED = 1,        /* An interface, a route or a setting has changed. */
     ROUTE_LOOKUP_CHANGED_IPV4 = 2,   /* The change concerns IPv4. */
@@ -45,7 +44,7 @@ enum {
 
 struct route_lookup;
 
-/* Opens the sockets, and subscribes to changes of routes. ERROR_IO, ERROR_NO_MEMORY. */
+/* Subscribes to changes of routes. ERROR_IO: a netlink socket failed. ERROR_NO_MEMORY. */
 MUST_CHECK int route_lookup_open(struct route_lookup **ret_route_lookup, struct error *error);
 
 /* Closes the sockets, and frees ROUTE_LOOKUP, which may be NULL. */

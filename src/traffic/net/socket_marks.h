@@ -3,10 +3,9 @@
 #define LBSTATE_TRAFFIC_SOCKET_MARKS_H
 
 /* The values of SO_PRIORITY by which the rules recognize this process's packets. RULESET_PROBE
- * marks a health check, which the rules shield from other tables' NAT, as they do clients. The next
- * three mark the packets of host/detours.h, from which detours.nft updates its sets: those of
- * detours_set_apart(), and of detours_find(), which puts an id into the low 16 bits. */
-#define RULESET_PROBE       0xfffc0000U /* With low bits, pfifo_fast would delay the probes. */
+ * marks a health check, which other tables' NAT must not change. RULESET_*SET_APART mark the
+ * packets of detours_set_apart(), and RULESET_QUESTION plus an id those of detours_find(). */
+#define RULESET_PROBE       0xfffc0000U /* Its low bits are 0, or pfifo_fast would delay probes. */
 #define RULESET_SET_APART   0xfffc0002U
 #define RULESET_UNSET_APART 0xfffc0003U
 #define RULESET_QUESTION    0xfffd0000U
