@@ -219,8 +219,9 @@ static enum fitness judge(const struct vip *vip, const struct catalog_record *re
     if ((vip->reach.is_cut_from_all && is_stale(vips)) || vip->advertisement.outage.gives_way) {
         return FITNESS_DOWN;
     }
-    if (findings_are_unfit(vip->findings, FINDING_BACKENDS) ||
-        (findings_are_unfit(vips->findings, FINDING_BACKENDS) && !record->service->is_direct) ||
+    if (findings_are_unfit_except(vip->findings, FINDING_BACKENDS) ||
+        (findings_are_unfit_except(vips->findings, FINDING_BACKENDS) &&
+         !record->service->is_direct) ||
         vip->reach.is_cut) {
         return FITNESS_NONE;
     }

@@ -127,7 +127,7 @@ const struct finding *findings_get(const struct findings *of, enum finding_topic
     return find_shown(of, topic);
 }
 
-bool findings_are_unfit(const struct findings *of, enum finding_topic ignored)
+bool findings_are_unfit_except(const struct findings *of, enum finding_topic ignored)
 {
     const struct finding *i = of->first;
 

@@ -77,7 +77,7 @@ void findings_clear(struct findings *of, enum finding_owner owner);
 const struct finding *findings_get(const struct findings *of, enum finding_topic topic);
 
 /* True: OF has a finding of the severity "unfit", in any topic but IGNORED. */
-bool findings_are_unfit(const struct findings *of, enum finding_topic ignored);
+bool findings_are_unfit_except(const struct findings *of, enum finding_topic ignored);
 
 /* True: the address OF or the host has a finding, more severe than a warning, that accounts for the
  * failures which OWNER has counted (finding_owners.h). OWNER must then reset its count, or it would

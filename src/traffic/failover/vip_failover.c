@@ -257,8 +257,8 @@ static struct tie_facts describe(const struct vip *vip)
     struct tie_facts facts = {
         .is_tied = vip->tie.with.family != 0,
         .is_refused = vip->refusal != NULL,
-        .is_unfit = findings_are_unfit(vip->findings, FINDING_ROUTER) ||
-                    findings_are_unfit(vip->vips->findings, FINDING_ROUTER),
+        .is_unfit = findings_are_unfit_except(vip->findings, FINDING_ROUTER) ||
+                    findings_are_unfit_except(vip->vips->findings, FINDING_ROUTER),
         .is_taken = vip_stands_in(vip) && !vip->failover.is_pulled,
         .lacks_gateway = gateway_reach_is_worse(vip),
         .offer = vip->failover.offer,
