@@ -14,7 +14,7 @@ MUST_CHECK int process_drop_privileges(const char *socket, struct error *error);
 void process_shorten_time_slice(void);
 
 /* Takes all capabilities and any raised priority from the calling thread and its future children.
- * Other threads keep theirs, so the process forbids tracing and core dumps. ERROR_IO: refused. */
+ * Forbids tracing and core dumps, so no child can use other threads' rights. ERROR_IO: refused. */
 MUST_CHECK int process_demote_thread(struct error *error);
 
 #endif

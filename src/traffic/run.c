@@ -283,7 +283,7 @@ static void finish(struct run *run)
     share_watch_free(&run->share_watch);
     counters_close(&run->counters);
     uv_loop_close(&run->loop);
-    notifier_close(&run->notifier); /* Late, because it waits for the --notify program. */
+    notifier_close(&run->notifier); /* Comes late, so that its wait for --notify delays no step. */
     shutdown_close(&run->shutdown);
 }
 
@@ -295,7 +295,7 @@ static void on_no_memory(void *data)
 
     stop_limit_begin();
     vips_part(&run->vips);
-    flow_copies_stop(&run->flow_copies); /* Ends its dump, which the next line would wait for. */
+    flow_copies_stop(&run->flow_copies); /* Ends a conntrack dump that would delay the join. */
     uv_library_shutdown(); /* Joins the thread pool, so that a running load of rules completes. */
     notifier_close(&run->notifier);
     error_no_memory(run->error);

@@ -10,7 +10,7 @@
 
 #include "traffic/net/interfaces.h"
 
-#define BRIDGES_MAX 256 /* The kernel allows 1,024 base chains for a hook. */
+#define BRIDGES_MAX 256 /* Each needs a base chain, and a hook can have only 1,024. */
 
 /* The bridges that get a chain. Starts zeroed. Has no padding, so it can be compared as bytes. */
 struct bridges {
@@ -21,8 +21,8 @@ struct bridges {
     size_t n;
 
     /* A *crossing* is a bridge that carries other nodes' direct return packets to backends on other
-     * machines. It gets no ingress chain, as this node's own guests on that bridge are served by
-     * NAT. The rules recognize the packets that only cross it by their MAC address. */
+     * machines. The rules accept those packets, which they recognize by a foreign destination MAC.
+     * A crossing isn't in ALL, so it gets no ingress chain. */
     struct crossing {
         int index;
         char name[INTERFACE_NAME_SIZE];
@@ -31,7 +31,7 @@ struct bridges {
     size_t n_crossings;
 };
 
-/* Adds INTERFACE if it is a bridge, there is room, and nft can quote its name. Ignores NULL. */
+/* Adds INTERFACE to ALL if it is a bridge, fits, and nft can quote its name. Ignores NULL. */
 void bridges_add(struct bridges *bridges, const struct interface *interface);
 
 /* Adds BRIDGE to CROSSINGS, unless it is in either list, there's no room, or nft can't name it. */

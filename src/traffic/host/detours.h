@@ -2,7 +2,7 @@
  *
  * Such a *detour* exists if a container runtime publishes the port, or if the target is a listen
  * address that the node holds. The kernel translates a flow only once, so that rule misses
- * lbstate's clients. Each function sends a packet that detours.nft notes and drops. None blocks. */
+ * lbstate's clients. Each function sends a test packet, which detours.nft drops. None blocks. */
 #ifndef LBSTATE_TRAFFIC_DETOURS_H
 #define LBSTATE_TRAFFIC_DETOURS_H
 
@@ -30,8 +30,9 @@ MUST_CHECK int detours_find_further(struct detours *detours, uint8_t protocol,
                                     const struct probe_target *target, bool *ret_has_detour,
                                     struct error *error);
 
-/* Gives the flows from other nodes to TARGET on this node their own conntrack zone for a day, or
- * ends that if IS_APART is false. It must be false if TARGET has a detour. ERROR_IO: no socket. */
+/* Gives the flows from other nodes to TARGET, on this node, their own conntrack zone for a day, so
+ * that conntrackd's copies of the holder's flows don't clash with them. IS_APART false ends that,
+ * and is required if a NAT rule of this node matches TARGET. ERROR_IO: no socket. */
 MUST_CHECK int detours_set_apart(uint8_t protocol, const struct probe_target *target, bool is_apart,
                                  struct error *error);
 

@@ -12,9 +12,9 @@
 #include <string.h>
 
 #define PAUSE_MS  1000
-#define MEMORY_US UINT64_C(10000000) /* How long evidence counts. A client retries sooner. */
+#define MEMORY_US UINT64_C(10000000) /* How long a sign of dropped clients stays valid. */
 
-/* The finding waits this long, so that host_path.h can first report a port that serves nobody. */
+/* Drops are reported after this time. If they hit all clients, host_path.c reports them first. */
 #define SETTLING_US UINT64_C(5000000)
 
 #define CLIENTS_MAX 256 /* The limit of trace_read_asymmetric(). */
@@ -24,7 +24,7 @@ enum evidence {
     EVIDENCE_NONE,
     EVIDENCE_ROUTED,  /* A dropped source is behind a router. */
     EVIDENCE_KNOWN,   /* The node has served a dropped source before. */
-    EVIDENCE_UPLINKS, /* A source came by one uplink, and its route takes another. */
+    EVIDENCE_UPLINKS, /* A dropped source came by one BGP uplink, but is routed by another. */
 };
 
 struct dropped {
@@ -176,7 +176,8 @@ static void on_timer(uv_timer_t *timer)
                   LOG_TEXT("error", reading.error.message));
     }
     check->has_failed = has_failed;
-    /* A dropped known client shows only briefly. So trust further drops for MEMORY_US after it. */
+    /* A dropped client that the node has served before stays in the kernel's sets only briefly. So
+     * for MEMORY_US after seeing one, treat any dropped source as such a client. */
     if (reading.evidence == EVIDENCE_KNOWN) {
         check->real_until_us = now_us + MEMORY_US;
     } else if (reading.n_dropped > 0 && now_us < check->real_until_us) {

@@ -48,7 +48,7 @@ struct outcome {
 struct walk {
     const struct firewall *firewall;
     const struct firewall_way *way;
-    bool seeks_nat;   /* Look for other programs' DNAT. An outcome's DROPS has the translated. */
+    bool seeks_nat;   /* Look for other programs' DNAT: an outcome's DROPS then means translated. */
     size_t client_at; /* The offset of the client's address in PACKET. */
     struct packet packet;
     struct outcome outcomes[FIREWALL_CHAINS_MAX]; /* A cache, so that each chain is walked once. */
@@ -161,7 +161,7 @@ static void put_flow(struct packet *packet, const struct firewall_way *way, bool
              ~(uint32_t)XT_CONNTRACK_STATE_SNAT);
     put_bits(packet, IMAGE_AT(status), is_translated ? IPS_DST_NAT : 0, IPS_DST_NAT);
     put(packet, IMAGE_AT(direction), &(uint8_t){is_answer}, 1);
-    /* Set all 16 bytes of the flow's original destination: rules pad IPv4 with zeros, too. */
+    /* Set all 16 bytes even for IPv4, since a rule compares the address with its zero padding. */
     if (way->listen.family != 0) {
         put(packet, IMAGE_AT(original_address), way->listen.bytes, sizeof(way->listen.bytes));
     }
@@ -309,8 +309,8 @@ static const struct outcome anything = {REACH_ANY, REACH_ANY, REACH_ANY, false, 
 
 static struct outcome walk_chain(struct walk *walk, size_t index, unsigned depth);
 
-/* Returns what RULE does to a matching packet. The result's RETURNS has the clients that RULE
- * neither accepts nor drops. */
+/* Returns what RULE does to a matching packet. In the result, the member `returns` stands for the
+ * clients whose packets RULE neither accepts nor drops. */
 /* NOLINTNEXTLINE(misc-no-recursion): DEPTH_MAX limits it. */
 static struct outcome act(struct walk *walk, const struct firewall_rule *rule, unsigned depth)
 {

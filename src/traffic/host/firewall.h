@@ -23,7 +23,7 @@ struct firewall {
     struct buffer rules;
     struct buffer tests;
     struct buffer ranges;
-    /* While rules are read: the number of TESTS in complete rules. The rest are the next rule's. */
+    /* During a read: how many of TESTS belong to finished rules, and not to the one being added. */
     size_t n_ended_tests;
     struct probe_target destination; /* The DNAT destination of the rule being added. */
 };
@@ -34,7 +34,7 @@ struct firewall_way {
     uint8_t protocol;
     struct ip listen; /* The family of LISTEN or TARGET is 0 if that address is unknown. */
     struct ip target;
-    uint16_t listen_port; /* This or TARGET_PORT is 0 if it stands for several ports. */
+    uint16_t listen_port; /* 0 stands for several ports, here and in TARGET_PORT. */
     uint16_t target_port;
     uint8_t icmp_type;        /* For IPPROTO_ICMPV6, in place of the ports. */
     bool is_local;            /* The target is this host. */
@@ -81,7 +81,7 @@ struct firewall_verdict {
  * shows them; INSISTS then reads the table `filter` anyway. */
 MUST_CHECK int firewall_read(struct firewall *firewall, bool insists, struct error *error);
 
-/* False if firewall_read() with INSISTS would certainly return FIREWALL's rules again. Blocks. */
+/* False if firewall_read() would surely return FIREWALL's rules again; INSISTS as there. Blocks. */
 bool firewall_may_differ(const struct firewall *firewall, bool insists);
 
 void firewall_close(struct firewall *firewall);
@@ -104,7 +104,7 @@ bool firewall_find_container(const struct firewall *firewall, uint8_t protocol,
 enum foreign_nat {
     FOREIGN_NAT_NONE,
     FOREIGN_NAT_POSSIBLE, /* The chain translates only some clients, or can't be evaluated. */
-    /* The chain translates all clients, but has lbstate's priority, so it wins only if newer. */
+    /* The chain translates all clients at lbstate's priority: it wins if it was loaded later. */
     FOREIGN_NAT_PROBABLE,
     FOREIGN_NAT_CERTAIN,
 };

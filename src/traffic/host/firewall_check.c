@@ -17,7 +17,7 @@ struct candidates {
     size_t n;
 };
 
-/* True for the name of a container or VM bridge. The check skips those: they pass any packet. */
+/* True for a container or VM bridge. --check skips those: their rules accept any packet. */
 static bool is_for_guests(const char *name)
 {
     static const char *const patterns[] = {"docker[0-9]*", "br-????????????", "virbr[0-9]*",
@@ -41,8 +41,8 @@ static bool has_index(const struct candidates *candidates, uint32_t index)
     return false;
 }
 
-/* Lists the interfaces that have an address. If none or too many do, it lists one without a name
- * instead, which may match any rule's interface. */
+/* Lists the interfaces that have an address. If there are none, or over the limit, it lists a
+ * single placeholder without a name. Any rule that tests an interface may match the placeholder. */
 static int find_candidates(struct candidates *candidates, struct error *error)
 {
     struct ifaddrs *list;

@@ -356,7 +356,7 @@ static void on_members(void *data, const struct nlmsghdr *message)
     }
 }
 
-/* Sorts the end of an interval before the start of an adjacent one. */
+/* Orders set elements by value. At equal values, an interval's end precedes the next's start. */
 static int compare_members(const void *a, const void *b)
 {
     const struct member *first = a;
@@ -382,7 +382,7 @@ static void close_intervals(struct member *members, size_t n, size_t key_size)
     }
 }
 
-/* Reads SET's elements if it is anonymous. A named set is opaque: it may be huge, or dynamic. */
+/* Reads SET's elements if it is anonymous. A named set isn't read: it may be huge, or change. */
 static void read_set(struct set *set, const char *name)
 {
     struct reader *reader = set->reader;
@@ -409,8 +409,8 @@ static void read_set(struct set *set, const char *name)
     }
 }
 
-/* Returns the test for a set lookup. A key of several fields is opaque. If one of them differs
- * between clients, the test is marked so. */
+/* Returns the test for a set lookup. A key of several fields can't be evaluated. If such a key has
+ * a field that differs between clients, the test counts as matching only some clients. */
 static struct firewall_test begin_lookup(const struct reader *reader, size_t first, size_t key_size)
 {
     struct firewall_test test = begin_test(reader, first, key_size);
@@ -545,7 +545,7 @@ static void read_expression(struct reader *reader, const char *kind, const struc
     } else if (strcmp(kind, "nat") == 0 || strcmp(kind, "redir") == 0) {
         reader->action = ACTION_TRANSLATE;
     } else if (strcmp(kind, "notrack") == 0) {
-        /* Set this here, as a later verdict in the same rule may overwrite ACTION_UNTRACK. */
+        /* Set the flag now: a later verdict in the same rule may overwrite ACTION_UNTRACK. */
         firewall->has_untracking = true;
         if (get_chain(reader, reader->chain)->priority < FIREWALL_TRACKING_PRIORITY) {
             reader->action = ACTION_UNTRACK;
@@ -596,7 +596,7 @@ static bool is_for_ip(const struct firewall_chain *chain)
            (chain->family == NFPROTO_NETDEV && chain->hook == NF_NETDEV_INGRESS);
 }
 
-/* Adds CHAIN, with DEVICE if not NULL. Skips an ingress chain without one: it sees no packet. */
+/* Adds CHAIN, with DEVICE if not NULL. An ingress chain needs a device, or else is skipped. */
 static void append_chain(struct reader *reader, struct firewall_chain chain,
                          const struct nlattr *device)
 {

@@ -17,7 +17,7 @@
 
 /* All that rules can test about a packet, in the byte order of nftables' registers. */
 struct packet_image {
-    uint8_t opaque[FIREWALL_VALUE_SIZE]; /* Never known. Stands for any field that this lacks. */
+    uint8_t opaque[FIREWALL_VALUE_SIZE]; /* Never known. Stands for all fields not listed below. */
     uint8_t client[FIREWALL_VALUE_SIZE]; /* Never known, and differs between clients. */
     uint8_t network[40];
     uint8_t transport[20];
@@ -92,7 +92,7 @@ struct firewall_rule {
 struct firewall_chain {
     uint32_t first_rule;
     uint32_t n_rules;
-    uint32_t hook; /* Only base chains set this and the next three. Ingress is NF_INET_INGRESS. */
+    uint32_t hook; /* An NF_INET_ hook. Only base chains set HOOK, PRIORITY, DEVICE and DROPS. */
     int32_t priority;
     char device[IF_NAMESIZE]; /* For ingress. A chain with several devices has an entry for each. */
     bool drops;

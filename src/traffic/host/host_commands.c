@@ -67,7 +67,7 @@ static unsigned check_next_boot(bool has_own_forwarding, struct buffer *report)
         buffer_printf(report,
                       "%s sets %s=0 at each boot: change it there, or IPv6 VIPs with NAT fail.\n",
                       last.path, ipv6[0]);
-        /* Count it as a problem only if IPv6 forwarding is on now, so that a boot would end it. */
+        /* The file counts as a problem only if it would switch off forwarding that is on now. */
         n += sysctl_read("ipv6/conf/all/forwarding") > 0;
     }
     return n;
@@ -108,7 +108,7 @@ static void remark_on_direct(struct buffer *report)
     }
 }
 
-/* Reports if the kernel lacks timeouts per flow. It counts as no problem, as the node serves. */
+/* Reports if the kernel lacks timeouts per flow. --check still passes: VIPs work anyway. */
 static void remark_on_timeouts(struct buffer *report)
 {
     struct error error = ERROR_INIT;

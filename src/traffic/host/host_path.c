@@ -76,8 +76,8 @@ static void on_guess_change(struct host_path_vip *entry)
     mark(entry->vip->vips->host_path, entry);
 }
 
-/* Called when a VIP's first open port becomes known. Until then, a failure at any port counted
- * against the target. Those ports may just be closed, so this forgets the targets' failures. */
+/* Called when a VIP's first open port becomes known. Forgets which targets have failed clients,
+ * because those clients may just have tried ports that are closed on purpose. */
 static void on_first_port(struct address_ports *ports)
 {
     struct host_path_vip *entry = port_learning_get_entry(ports);
@@ -141,7 +141,7 @@ static bool explain_losses(struct host_path *host_path, struct host_path_vip *en
         host_path->readings->insists |=
             (loss->kind == LOSS_REQUESTS || loss->kind == LOSS_ANSWERS) &&
             (!is_explained || obstacle.finding.severity != FINDING_UNFIT);
-        /* If failing backends get no finding, as when they have been drained, reset their loss. */
+        /* The backends failed, but no finding results, as after a drain. Forget those failures. */
         if (!is_explained && loss->kind >= LOSS_SILENCE) {
             *loss = (struct loss){.has_served = loss->has_served};
         }
@@ -183,8 +183,8 @@ static bool name_suspect(struct host_path_vip *entry, const struct obstacle_scen
     return false;
 }
 
-/* True if IMPAIRED, the finding about a slow or failing target, should replace OTHER. It does if it
- * is more severe. In a tie it does if it blames the listen address, and OTHER only the backends. */
+/* True if IMPAIRED, the finding about a slow or failing target, should replace OTHER. The more
+ * severe one wins. In a tie, "fails only with the listen address" beats "the backends fail". */
 static bool supersedes(const struct obstacle *impaired, const struct obstacle *other)
 {
     return impaired->finding.severity > other->finding.severity ||
@@ -208,9 +208,9 @@ static bool name_impaired_target(const struct host_path_vip *entry, bool is_foun
     return is_found;
 }
 
-/* True if policy routing has a default route for packets from SERVICE's first target, and so for
- * the answers. Routing rules that match a mark may be meant for other traffic, so they count only
- * if the node has never lost its default route. */
+/* True if policy routing has a default route for the answers of SERVICE's first target. A routing
+ * rule that matches a mark is assumed to apply to them, unless the node has lost an ordinary
+ * default route: that route probably carried the answers, and the rule other traffic. */
 static bool routes_answers(const struct host_path *host_path, const struct service *service)
 {
     bool guesses_marks = !host_path->has_lost_default_route[service->address.family == 6];
@@ -273,7 +273,7 @@ static bool foresee(struct host_path_vip *entry, const struct obstacle_scene *sc
         entry->blocked_since_us = now_us;
         forget_served(entry);
     }
-    /* A port that has served a client since it seemed blocked does work. Predict without those. */
+    /* Predict again, and skip each port that has served a client although it seemed blocked. */
     return entry->losses == NULL || obstacles_foresee(scene, entry->losses, ret_obstacle);
 }
 
@@ -394,9 +394,9 @@ static size_t count_of_port(const struct trace *traces, size_t n)
     return count;
 }
 
-/* Tells the prober that the UDP target of KEY has refused a client by ICMP. With
- * traffic.source=node these errors use up the target's rate limit, so probes might get none, and
- * pass. Does nothing if the target's address occurs twice at PORT_INDEX: its port is unknown. */
+/* Tells the prober that KEY's UDP target has refused a client by an ICMP error. The target limits
+ * its errors to this node, so a probe might get none, and take the closed port for open. Does
+ * nothing if the target's address occurs twice at PORT_INDEX, as its port is then unknown. */
 static void tell_of_refusal(const struct host_path *host_path, const struct plan *plan,
                             size_t port_index, const struct trace *key)
 {
@@ -458,8 +458,8 @@ static void add_target_samples(struct host_path *host_path, struct host_path_vip
     }
 }
 
-/* Adds the sorted TRACES of one address to its ports' losses. The ports of a range make one sample,
- * and so do all ports that lead to the default target. */
+/* Updates the struct loss of each port of one address from its sorted TRACES. The ports of a range
+ * share one struct loss, and so do all ports that lead to the default target. */
 static void add_samples(struct host_path *host_path, const struct trace *traces, size_t n)
 {
     const struct vip *vip = vips_find(host_path->vips, &traces->address);
@@ -501,7 +501,7 @@ static void add_samples(struct host_path *host_path, const struct trace *traces,
     if (first != NULL) {
         add_sample(host_path, entry, port_index, first->protocol, stages);
     }
-    /* A default target may ignore or refuse ports on purpose. As for UDP, demand no answer. */
+    /* A default target may close ports on purpose. Pass IPPROTO_UDP, so that silence is no loss. */
     if (default_stages != 0) {
         add_sample(host_path, entry, get_service(entry)->n_ports, IPPROTO_UDP,
                    default_stages & ~(1U << TRACE_REFUSED));
@@ -522,7 +522,7 @@ static void take_traces(struct host_path *host_path, const struct buffer *buffer
 }
 
 /* Sets or clears the finding for a full conntrack table. The table empties once the node has lost
- * its addresses, but would fill if they came back. So the finding stays for a backoff. */
+ * its addresses, but would fill if they came back. So the finding is cleared only after a delay. */
 static void take_tracking(struct host_path *host_path, const struct tracking_sample *sample)
 {
     const struct vips *vips = host_path->vips;
@@ -548,7 +548,7 @@ static void take_tracking(struct host_path *host_path, const struct tracking_sam
 }
 
 /* Tracks whether FAMILY has a default route. When one appears, forgets the failures of clients that
- * had no route. Doing so at each route change might keep a loss from becoming certain. */
+ * had no route. Other route changes keep them, or frequent changes would suppress the finding. */
 static void follow_default_route(struct host_path *host_path, int family)
 {
     bool had = host_path->has_default_route[family == 6];

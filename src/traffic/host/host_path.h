@@ -31,19 +31,19 @@ void host_path_close(struct host_path *host_path);
  * a floating address. PARENT is the parent interface of VIP's route. */
 void host_path_follow(struct host_path *host_path, const struct vip *vip, const char *parent);
 
-/* Drops the state of VIP, and clears its finding. Harmless if VIP was never followed. */
+/* Drops the state of VIP, and clears its finding. Harmless without a prior host_path_follow(). */
 void host_path_forget(const struct vip *vip);
 
 /* Returns what stops the packets of VIP on this host, holder or not, or NULL if nothing is known.
  * The finding is about a second old, and valid until control returns to the loop. A finding that
- * blames the backends is left out, since `lbctl lb check` probes them itself. The exception is
- * traffic.source=client, because no probe can have a client's source address. */
+ * blames the backends gives NULL, since `lbctl lb check` probes them itself. But it is returned
+ * with traffic.source=client, because no probe can have a client's source address. */
 const struct finding *host_path_get_finding(const struct vip *vip);
 
 /* True if the firewall admits only some clients to PORT of VIP, and no member on VIP's link is
- * among them. Trials then fail, although the port may work. The exception: false if all real
- * clients are dropped, too, and the admitting rules name no port, as such rules may be for
- * administrators. */
+ * among them. Members' test connections then fail, although the port may work. But it is false if
+ * all real clients are dropped, too, and the admitting rules name no port: those rules are then
+ * probably for administrators, and the port was never opened. */
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port);
 
 /* True if the firewall may drop some clients' packets to PORT of VIP, and pass those of others. */
@@ -59,7 +59,7 @@ bool host_path_is_port_unused(const struct vip *vip);
  * starts one early. A firewall that has just begun to block takes up to 3 s to get its finding. */
 bool host_path_catch_up(const struct vip *vip, uint64_t since_us);
 
-/* Returns the open ports that the diagnosis learns and uses. HOST_PATH owns them. */
+/* Returns the list of the VIPs' ports that are known to be open. HOST_PATH owns it. */
 struct shared_ports *host_path_get_ports(struct host_path *host_path);
 
 /* Returns the last reading of other programs' rules, about a second old. HOST_PATH owns it. */

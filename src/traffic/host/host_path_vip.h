@@ -17,8 +17,8 @@ struct host_path_vip {
     uint64_t blocked_since_us; /* Since when obstacles_foresee() finds an obstacle, or 0. */
     bool was_held;
     bool was_examined;
-    /* Since the record's last edit, this host has dropped all clients of a port, so clients do use
-     * it. Kept after a failover, or the port would seem unused, and the node fit again. */
+    /* This host has dropped all clients of a port since the record's last edit, which proves that
+     * the port has clients. It stays set after a failover, so that the node stays unfit. */
     bool has_dropped_clients;
     bool blames_backends; /* The VIP's finding blames the backends. */
     bool blames_firewall; /* The VIP's finding blames the firewall. */
@@ -29,12 +29,12 @@ struct host_path_vip {
     struct wide_ports *wide;  /* The VIP's open ports (port_learning.c), or NULL. */
     struct suspect *suspects; /* An array of SUSPECTS_MAX; NULL until a target fails a client. */
 
-    /* True if UNFIT_LOSS, at UNFIT_PORT_INDEX, keeps this node from holding the address. Once the
-     * address has moved, no client can show a repair, so BACKOFF decides when to try again. */
+    /* True if this node must not hold the address, as its clients failed (UNFIT_LOSS) at the port
+     * UNFIT_PORT_INDEX. Without clients it can't see a repair, so it tries again after BACKOFF. */
     bool is_unfit;
     size_t unfit_port_index;
     struct loss unfit_loss;
-    uint64_t unfit_epoch; /* The count of firewall or route changes. A new one may be a repair. */
+    uint64_t unfit_epoch; /* The count of firewall or route changes when IS_UNFIT was set. */
     struct backoff backoff;
 };
 

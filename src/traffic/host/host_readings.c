@@ -65,8 +65,8 @@ static int read_tracking(struct tracking_sample *sample, struct error *error)
                : ERROR_NONE;
 }
 
-/* Reads the traces before the firewall. If a firewall change has affected a trace, the same reading
- * then shows that change. */
+/* Reads the traces before the firewall. So if a new firewall rule has dropped a traced packet, the
+ * same reading has that rule. */
 static void run_job(uv_work_t *work)
 {
     struct reader *reader = work->data;

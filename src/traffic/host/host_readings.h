@@ -28,7 +28,7 @@ struct host_readings {
     uint64_t changed_us;     /* When the firewall last changed. */
     uint64_t started_us;     /* When the last reading started. It may still run. */
     uint64_t taken_us;       /* When the last successful reading started. */
-    bool insists; /* Read iptables-legacy's table `filter`, even if reading may create it. */
+    bool insists; /* Read the iptables-legacy table `filter`, though that creates it if missing. */
 };
 
 /* Starts the periodic readings, the first one at once. OWNER is copied. */

@@ -37,8 +37,8 @@ static int set_apart(struct round *round, const struct examined *port, bool has_
         }
         round->follower = is_found ? FOLLOWER_RUNS : FOLLOWER_ABSENT;
     }
-    /* While conntrackd runs, give the target its own conntrack zone; a target with a detour must
-     * have none. The zone stays when conntrackd ends, because the flows that it has copied stay. */
+    /* While conntrackd runs, give the target its own conntrack zone (detours.h), unless a NAT rule
+     * matches the target. Keep the zone when conntrackd ends, since its copied flows remain. */
     return has_detour || round->follower == FOLLOWER_RUNS
                ? detours_set_apart(port->protocol, &port->target, !has_detour, &round->error)
                : ERROR_NONE;
@@ -104,8 +104,8 @@ static const struct examined *visit_target(struct round *round, const struct ser
     return target->state == TARGET_ACTIVE ? failing : NULL;
 }
 
-/* True if TARGET's health check needs a second DNAT, too. The check then fails, and keeps clients
- * away. A standby node can't use the check's status, which is the holder's and not its own. */
+/* True if TARGET's health check needs a second DNAT, too. The check would then fail on this node,
+ * and keep clients away. This is predicted, because a standby knows only the holder's results. */
 static bool fails_check(struct round *round, const struct service *service,
                         const struct target *target)
 {
@@ -124,11 +124,11 @@ static bool fails_check(struct round *round, const struct service *service,
     return result != NULL && result->fails;
 }
 
-/* A target whose clients would need a second DNAT on this node (a detour), and so fail. */
+/* A target that fails because its clients need a second DNAT here, and a flow gets only one. */
 struct near_target {
     const struct ip *target;
     const char *further_advice;
-    bool is_avoided; /* Its clients' repeated SYNs get another target: the finding only warns. */
+    bool is_avoided; /* A client that it fails gets another target, so the finding is a warning. */
 };
 
 static void report(const struct vips *vips, const struct vip *vip, const struct near_target *near)
@@ -157,7 +157,7 @@ static struct near_target describe(const struct vip *vip, const struct service_p
             ", or let the health check use that very port, so that the holder leaves it out";
         near.is_avoided = port->protocol == IPPROTO_TCP && port->first == port->last &&
                           check->has_second_try && plan_count_usable(vip->plan, port) > 1;
-    } else if (record != NULL && record->n_backends > 0) { /* A forward has no checks. */
+    } else if (record != NULL && record->n_backends > 0) { /* Advise no checks for a forward. */
         near.further_advice =
             ", or check that port with healthcheck=true so that the holder leaves it out";
     }
@@ -193,7 +193,7 @@ static void visit_vip(struct round *round, const struct vip *vip)
             worst = (struct near_target){.target = &other->address, .further_advice = ""};
         }
     }
-    /* SERVICE is NULL for a floating address, whose clients need no rules. */
+    /* Report lost rules, except for a floating address (SERVICE is NULL), which needs none. */
     if (service != NULL && forwarding_keeps_losing_rules(vips->forwarding)) {
         findings_set(vip->findings, OWNER_NEAR_TARGETS, CODE_RULES_KEEP_CHANGING, NULL);
     } else if (worst.target != NULL) {
@@ -253,7 +253,7 @@ static void on_timer(uv_timer_t *timer)
     struct round round = {.near = near};
     uint64_t start_us = clock_thread_cpu_us();
 
-    /* Examine targets only while lbstate's rules are loaded, as only they drop the test packets. */
+    /* Examining a target sends a packet that lbstate's rules must drop, so they must be loaded. */
     if (vips->has_committed && vips->failure[0] == '\0') {
         HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
             visit_vip(&round, vip);

@@ -8,7 +8,7 @@
  *
  * The same timer reports a node that keeps losing its rules to another program, br_netfilter
  * without the rules of bridges.h, and firewall reloads that reset connections (all `translation`),
- * and a gap in barriers.h (a warning of the topic `connections`). */
+ * and a VIP that lacks its IPsec policy of barriers.h (a warning of the topic `connections`). */
 #ifndef LBSTATE_TRAFFIC_NEAR_TARGETS_H
 #define LBSTATE_TRAFFIC_NEAR_TARGETS_H
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 /* A firewall that has passed a port's clients may ban others on purpose, by a rule that we can't
- * evaluate. So it is blamed only after this many samples in a row without a served client. */
+ * evaluate. So it is blamed only once all clients have failed in this many readings in a row. */
 #define DISTRUST_SAMPLES 8
 
 /* A port that hardly any rule names. It shows what the firewall does to any port. */
@@ -290,8 +290,8 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
     size_t n_targets = 1; /* The targets examined for each port. */
     struct hop front;
 
-    /* Without a firewall, the only obstacle is forwarding that is off at the back. That isn't
-     * predicted with traffic.source=listen, whose answers may arrive at the front. */
+    /* Without a firewall, only one obstacle can be predicted: forwarding is off on the interface to
+     * the target. With traffic.source=listen that may be harmless: answers may use another one. */
     if (firewall_is_empty(scene->firewall) && service->source == SOURCE_LISTEN) {
         return false;
     }
@@ -410,7 +410,8 @@ static bool blocks_sources(const struct path *path, struct firewall_way way, str
     return verdict.effect == FIREWALL_BLOCKS;
 }
 
-/* True if the firewall admits only some clients on WAY. IS_CLIENT says which addresses count. */
+/* True if the firewall admits some clients on WAY, but not all. A rule for an address range counts
+ * as admitting clients only if IS_CLIENT returns true for the range. */
 static bool admits_some(struct path *path, struct firewall_way way,
                         bool (*is_client)(void *, const struct ip *, const struct ip *))
 {
@@ -464,8 +465,8 @@ static struct firewall_way to_unused_port(struct firewall_way way)
     return way;
 }
 
-/* True if the clients FIRST to LAST pass the firewall at PATH's port, but not at an unused port. To
- * bound the time, it is always false after CLIENT_LOOKUPS_MAX calls: each evaluates all rules. */
+/* True if FIRST to LAST may be clients, and the firewall drops FIRST or LAST at UNUSED_PORT. Each
+ * call evaluates all rules, so after CLIENT_LOOKUPS_MAX calls it just returns false. */
 static bool needs_rule_for_port(void *data, const struct ip *first, const struct ip *last)
 {
     struct path *path = data;
@@ -540,8 +541,8 @@ static bool explain_answers(const struct path *path, const struct loss *loss,
     if (verdict.effect >= FIREWALL_ADMITS_SOME) {
         return blame_firewall(path, &verdict, true, obstacle);
     }
-    /* Blame a strict rp_filter on the front or the back. A front without an IPv4 address is strict
-     * even in loose mode; blame such a front only if the answers may arrive on it. */
+    /* Blame a strict rp_filter on the clients' or the target's interface. One without an IPv4
+     * address is always strict, so blame the clients' one for that only if answers may use it. */
     if (((path->way.may_answer_at_front || !path->front.lacks_loose_mode) &&
          blame_filter(path, &path->front, true, obstacle)) ||
         blame_filter(path, &path->back, true, obstacle)) {
@@ -551,8 +552,8 @@ static bool explain_answers(const struct path *path, const struct loss *loss,
            name_loss(path, true, FINDING_UNSERVED, obstacle);
 }
 
-/* Blames another program's DNAT that takes the port first. Only the rules show that; traces can't.
- * Floating addresses are skipped, because other programs may rightly translate them. */
+/* True if another program's DNAT rule takes the port before lbstate's does; OBSTACLE then names it.
+ * Always false for a floating address, because other programs may rightly translate that. */
 static bool blame_foreign_nat(const struct path *path, struct obstacle *obstacle)
 {
     char port_index[PORT_INDEX_TEXT_SIZE];
@@ -589,7 +590,8 @@ static void name_own_causes(const struct path *path, bool is_silent, char *out, 
     }
 }
 
-/* Sets OBSTACLE to blame the backends. False for a port range, whose ports may well be closed. */
+/* Sets OBSTACLE to a finding that the backends ignore or refuse clients, and returns true. For a
+ * port range it only returns false, because some of its ports may be closed on purpose. */
 static bool explain_backends(const struct path *path, const struct loss *loss,
                              struct obstacle *obstacle)
 {
@@ -616,8 +618,8 @@ static bool explain_backends(const struct path *path, const struct loss *loss,
     return true;
 }
 
-/* Blames the local service of a floating address. If it refuses clients, that is reported only from
- * its first failed probe until it passes one, or goes offline, which has its own finding. */
+/* Sets OBSTACLE to a finding that a floating address's local service ignores or refuses clients.
+ * Returns false instead if the service refuses them, but its probes aren't failing at present. */
 static bool explain_own_service(const struct path *path, const struct loss *loss,
                                 struct obstacle *obstacle)
 {
@@ -634,7 +636,7 @@ static bool explain_own_service(const struct path *path, const struct loss *loss
 }
 
 /* Reports clients without a route back. A flood of forged sources looks the same, so this causes no
- * failover. A port that has served clients gets only a warning, until DISTRUST_SAMPLES fail. */
+ * failover. A port that has served clients gets only a warning for DISTRUST_SAMPLES readings. */
 static bool name_unrouted(const struct path *path, const struct loss *loss,
                           struct obstacle *obstacle)
 {
@@ -659,7 +661,7 @@ bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
     bool is_found = false;
 
     assert(loss->n_samples >= LOSS_SAMPLES);
-    /* The loss concerns all targets of the port, so examining four of them is enough. */
+    /* All targets of the port fail alike, so examine at most four of them, to save time. */
     path = begin_paths(scene, find_front(scene), port_index, 4);
     if (loss->kind == LOSS_UNROUTED) {
         return name_unrouted(&path, loss, ret_obstacle);

@@ -30,24 +30,24 @@ struct obstacle {
     struct finding_text finding;
     bool is_firewall;
     bool is_at_backends; /* This host passes the packets, and the backends fail. */
-    bool blames_listen;  /* The finding says that the backend fails only with the listen address. */
+    bool blames_listen;  /* The backend fails only packets from or to the listen address. */
 };
 
 /* Finds the port index of a listen port. Returns false if the port has no usable target. */
 bool obstacles_find_port_index(const struct plan *plan, uint8_t protocol, uint16_t port,
                                size_t *ret_port_index);
 
-/* Predicts an obstacle from the firewall and the routes, without any traffic. LOSSES has an entry
- * for each port index, or is NULL. If a port has served clients although all its targets seem
- * blocked, the prediction is wrong, and the port isn't blamed. */
+/* Predicts an obstacle from the firewall and the routes, without any traffic. True: it found one.
+ * LOSSES has an entry for each port index, or is NULL. A port whose targets all seem blocked is
+ * skipped if LOSSES shows that it has served clients, since the prediction is then wrong. */
 bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *losses,
                        struct obstacle *ret_obstacle);
 
 /* Looks for a firewall that drops neighbour discovery, if a port's IPv6 targets are all offline. */
 bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstacle *ret_obstacle);
 
-/* Finds the cause of the certain LOSS at PORT_INDEX. Returns false if the loss may be on purpose,
- * as with banned clients or a closed port. */
+/* Finds out why clients fail at PORT_INDEX; loss_is_certain() must have held for LOSS. Returns
+ * false if they may fail on purpose, as with banned clients or a closed port. */
 bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
                        const struct loss *loss, struct obstacle *ret_obstacle);
 

@@ -183,7 +183,7 @@ bool own_forwarding_check_filter(void)
         log_event(LOG_LEVEL_ERROR, "forwarding", "The node may route for its neighbours",
                   LOG_TEXT("error", error.message));
     }
-    nfnetlink_close(socket); /* Last, as it may wait for the kernel to free deleted rules. */
+    nfnetlink_close(socket); /* Closing may block, so it comes after switching forwarding off. */
     return is_filtered;
 }
 

@@ -48,8 +48,8 @@ MUST_CHECK int own_forwarding_restore(const struct own_forwarding *kept, struct 
 /* True if the kernel has the filter. If not, switches own forwarding off. Logs errors. */
 bool own_forwarding_check_filter(void);
 
-/* Restores all interfaces, and deletes the filter, which would block a host that routes later. May
- * also fail with ERROR_FORBIDDEN. */
+/* Switches forwarding off where lbtrafficd has switched it on. Deletes the filter, which would
+ * block a host that routes later. Fails with ERROR_FORBIDDEN, or like own_forwarding_restore(). */
 MUST_CHECK int own_forwarding_end(struct error *error);
 
 /* True if an interface has INTERFACE_OWN_TAG, or if the interfaces can't be read. */

@@ -12,18 +12,19 @@ struct address_ports *port_learning_get_ports(struct host_path_vip *entry);
 
 struct host_path_vip *port_learning_get_entry(struct address_ports *ports);
 
-/* Starts or stops sharing ENTRY's ports after its VIP changed. IS_EDITED: its record did, too. */
+/* Call after ENTRY's VIP has changed. Starts or stops exchanging its open ports with the other
+ * nodes, as its service needs. IS_EDITED: the VIP's record was edited. */
 void port_learning_follow(struct shared_ports *shared, struct host_path_vip *entry, bool is_edited);
 
-/* Stops sharing ENTRY's ports, and frees them. Call before ENTRY is freed. */
+/* Stops exchanging ENTRY's open ports with other nodes, and frees them. Call before freeing it. */
 void port_learning_forget(struct shared_ports *shared, struct host_path_vip *entry);
 
-/* True if ENTRY is a floating address without traffic.ports, whose checked port seems unused. */
+/* True if ENTRY is a floating address without traffic.ports, and no client is known to use the port
+ * of its health check. */
 bool port_learning_is_guess_unused(const struct host_path_vip *entry);
 
 /* Marks the ports at which floating addresses have served a client as open. BUFFER has the traces
- * read at NOW_US, which may predate a change of the firewall. Calls ON_CHANGE for each entry whose
- * result of port_learning_is_guess_unused() changes. */
+ * read at NOW_US. Calls ON_CHANGE if port_learning_is_guess_unused() changes for an entry. */
 void port_learning_take_traces(const struct shared_ports *shared, const struct vips *vips,
                                const struct buffer *buffer, uint64_t now_us,
                                void (*on_change)(struct host_path_vip *entry));

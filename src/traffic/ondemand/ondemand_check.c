@@ -145,7 +145,7 @@ static void on_looked_up(struct lookup *lookup)
     release(e);
 }
 
-/* Ends the visit. Behind BGP, an answered one shows that BGP works for the address's IP family. */
+/* Ends the visit. An answer behind BGP proves that the routers deliver the VIP's IP family. */
 static void on_visited(void *data)
 {
     struct ondemand_check *e = data;
@@ -239,7 +239,8 @@ static int probe_targets(struct ondemand_check *e, const struct vip *vip,
     return rv;
 }
 
-/* Probes this node's own service; only on the holder if it's bound to the floating address. */
+/* Probes the local service of a floating address. If that service listens at the floating address
+ * itself, only the node that has the address on its interface can probe it. */
 static int probe_floating(struct ondemand_check *e, const struct vip *vip,
                           const struct catalog_record *record, struct error *error)
 {

@@ -26,9 +26,9 @@ struct ondemand_probe {
     bool is_checked;
     bool is_default; /* A default target gets all ports, so PORT is only an example. */
     /* The health check, or NULL to test only that the port is open. It may be freed once the probe
-     * has started, so the next four members copy what the steps need of it. */
+     * has started, so KEYS_PORT to HAS_PAYLOAD are copies of its settings. */
     const struct service_check *check;
-    uint16_t keys_port; /* The listen port whose per-port keys configure CHECK; 0: general keys. */
+    uint16_t keys_port; /* The listen port that has its own settings for CHECK; 0: none has. */
     bool is_elsewhere;
     bool asks_role;
     bool has_payload; /* The check has healthcheck.send. */
@@ -50,7 +50,7 @@ struct ondemand_probes {
     bool is_direct;
     size_t n_closed_ports;           /* Listen ports without a usable target. */
     struct service_port closed_port; /* The first of these closed ports, without its targets. */
-    bool lacks_role; /* CLOSED_PORT has an active target, but in the wrong role, such as replica. */
+    bool lacks_role; /* A target of CLOSED_PORT is offline for its role, such as a replica's. */
 };
 
 void ondemand_probes_close(struct ondemand_probes *probes);

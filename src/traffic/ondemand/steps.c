@@ -125,7 +125,7 @@ static void write_link(struct json_writer *w, const struct vip *vip, const struc
     }
     say_topic(&step, vip, FINDING_LINK);
     say_topic(&step, vip, FINDING_ROUTER);
-    /* Warn of another machine with the address, unless a conflict or `backend` step names it. */
+    /* Warn if another machine answers ARP for the address, unless another step already says so. */
     if (!has_conflict && lookup->n_macs > 0 && vip->reach.arp_backend.family == 0) {
         format_macs(lookup, macs);
         say(&step, WARNING, "Unless that is a router with proxy ARP, take the address from it",
@@ -247,7 +247,7 @@ void steps_write_holder(struct json_writer *w, const struct vips *vips, const st
                 findings_get(vip->findings, FINDING_BACKENDS));
     say_topic(&(struct step){w, .name = "connection"}, vip, FINDING_REPLIES);
     say_topic(&(struct step){w, .name = "connection"}, vip, FINDING_TRANSFERS);
-    /* Skip an error about closed ports, which write_ports() reports. Write only a warning. */
+    /* Write the finding about ports only if it is a warning; write_ports() reports the errors. */
     if (of_ports != NULL && of_ports->severity == FINDING_WARNING) {
         say_finding(&(struct step){w, .name = "port"}, of_ports);
     }
@@ -387,8 +387,8 @@ void steps_write_targets(struct json_writer *w, const struct ondemand_probes *pr
 
 /* -- A visit --------------------------------------------------------------- */
 
-/* Returns why real clients may work although the test connections failed. EXCUSE_NONE while the
- * self-test reports an error, since it has sent more trials. TALLY is NULL for the step `link`. */
+/* Returns why real clients may work although the test connections failed. It finds no excuse if the
+ * regular self-test of ADDRESS reports an error, too. TALLY is NULL for the step `link`. */
 static enum trial_excuse find_excuse(const struct vips *vips, const struct ip *address,
                                      const struct real_clients *real,
                                      const struct trial_tally *tally)
@@ -501,7 +501,7 @@ void steps_write_connections(struct json_writer *w, const struct vips *vips,
     const struct vip *vip = vips_find(vips, address);
     const struct finding *finding =
         vip == NULL ? NULL : findings_get(vip->findings, FINDING_SELF_TEST);
-    /* If the self-test is off or only warns, real clients may succeed where this member fails. */
+    /* Make failures warnings if the record switches the self-test off, or that test only warns. */
     bool is_unusual = (record != NULL && !record->has_self_test) ||
                       (finding != NULL && finding->severity == FINDING_WARNING);
     char prefix[IP_TEXT_SIZE] = "";

@@ -25,7 +25,7 @@ void steps_write_heard(struct json_writer *w, const struct vips *vips, const str
 void steps_write_connections(struct json_writer *w, const struct vips *vips,
                              const struct ip *address, const struct visit *visit);
 
-/* For a floating address, the first writes all steps of the holder. The second writes another
+/* For a floating address: _holder() writes all steps of the holder, and _standby() writes another
  * member's step for its own local service. PROBES may be zeroed. */
 void steps_write_floating_holder(struct json_writer *w, const struct vips *vips,
                                  const struct ip *address, const struct lookup *lookup,

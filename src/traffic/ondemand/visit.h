@@ -44,12 +44,12 @@ struct visit {
 bool visit_start(struct visit *visit, struct trials *trials, const struct vip *vip,
                  const struct catalog_record *record);
 
-/* Asks MEMBER_ID whether it serves real clients at each port whose test failed. If nobody answered
- * ARP for ADDRESS (IS_UNHEARD), it also asks about all ports. True: DONE follows the answers. */
+/* Asks the holder, MEMBER_ID, whether it serves real clients at each port whose test failed. If
+ * nobody answered ARP (IS_UNHEARD), it also asks about any port. True: DONE is called later. */
 bool visit_ask_about_clients(struct visit *visit, struct client_evidence *client_evidence,
                              const struct ip *address, uint64_t member_id, bool is_unheard);
 
-/* Stops the test connections and the questions. DONE isn't called any more. */
+/* Stops the test connections and the requests to the holder. DONE isn't called any more. */
 void visit_cancel(struct visit *visit);
 
 /* True: a test connection to the listen address was answered. */

@@ -42,7 +42,7 @@ void notifier_init(struct notifier *notifier, struct notifier_options options)
     queue_init(&notifier->lost);
 }
 
-/* Queues NOTICE if the program must be told. Frees it once the program knows of its loss. */
+/* Queues NOTICE if the program must be told. Frees it once the program knows its VIP is gone. */
 static void file(struct notifier *notifier, struct notice *notice)
 {
     queue_remove(&notice->link);

@@ -37,7 +37,7 @@ struct notifier {
     bool has_begun;          /* The program has got its first list of addresses. */
     uint64_t next_call_us;
     uint64_t held_due_us;
-    uint64_t wait_end_us; /* When `held` stops waiting for the node to verify its VIPs, or 0. */
+    uint64_t wait_end_us; /* `held` is sent by then even if IS_UNVERIFIED. 0: none waits. */
     uint64_t next_warning_us;
 };
 
@@ -46,9 +46,9 @@ void notifier_init(struct notifier *notifier, struct notifier_options options);
 /* Records whether the node HAS the ADDRESS now. Repeating the same state is harmless. */
 void notifier_note(struct notifier *notifier, const struct ip *address, bool has);
 
-/* Runs the program if a call is due. Use it ten times a second, once the kernel has the noted
- * addresses. IS_UNVERIFIED: another node may have taken an address during this node's restart or
- * pause. A failed call is logged, and isn't repeated. */
+/* Runs the program if a call is due. Use it ten times a second, once the kernel has the addresses
+ * given to notifier_note(). IS_UNVERIFIED delays the event `held`: another node may have taken an
+ * address during this node's restart or pause. A failed call is logged, and isn't repeated. */
 void notifier_advance(struct notifier *notifier, bool is_unverified, uint64_t now_us);
 
 /* Tells the program the remaining lost addresses, and then that the daemon stops. Blocks for about

@@ -19,7 +19,7 @@
 /* The limit of concurrent runs of `lb check`. Each takes up to ONDEMAND_PROBES_MAX descriptors. */
 #define ONDEMAND_CHECKS_MAX 8
 
-/* The answer to `backends` cuts its three lists at these total sizes, as lbstated accepts 1 MiB. */
+/* Each list in the answer to `backends` ends at this size of the answer; lbstated takes 1 MiB. */
 #define BACKENDS_SIZE_MAX (512 * 1024)
 #define CHECKS_SIZE_MAX   (768 * 1024)
 #define TARGETS_SIZE_MAX  (960 * 1024)

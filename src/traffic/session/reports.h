@@ -20,14 +20,15 @@
 /* A batch takes no further health report once it has this size, so that it stays under 1 MiB. */
 #define REPORTS_BATCH_SIZE ((size_t)256 * 1024)
 
-/* The answer to RPC_HEALTH takes no further report once it has this size. */
+/* The answer to RPC_HEALTH gets no further health report once it has this many bytes. */
 #define REPORTS_UNSTORED_SIZE ((size_t)896 * 1024)
 
-/* Writes a lease request. Returns the milliseconds until a silent other holder counts as lost. */
+/* Writes a lease request, which also says which other holders this node hears on the link. Returns
+ * the milliseconds until the first of them would count as dead, if all stayed silent. */
 uint64_t reports_write_lease(const struct vips *vips, const char *phase, struct buffer *body);
 
-/* Writes health reports for the first VIPs in DUE (vips->reports), and moves those VIPs to SENT.
- * One that changes later leaves SENT, and returns to DUE if the stored health is out of date. */
+/* Writes health reports for the first VIPs in DUE (vips->reports), and moves those VIPs to SENT. If
+ * a VIP changes later, it leaves SENT, and returns to DUE if its stored health is out of date. */
 void reports_write_health(const struct vips *vips, struct queue *due, struct queue *sent,
                           struct buffer *body);
 

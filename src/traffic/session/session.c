@@ -135,8 +135,9 @@ static int confirm(struct session *session, uint64_t now_us, struct error *error
         !session->vips->catalog.is_loaded || session->revision < session->confirms_revision) {
         return ERROR_NONE;
     }
-    /* A restarted node that stands in for another accepts no addresses until its rules are loaded.
-     * With a valid lease it would then seem to be in maintenance, and lose them. So wait. */
+    /* After a restart, this node may serve another node's address, but accept no new ones until its
+     * rules are loaded. With a valid lease that would look like maintenance, and the node would
+     * lose the address. So the lease takes effect only after the load. */
     if (!session->vips->has_committed && session->vips->states.counts[VIP_STAND_IN] > 0) {
         return ERROR_NONE;
     }
@@ -176,7 +177,7 @@ static int renew_lease(struct session *session, uint64_t now_us, struct error *e
     } else if (session->stop == SESSION_LEAVE_WANTED) {
         session->stop = SESSION_LEAVE_SENT;
     }
-    /* If a silent holder will count as lost before the next lease is due, send that lease then. */
+    /* Send the next lease early if it can then tell the leader that another holder is dead. */
     left_ms = reports_write_lease(session->vips, phase_of(session), &session->lease.body);
     session->vips->has_news = false;
     session->lease_due_us = after_ms(now_us, MIN(left_ms + 1, LEASE_INTERVAL_MS));
@@ -201,7 +202,7 @@ bool session_lacks_leader(const struct session *session)
     return session->has_lease_failed && !link_is_confirmed(session->vips->link);
 }
 
-/* True: an address is still assigned to this node, other than one that no other node can take. */
+/* True: this node still holds an address that some other node could take. */
 static bool awaits_moves(struct vips *vips)
 {
     HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
@@ -238,7 +239,7 @@ static void on_timer(uv_timer_t *timer)
     (void)timer;
 }
 
-/* Restarts the watch if the catalog needs all records again. It keeps the old ones until then. */
+/* Restarts the watch if the catalog needs all records again. The old records serve meanwhile. */
 static int reload(struct session *session, struct error *error)
 {
     struct catalog *catalog = &session->vips->catalog;
