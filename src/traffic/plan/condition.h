@@ -13,17 +13,17 @@ enum target_condition {
 
     /* The target fails its quick probes (health/second_try.h), but isn't offline yet. */
     CONDITION_SILENT,         /* The quick probes get no answer. */
-    CONDITION_STILL_SILENT,   /* The silence has lasted longer than a server's pause would. */
+    CONDITION_STILL_SILENT,   /* The quick probes have got no answer for two seconds. */
     CONDITION_IGNORES_LISTEN, /* Only probes from the listen address get no answer. */
     CONDITION_REFUSING,       /* The probes get a reset or an ICMP error. */
     CONDITION_REFUSES_LISTEN, /* Only probes from the listen address are refused. */
 
     /* In the remaining conditions, the target isn't usable. */
-    CONDITION_AWAITED,    /* With healthcheck.initial: the target hasn't passed its first probe. */
+    CONDITION_AWAITED,    /* healthcheck.initial=offline, and the target has no result yet. */
     CONDITION_OTHER_ROLE, /* Offline: the server answers, but in another role, such as replica. */
     /* Offline: the server answers with an error, but may still serve its open connections. */
     CONDITION_ERROR,
-    CONDITION_OFFLINE, /* Offline for any other cause. */
+    CONDITION_OFFLINE,
 };
 
 /* True: new connections succeed, as far as the probes can tell. */

@@ -88,7 +88,6 @@ bool diversion_grows(const struct plan *before, const struct plan *after)
     return false;
 }
 
-/* The port needs two usable targets. Diverted ones count, as their resets may still arrive. */
 bool diversion_helps(const struct plan *plan, const struct service_port *port)
 {
     struct census census;

@@ -8,9 +8,9 @@
 
 #include "traffic/plan/plan.h"
 
-/* Marks the diverted targets of PORT, as a step of plan_make(). A target is diverted only while a
- * better target accepts connections. At most half of the usable targets are diverted as silent or
- * slow: overload may be the cause, and diverting more would overload the rest, too. */
+/* Marks the diverted targets of PORT, as a step of plan_make(). A target is diverted only if
+ * another one in a better condition accepts connections. At most half of the usable targets are
+ * diverted for being slow or not answering, since overload may be the cause and would spread. */
 void diversion_apply(struct plan *plan, const struct service_port *port);
 
 bool diversion_is_active(const struct plan *plan);
@@ -19,15 +19,16 @@ bool diversion_is_active(const struct plan *plan);
  * ports. False if either plan is NULL. */
 bool diversion_grows(const struct plan *before, const struct plan *after);
 
-/* True: a second try can help on PORT, because the port has another target that may accept. */
+/* True: a client's repeated SYN to PORT may be sent to another target. That needs a TCP port whose
+ * check allows it, and two usable targets, of which one accepts connections. */
 bool diversion_helps(const struct plan *plan, const struct service_port *port);
 
-/* True: TARGET is silent but not diverted, because half of the targets of PORT are diverted
- * already. TARGET still gets a client's first SYN, but no repeated SYN. */
+/* True: TARGET doesn't answer its quick probes, but isn't diverted, because half of the targets of
+ * PORT are diverted already. TARGET still gets a client's first SYN, but no repeated SYN. */
 bool diversion_leaves(const struct plan *plan, const struct service_port *port,
                       const struct target *target);
 
-/* True: PORT, or some port of PLAN, has a target that is silent but not diverted. */
+/* True: diversion_leaves() is true for a target of PORT, or, in the second form, of any port. */
 bool diversion_leaves_some(const struct plan *plan, const struct service_port *port);
 bool diversion_leaves_any(const struct plan *plan);
 

@@ -24,16 +24,16 @@ struct target_place {
 
 /* The one target that gets all clients of a port with traffic.balance=single. */
 struct port_choice {
-    const struct target *target; /* One of the port's targets. NULL: none is chosen. */
-    uint32_t generation;         /* Grows with each new choice (struct single_target). */
+    const struct target *target; /* One of the port's targets. NULL: no target gets the clients. */
+    uint32_t generation;         /* Grows each time that a target is chosen for the port. */
     bool is_switching; /* The port refuses clients until the other targets' flows have ended. */
 };
 
-/* How this node uses the addresses of traffic.source_pool. The masks have one bit per address. */
+/* How this node uses the addresses of traffic.source_pool. */
 struct source_pool_use {
-    uint16_t held;     /* The pool addresses whose packets come to this node. */
-    uint16_t used;     /* The pool addresses that new connections get as their source. */
-    bool is_elsewhere; /* Behind BGP: this node also serves, but isn't the assigned holder. */
+    uint16_t held;     /* A bit for each pool address whose packets come to this node. */
+    uint16_t used;     /* A bit for each pool address that new connections get as their source. */
+    bool is_elsewhere; /* Behind BGP: this node serves the VIP without being assigned to it. */
     bool was_unset;    /* The record has no source pool, but an earlier version had one. */
 };
 
@@ -42,15 +42,17 @@ struct source_pool_use {
 #pragma GCC diagnostic push
 #pragma GCC diagnostic error "-Wpadded"
 struct node_facts {
-    struct ip lent_source;  /* The source for IPv6 targets on a link without a global address. */
-    uint32_t switch_number; /* The id of a single port's ongoing change of target; 0: none. */
+    /* The SNAT address for IPv6 targets if the node's interface to them has no global address. */
+    struct ip lent_source;
+    /* With traffic.balance=single: the id of a port's running change to another target, or 0. */
+    uint32_t switch_number;
     struct source_pool_use source_pool;
     bool has_own_target; /* One of the targets is this node. */
     bool is_local;       /* Direct return: an interface of this node has the listen address. */
-    /* Clients on the nodes themselves are admitted, because traffic.allow overlaps the IPv4 route
-     * that the network announces with bgp-routes. */
+    /* True: programs on the nodes may connect to the VIP, because traffic.allow overlaps the IPv4
+     * prefix that the VIP's network announces by BGP. */
     bool allows_route;
-    /* Behind BGP: the node resets connections to backends that it has lost and others reach. */
+    /* Behind BGP: this node resets connections to backends that only other nodes can reach. */
     bool closes_missed;
     /* The node has just given the address up, but balances its packets a little longer. */
     bool balances_after_move;
@@ -70,7 +72,7 @@ struct plan_inputs {
 };
 
 struct plan_port {
-    /* The range of the port's targets that are *in use*: usually the backups, or all the others. */
+    /* The range of the port's targets that the balancing method takes for new connections. */
     uint32_t first_in_use;
     uint32_t n_in_use;
     struct port_choice choice;
@@ -83,7 +85,7 @@ struct plan_target {
 
 /* A summary of the targets that share one health check. */
 struct plan_check {
-    bool is_chosen;   /* A single port has chosen a target with this check. */
+    bool is_chosen;   /* traffic.balance=single: a target with this check gets a port's clients. */
     bool is_diverted; /* A target with this check is diverted. */
 };
 
@@ -92,8 +94,8 @@ struct plan {
     const struct service *service; /* The plan holds a reference to the service. */
     int64_t version;
     struct node_facts node;
-    /* The interface on which the node answers for the address, padded with NULs. "": the subnet
-     * selects the interface, or the name has characters that are unsafe in nft's output. */
+    /* The name of the interface on which the node answers for the VIP, padded with NULs. "": the
+     * VIP's subnet determines the interface, or the name is unsafe in nft's output. */
     char parent[PLAN_PARENT_SIZE];
 
     struct plan_port *ports;     /* Indexed like the service's ports. */
@@ -101,10 +103,10 @@ struct plan {
     struct plan_check *checks;   /* Indexed like the service's checks. */
     uint8_t *conditions;         /* An enum target_condition for each check. */
 
-    /* plan_make() zeroes the next two arrays, and shares_set_weights() may fill them. An adapted
-     * weight (1 to 1000) replaces the record's. All targets of a port have one, or none has. */
+    /* For each target: the weight (1 to 1000) that shares_set_weights() has put in place of the
+     * record's weight, or 0. Either all targets of a port have such a weight, or none has. */
     uint16_t *adapted_weights;
-    bool *is_long_lived; /* For each port: many open connections, few new ones (shares.h). */
+    bool *is_long_lived; /* For each port. True: it has many open connections, but few new ones. */
 };
 
 enum plan_difference { PLAN_SAME, PLAN_OTHER_WEIGHTS, PLAN_OTHER };

@@ -16,7 +16,7 @@ static bool is_of_redis_replica(const char *line, size_t size)
 }
 
 /* True: DATA has a Redis error, and no other replies than "+OK" or "+PONG". Any other reply may say
- * that the server is a replica, and a role check must then judge the response. */
+ * that the server is a replica, so the caller must compare it with healthcheck.expect instead. */
 static bool is_redis_error(const char *data, size_t size)
 {
     bool has_error = false;

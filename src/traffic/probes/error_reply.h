@@ -1,5 +1,5 @@
-/* error_reply.h - recognizes the replies by which common servers decline a new client or its request.
- * Such a reply says nothing of the server's role, or of its open connections. A pure function. */
+/* error_reply.h - recognizes the replies by which common servers decline a new client or request.
+ * Such a server may still be the primary, and serve its open connections. A pure function. */
 #ifndef LBSTATE_TRAFFIC_ERROR_REPLY_H
 #define LBSTATE_TRAFFIC_ERROR_REPLY_H
 

@@ -257,7 +257,7 @@ static struct probe_result search_body(const struct exchange *exchange, const ch
         return failure(CAUSE_PROTOCOL, "Invalid HTTP response: %s", fault);
     }
     if (result.decision == PROBE_FAILED && body.is_complete) {
-        result.cause = CAUSE_ANSWER; /* search() gives CAUSE_CLOSED for an empty body. */
+        result.cause = CAUSE_ANSWER; /* A complete body is an answer, even if it is empty. */
     }
     return result;
 }

@@ -29,8 +29,8 @@ bool exchange_write_request(const struct exchange *exchange, const struct probe_
                             struct buffer *out);
 
 /* Judges DATA: the response so far, or one datagram. END is NULL while more may follow, and else
- * says why it ended, as "Timed out". The result isn't PROBE_PENDING with an END, a datagram or
- * EXCHANGE_RESPONSE_MAX bytes. A failure without an answer has CAUSE_CLOSED, whatever END says. */
+ * says why the response ended, such as "Timed out". The result is final if END is set, DATA is a
+ * datagram, or SIZE is EXCHANGE_RESPONSE_MAX. A failure without any answer has CAUSE_CLOSED. */
 struct probe_result exchange_judge(const struct exchange *exchange, const char *data, size_t size,
                                    const char *end);
 

@@ -26,7 +26,7 @@ _Static_assert(sizeof(struct probe_key) == sizeof(struct probe_target) + sizeof(
 
 struct probe_datagrams {
     struct udp_probe *probe;
-    struct udp_probe *control; /* NULL if PROBE has the node's address, and needs no control. */
+    struct udp_probe *control; /* NULL if PROBE is itself sent from the node's own address. */
     struct probe_host *host;
 };
 
@@ -40,8 +40,8 @@ struct probe_attempt {
     /* The results of the probe and of its control. Both begin as PROBE_PENDING. */
     struct probe_result result;
     struct probe_result control;
-    bool has_control;       /* The control has been started. */
-    bool was_established;   /* The probe's connection was established. */
+    bool has_control;
+    bool was_established;
     bool takes_own_address; /* Direct return: the probe now goes to the target's own address. */
     bool takes_detour;      /* The probe now goes to the container behind a published port. */
     bool has_pinged;
@@ -75,7 +75,7 @@ void probe_attempt_stop(struct probe_subject *subject)
     subject->attempt = NULL;
 }
 
-/* True: this node translates the target's address again (detours.h). False also on an error. */
+/* True: this node has a NAT rule for the target's own address. False also on an error. */
 static bool has_detour(const struct probe_subject *subject)
 {
     struct error error = ERROR_INIT;
@@ -98,8 +98,9 @@ static bool is_published(struct probe_subject *subject)
     return false;
 }
 
-/* True: the NAT rule for the target's address (detours.h) is on the clients' path, too. A floating
- * address is probed at the node's own address, and a rule for only that one misses clients. */
+/* True: the NAT rule for the target's address (detours.h) matters to clients, too. A floating
+ * address's service is probed at the node's own address, but clients use the floating one. So there
+ * the rule matters only if it also covers the node's other addresses. */
 static bool concerns_clients(const struct probe_subject *subject)
 {
     struct error error = ERROR_INIT;
@@ -120,9 +121,9 @@ static bool needs_detour(const struct probe_attempt *attempt)
            is_published(subject) && concerns_clients(subject);
 }
 
-/* Returns why a probe of direct return has failed, or CAUSE_NONE. If the probe was refused, the
- * backend has the listen address, so a passed control blames the server. If the probe failed
- * otherwise, a control that is answered or refused shows that the backend lacks the address. */
+/* Returns why a probe of direct return has failed, or CAUSE_NONE. If the listen address refuses and
+ * the backend's own address passes, the server listens only at the latter. If the listen address
+ * fails otherwise and the own address passes or refuses, the backend lacks the listen address. */
 static enum probe_cause explain_direct(const struct probe_attempt *attempt)
 {
     const struct probe_result *control = &attempt->control;
@@ -147,8 +148,8 @@ static enum probe_cause explain(const struct probe_attempt *attempt)
                : CAUSE_NONE;
 }
 
-/* True: the probe has failed, and a search for the cause is worthwhile. It isn't if the server has
- * another role, which is no fault, or is full, when a control could pass by chance. */
+/* True: the probe has failed, and the cause is still to be found. False if the server has another
+ * role, such as replica, or has sent an error: a full server could pass a control by chance. */
 static bool lacks_explanation(const struct probe_attempt *attempt)
 {
     const struct probe_result *result = &attempt->result;
@@ -174,7 +175,7 @@ static void on_end(uv_timer_t *timer)
     subject->done(subject, &result);
 }
 
-/* Ends the attempt from a timer, since the subject's DONE may free what the caller still uses. */
+/* Ends the attempt from a timer, because the callback DONE may free what the caller still uses. */
 static void end_soon(struct probe_attempt *attempt)
 {
     set_timer(attempt, on_end, 0);
@@ -191,8 +192,8 @@ static bool needs_control(const struct probe_attempt *attempt)
            attempt->control.decision == PROBE_PENDING;
 }
 
-/* True: a probe of direct return was refused at healthcheck.port, and is repeated at the target's
- * own address. Clients don't use that port, so its server needn't listen at the listen address. */
+/* True: a probe of direct return must be repeated at the target's own address, because the listen
+ * address refused healthcheck.port. That is no fault, as clients don't connect to that port. */
 static bool needs_own_address(const struct probe_attempt *attempt)
 {
     const struct probe_key *key = &attempt->subject->key;
@@ -204,7 +205,7 @@ static bool needs_own_address(const struct probe_attempt *attempt)
 static void start_connection(struct probe_attempt *attempt, const struct probe_source *source,
                              const struct check_settings *settings, uint32_t limit_ms);
 
-/* NOLINTNEXTLINE(misc-no-recursion): a probe turns to another address only once. */
+/* NOLINTNEXTLINE(misc-no-recursion): a probe is repeated at the target's own address only once. */
 static void start_probe(struct probe_attempt *attempt)
 {
     const struct probe_subject *subject = attempt->subject;
@@ -262,8 +263,8 @@ static void end_connection(struct probe_attempt *attempt, struct probe_result re
     } else if (needs_detour(attempt)) {
         start_detour(attempt);
     } else if (needs_control(attempt)) {
-        /* If the probe couldn't connect, the control sends no request. A slow response could fail
-         * the control, and so hide that the target only lacks a route to the listen address. */
+        /* If the probe couldn't connect, the control only tests connecting, too. With a request, a
+         * slow response could fail it, and hide that only the listen address doesn't work. */
         attempt->has_control = true;
         start_connection(attempt, NULL,
                          is_established || !is_tcp ? subject->key.settings : &only_connects,
@@ -350,11 +351,11 @@ static void on_connection_timeout(uv_timer_t *timer)
     uint64_t now_ms = uv_now(timer->loop);
     uint64_t end_ms;
 
-    if (advance_connection(attempt)) { /* An answer may be waiting unread. */
+    if (advance_connection(attempt)) { /* First read an answer that has arrived in time. */
         return;
     }
     end_ms = connection_end_ms(attempt);
-    if (attempt->subject->datagrams != NULL) { /* No error for a UDP detour: it passes. */
+    if (attempt->subject->datagrams != NULL) { /* A UDP probe passes, as no ICMP error has come. */
         end_soon(attempt);
     } else if (now_ms < end_ms) {
         set_timer(attempt, on_connection_timeout, end_ms - now_ms);
@@ -475,7 +476,8 @@ static void on_silence(uv_timer_t *timer)
 {
     struct probe_attempt *attempt = timer->data;
     const struct probe_subject *subject = attempt->subject;
-    /* The kernel reports failed ARP only to the control, whose source is the node's own address. */
+    /* If ARP for the target fails, only the control gets an error, since it comes from the node's
+     * own address. Such an error may have arrived after an earlier attempt; use it now. */
     int late_errno = attempt->control.decision == PROBE_PENDING
                          ? udp_probe_take_late_error(subject->datagrams->control)
                          : 0;
@@ -505,7 +507,7 @@ static void on_unanswered(uv_timer_t *timer)
     struct probe_attempt *attempt = timer->data;
     const struct probe_subject *subject = attempt->subject;
 
-    /* If this node can't send the ping, the host isn't taken for dead, and silence passes. */
+    /* If the ping can't be sent, a missing echo reply must not fail the probe in on_silence(). */
     attempt->has_pinged = probe_host_ping(subject->datagrams->host, attempt->started_ms) == 0;
     attempt->due_ms = uv_now(timer->loop) + head_start_ms(&subject->key);
     start_udp_control(attempt);

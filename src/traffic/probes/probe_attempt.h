@@ -36,8 +36,8 @@ struct probe_subject {
     /* Set by the owner. DONE gets an attempt's result, and may close the subject or start anew. */
     struct probe_key key;
     void (*done)(struct probe_subject *subject, const struct probe_result *result);
-    /* UDP: a probe without an answer fails unless the host answers a ping. The attempt sets the
-     * flag itself when the target first answers. */
+    /* True: a UDP probe without an answer fails unless the host answers a ping. The owner may set
+     * this flag at the start; it also becomes true when the target first answers. */
     bool expects_answer;
 
     /* Read-only. */

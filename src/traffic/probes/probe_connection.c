@@ -19,10 +19,10 @@ struct probe_connection {
     int fd;
     struct stream *stream;   /* For direct return, in place of POLL and FD. Else NULL. */
     struct streams *streams; /* A reference that keeps STREAM's packet socket open. */
-    int events;              /* The events that POLL waits for. */
+    int events;
     void (*on_ready)(void *data);
     void *data;
-    struct probe_source source; /* Set if FLOW was added to conntrack and must be deleted. */
+    struct probe_source source; /* The source of FLOW. Zeroed unless FLOW is in conntrack. */
     struct probe_flow flow;
 
     struct exchange exchange;

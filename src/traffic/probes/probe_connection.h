@@ -20,14 +20,15 @@ struct probe_connection_options {
     struct probe_target target;
     uint8_t protocol;
     const struct probe_source *source; /* NULL: the node's own address. */
-    /* For direct return: TCP goes through STREAMS to TARGET's MAC, with the destination LISTEN. */
+    /* Only for direct return: TCP packets have the destination LISTEN, but go to TARGET's MAC. */
     struct streams *streams;
     struct ip listen;
     const struct check_settings *settings; /* Must have gone through check_settings_resolve(). */
     struct tls_thread *tls_thread;         /* Only for CHECK_HTTPS. */
     struct tls_trust *trust;               /* The CAs for HTTPS. NULL: any certificate passes. */
     struct tls_ticket *ticket;             /* The TLS session to resume. NULL: a full handshake. */
-    bool takes_detour; /* The node's NAT rules apply (detours.h). SOURCE must be NULL. */
+    /* True: other programs' NAT rules apply to the probe. SOURCE must be NULL. */
+    bool takes_detour;
 
     void (*on_ready)(void *data); /* The owner should call probe_connection_advance(). */
     void *data;
@@ -41,8 +42,8 @@ struct probe_result probe_connection_start(const struct probe_connection_options
  * PROBE_PENDING. */
 struct probe_result probe_connection_advance(struct probe_connection *c);
 
-/* Tells TLS the final RESULT of probe_connection_advance(). True: the probe must be repeated,
- * because its TLS ticket may have caused the failure. The next connection offers no ticket. */
+/* Updates the TLS ticket by the final RESULT of probe_connection_advance(). True: the probe must be
+ * repeated, because the ticket may have caused the failure. The repetition offers no ticket. */
 bool probe_connection_conclude(struct probe_connection *c, const struct probe_result *result);
 
 /* Returns the failure for a connection whose time has run out. */

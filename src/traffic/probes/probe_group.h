@@ -8,33 +8,34 @@
 
 #include "traffic/probes/probe_rules.h"
 
-/* Each member of a large group adds this time to the interval of the members with its status. */
+/* A group's N online probes each have an interval of at least N times this; likewise if offline. */
 #define PROBE_GROUP_GAP_MS 10
-/* If this many probes in a row of a large group's online members fail, all members go offline. If
- * this many in a row of its offline members pass, all offline members are probed soon. */
+/* In a group with stretched intervals, this many failures in a row among the online probes take all
+ * of them offline. This many passes in a row among the offline probes make all of them run soon. */
 #define PROBE_GROUP_QUORUM 32
 
 /* A zeroed group is empty. */
 struct probe_group {
-    size_t n_members[CHECK_OFFLINE + 1]; /* By their status. The owner counts them. */
+    size_t n_members[CHECK_OFFLINE + 1]; /* The number of the group's probes with each status. */
 
     /* Private. */
-    unsigned n_against[CHECK_OFFLINE + 1]; /* Results in a row that contradict each status. */
+    unsigned n_against[CHECK_OFFLINE + 1]; /* Online probes: failures in a row. Offline: passes. */
     uint64_t next_hurry_ms;
 };
 
 enum probe_group_effect {
     PROBE_GROUP_NONE,
-    PROBE_GROUP_FAILS,    /* All members that are online go offline, too. */
-    PROBE_GROUP_RECOVERS, /* The offline members are probed within one interval. */
+    PROBE_GROUP_FAILS,    /* All online probes of the group go offline, too. */
+    PROBE_GROUP_RECOVERS, /* The group's offline probes all run within one interval. */
 };
 
-/* Returns a member's interval: INTERVAL_MS, stretched in a large group unless the member's last
- * results (COUNT) contradict its status. */
+/* Returns the interval of one of the group's probes: INTERVAL_MS, or more in a large group. A probe
+ * whose COUNT is counting towards a change of status keeps INTERVAL_MS. */
 uint32_t probe_group_interval_ms(const struct probe_group *probe_group,
                                  const struct probe_count *count, uint32_t interval_ms);
 
-/* Counts a member's result, which took its status from BEFORE to AFTER. Updates N_MEMBERS. */
+/* Counts a result that took one probe's status from BEFORE to AFTER, and updates N_MEMBERS. Returns
+ * what follows for the group's other probes. */
 enum probe_group_effect probe_group_count(struct probe_group *probe_group, enum check_status before,
                                           enum check_status after, bool has_passed,
                                           uint32_t interval_ms, uint64_t now_ms);

@@ -198,8 +198,8 @@ void probe_hosts_note_tcp(struct probe_hosts *hosts, const struct probe_target *
         return;
     }
     if (!has_answered) {
-        /* A silent TCP port suggests a dead host, so a missing echo reply now counts. Not so if
-         * another port answered last: a firewall may just hide this one. */
+        /* The host may be dead, so from now on a missing echo reply marks it as dead. The exception
+         * is a host that last answered at another port: a firewall may just hide this port. */
         if (host->tcp_port == 0 || host->tcp_port == target->port) {
             host->habit = HOST_SHOULD_REPLY;
         }

@@ -24,16 +24,16 @@ struct probe_host *probe_hosts_take(struct probe_hosts *hosts, const struct ip *
 void probe_host_release(struct probe_host *host);
 
 /* Stores for probe_host_is_dead() whether a TCP probe of TARGET has got any answer. Does nothing
- * unless TARGET's host is in the table. */
+ * unless someone has a reference to TARGET's host from probe_hosts_take(). */
 void probe_hosts_note_tcp(struct probe_hosts *hosts, const struct probe_target *target,
                           bool has_answered);
 
-/* Pings HOST, unless it was pinged after SINCE_MS, by the loop's clock. If nothing is known of
- * HOST, the kernel also resolves its MAC address, once. Returns 0 or an errno value. */
+/* Pings HOST, unless it was pinged after SINCE_MS, by the loop's clock. The first ping of a host
+ * never heard from also makes the kernel look up its MAC address. Returns 0 or an errno value. */
 int probe_host_ping(struct probe_host *host, uint64_t since_ms);
 
-/* True: HOST should have answered a ping, TCP or ARP after SINCE_MS, and hasn't. IS_EXPECTED: a
- * missing echo reply counts even if HOST has never sent one. */
+/* True: HOST doesn't answer ARP, or it is expected to answer pings but has answered neither a ping
+ * nor TCP after SINCE_MS. IS_EXPECTED: expect a reply even if HOST has never answered a ping. */
 bool probe_host_is_dead(struct probe_host *host, uint64_t since_ms, bool is_expected);
 
 #endif

@@ -10,7 +10,7 @@
 
 #define TLS_CONNECTIONS_MAX 512 /* The most probes of QUEUE_TLS that run at a time. */
 
-/* How far a tenant may get ahead of its rate limit. Probes become due in bursts. */
+/* Probes become due in bursts, so a tenant may use its rate limit this far in advance. */
 #define LEAD_US 32000
 
 struct line {
@@ -27,8 +27,8 @@ struct quota {
     uint64_t tenant;
     size_t n_checks;
     size_t load; /* The tenant's targets, weighted by probe_timing_load(). Stretches intervals. */
-    /* The rate limit: each started probe moves this time forward by its part of a second. While it
-     * is LEAD_US or more in the future, the tenant starts no probe. */
+    /* The rate limit: each started probe adds 1 s / PROBE_QUEUES_TENANT_PER_S to this time. While
+     * it is LEAD_US or more in the future, the tenant starts no probe. */
     uint64_t paced_us;
     struct usage_counts sources; /* For the hash of each listen address: the probes from it. */
     struct line lines[QUEUES];
@@ -143,7 +143,7 @@ void probe_queues_push(struct probe_queues *queues, uint64_t tenant, enum queue_
     }
 }
 
-/* True: under half of the node's limit of KIND probes run, so a tenant may exceed its quota. */
+/* True: the node's limit for probes of KIND is under half used, so tenants may exceed quotas. */
 static bool has_spare_places(const struct probe_queues *queues, enum queue_kind kind)
 {
     return queues->n_running[kind] < queues->limits[kind] / 2;

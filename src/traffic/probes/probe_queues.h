@@ -1,8 +1,8 @@
 /* probe_queues.h - which of the waiting probes may start. No I/O.
  *
- * Each tenant (tenants/usage_counts.h) has its own queues, and quotas for its running probes and their
- * rate. All other checks belong to tenant 0, which has only the node's limits. The queues take turns.
- * A function's TENANT must have joined with probe_queues_join(), unless its comment says otherwise. */
+ * Each tenant has its own queues, and quotas for its running probes and their rate. Checks without
+ * a tenant use the number 0, and have only the node's limits. The queues are served round-robin. A
+ * function's TENANT must have joined with probe_queues_join(), unless stated otherwise. */
 #ifndef LBSTATE_TRAFFIC_PROBE_QUEUES_H
 #define LBSTATE_TRAFFIC_PROBE_QUEUES_H
 
@@ -12,15 +12,15 @@
 #include "traffic/tenants/usage_counts.h"
 
 #define PROBE_QUEUES_TENANT_PER_S 2000 /* Probes that one tenant may start in a second. */
-/* A probe with TLS, or by UDP from a listen address, counts as so many probes in that rate. */
+/* A probe with TLS, or by UDP from a listen address, counts this often in a tenant's rate limit. */
 #define PROBE_QUEUES_HEAVY 5
 
 /* A tenant is *behind* with its probes when one of its queues hasn't been empty for so long. */
 #define PROBE_QUEUES_BEHIND_MS 5000
 
-/* Probes of the quick and of the slow queue may each use half of the node's probe connections, so
- * targets that never answer can't hold up the others. Probes with TLS begin in a queue of their
- * own. If the TLS thread can't keep up, they wait there unconnected, and others overtake them. */
+/* A probe's connection begins in QUEUE_QUICK, and moves to QUEUE_SLOW if it takes long. Each of the
+ * two has half of the node's probe connections, so targets that never answer can't hold up others.
+ * HTTPS probes begin in QUEUE_TLS, so that a busy TLS thread delays no other probes. */
 enum queue_kind { QUEUE_QUICK, QUEUE_SLOW, QUEUE_TLS, QUEUE_UDP, QUEUES };
 
 /* All members are private. */
@@ -37,7 +37,7 @@ void probe_queues_init(struct probe_queues *queues, size_t n_connections);
 /* Frees QUEUES. probe_queues_leave() must have been called for every check. */
 void probe_queues_close(struct probe_queues *queues);
 
-/* Adds or removes a check with SETTINGS for its tenant. A tenant's last check must leave after its
+/* Adds or removes a check with SETTINGS for its tenant. Remove a tenant's last check only after its
  * probes have ended. Without memory the process ends (base/xalloc.h). */
 void probe_queues_join(struct probe_queues *queues, const struct check_settings *settings);
 void probe_queues_leave(struct probe_queues *queues, const struct check_settings *settings);
@@ -47,7 +47,7 @@ void probe_queues_leave(struct probe_queues *queues, const struct check_settings
 uint32_t probe_queues_interval_ms(const struct probe_queues *queues,
                                   const struct check_settings *settings);
 
-/* Counts, or stops counting, a probe of TENANT whose source is the listen address SOURCE. */
+/* Adds or removes one use of the listen address SOURCE, for probe_queues_count_sources(). */
 void probe_queues_add_source(struct probe_queues *queues, uint64_t tenant, const struct ip *source);
 void probe_queues_remove_source(struct probe_queues *queues, uint64_t tenant,
                                 const struct ip *source);

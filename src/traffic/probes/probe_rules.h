@@ -21,14 +21,14 @@ enum probe_decision {
 enum probe_outcome {
     PROBE_UNKNOWN, /* There is no result yet, or the probe was void. */
     PROBE_ANSWERED,
-    PROBE_SILENT,      /* A UDP probe got neither an answer nor an error, and passes. */
-    PROBE_DOWN,        /* The probe has failed. */
+    PROBE_SILENT, /* A UDP probe got neither an answer nor an error, and passes. */
+    PROBE_DOWN,
     PROBE_NO_WAY_BACK, /* The probe has failed, but its control has reached the target. */
 };
 
 /* Why a target is offline. doc/reference/watch.md lists the names that users see. */
 enum probe_cause {
-    CAUSE_NONE,  /* It isn't offline, or its stored code is unknown to this release. */
+    CAUSE_NONE,  /* The target isn't offline, or this release doesn't know the stored cause. */
     CAUSE_OTHER, /* Only the reason's text tells why. */
     CAUSE_REFUSED,
     CAUSE_TIMEOUT,
@@ -40,17 +40,18 @@ enum probe_cause {
     CAUSE_PROTOCOL, /* The response isn't in the check's protocol. */
     CAUSE_ANSWER,   /* The target answers, but not as expected. */
     CAUSE_ERROR,    /* The target answers with an error (error_reply.h). */
-    CAUSE_SLOW,     /* The target is diverted for missing the default timeout. */
+    CAUSE_SLOW,     /* The target answers after the default timeout, so it is diverted. */
 
     /* The reasons of the following causes end with advice. */
-    CAUSE_DETOUR, /* The node translates the target's address again (detours.h). */
+    CAUSE_DETOUR, /* The target's address needs a NAT rule of this node, which clients bypass. */
     CAUSE_LINK,   /* Direct return can't reach the target from this node. */
 
-    /* From here on, the target works, but not with the listen address. So no move would help. */
+    /* With the causes below, the target works, but not with the listen address. Moving the VIP to
+     * another node wouldn't help. */
     CAUSE_SOURCE,  /* The target passes a probe from the node's own address. */
     CAUSE_ADDRESS, /* Direct return: the host answers only at its own address. */
     CAUSE_SERVER,  /* Direct return: the server listens only at the host's own address. */
-    CAUSE_ARP,     /* Direct return: the host answers ARP for the VIP. No probe finds that. */
+    CAUSE_ARP,     /* Direct return: the backend wrongly answers ARP for the VIP. */
     N_CAUSES
 };
 
@@ -58,7 +59,7 @@ struct probe_result {
     enum probe_decision decision;
     enum probe_cause cause; /* Of a failure. Read it with probe_result_cause(). */
     bool is_silent;         /* A UDP probe has passed because no ICMP error came. */
-    uint16_t port;          /* The healthcheck.port to name in a failure's text. 0: none. */
+    uint16_t port;          /* healthcheck.port, or 0. A failure's text begins with this port. */
     /* Why the probe has failed or is void: ERRNO_VALUE, or TEXT if that is 0. */
     int errno_value;
     char text[PROBE_TEXT_SIZE]; /* Printable ASCII. */
@@ -70,13 +71,13 @@ struct probe_result {
 
 struct probe_count {
     enum check_status status;
-    uint32_t n_against; /* Results in a row that contradict the status. */
+    uint32_t n_against; /* Failures in a row while online, or passes in a row while offline. */
 };
 
-/* Counts how steady an offline target's reason of failure is, for probe_reason_yields(). */
+/* Counts how often an offline target has failed in the same way, for probe_reason_yields(). */
 struct probe_streak {
-    uint32_t text_hash;     /* The hash of the last failure's text. */
-    uint16_t n_same_text;   /* Failures in a row with that same text. */
+    uint32_t text_hash;
+    uint16_t n_same_text;   /* Failures in a row whose text has the hash TEXT_HASH. */
     uint16_t n_other_cause; /* Failures in a row whose cause differs from the reported one. */
 };
 
@@ -119,10 +120,10 @@ static inline bool probe_cause_is_role(enum probe_cause cause,
     return cause == CAUSE_ANSWER && settings->asks_role;
 }
 
-/* Counts a further failure of an offline target. True: its reason LATEST replaces the reported
- * reason HELD. Each change is a write to the store, so LATEST must first occur n_failures times in
- * a row, and at least twice. But CAUSE_LINK and the causes after it in the enum come and go at
- * once. If HELD says that the server has another role, only a recurring other cause replaces it. */
+/* Counts a failure of an offline target. True: report its reason LATEST in place of HELD. To save
+ * writes to the store, the new text or a different cause must first occur n_failures times in a
+ * row, and at least twice. A change to or from a cause >= CAUSE_LINK needs no repetition. If
+ * probe_cause_is_role() is true for HELD, only a repeated different cause replaces HELD. */
 bool probe_reason_yields(struct probe_streak *streak, struct probe_reason held,
                          struct probe_reason latest, const struct check_settings *settings);
 
@@ -132,13 +133,13 @@ uint32_t probe_connect_ms(const struct check_settings *settings);
 /* Counts a probe's result towards the target's status. True: the status has changed. */
 bool probe_count(struct probe_count *count, bool has_passed, const struct check_settings *settings);
 
-/* Returns the first *turn*, or scheduled probe time, from EARLIEST_MS on of the target with the
- * number SERIAL. Turns are INTERVAL_MS apart, and consecutive numbers spread over the interval. */
+/* Returns the first scheduled probe time at or after EARLIEST_MS. These times are INTERVAL_MS
+ * apart. SERIAL, the target's number, shifts them, so that targets aren't probed all at once. */
 uint64_t probe_turn_ms(uint32_t serial, uint32_t interval_ms, uint64_t earliest_ms);
 
-/* Returns when the next probe is due after one that began at STARTED_MS. A target that is off its
- * schedule (probe_turn_ms()) returns to it by up to two shorter gaps, of at least half an interval.
- * No gap is shortened while results contradict COUNT's status, which would change too early. */
+/* Returns when the next probe is due after one that began at STARTED_MS. The wait is shortened, at
+ * most by half, to get back to the times of probe_turn_ms(). It isn't shortened while COUNT is
+ * counting towards a change of status, because the status would then change too early. */
 uint64_t probe_next_ms(uint32_t serial, uint32_t interval_ms, uint64_t started_ms,
                        const struct probe_count *count);
 

@@ -16,8 +16,8 @@
  * one host, which sends at most 1,000 ICMP errors a second to all sources together. */
 #define SOURCE_DATAGRAM_WEIGHT 16
 
-/* For so long after a listen address has become a source of probes, neighbours may still send its
- * packets to another node. A probe that fails only from that address is then repeated. */
+/* For this time after the first probe from a listen address, targets may still send their answers
+ * to the previous holder. So a probe that fails while its control passes is repeated. */
 #define LEARNING_MS 3500
 #define REPEAT_MS   100
 
@@ -26,7 +26,7 @@
 #define VOID_RETRY_MS   1000
 #define WARNING_GAP_MS  60000
 
-/* A further probe of a target whose attempt is still waiting (probe_timing.h). In QUEUE_SLOW. */
+/* An extra probe, in QUEUE_SLOW, that runs while the target's regular probe awaits an answer. */
 struct side_probe {
     struct probe_subject subject; /* First, so that on_side_done() can cast its pointer. */
     struct probe *probe;
@@ -141,8 +141,8 @@ static bool is_learning(const struct probe *probe)
     return has_source(probe) && probe_subject_source_age_ms(&probe->subject) < LEARNING_MS;
 }
 
-/* True: a passed control may only mean that the offline target has recovered just after its probe
- * failed. The probe is then repeated before the listen address is reported as the cause. */
+/* True: the target was down, so it may have recovered between the failed probe and its passed
+ * control. The caller then repeats the probe once before it blames the listen address. */
 static bool may_have_recovered(const struct probe *probe)
 {
     return probe->state.count.status == CHECK_OFFLINE && probe->state.outcome == PROBE_DOWN &&
@@ -225,7 +225,7 @@ static void count_result(struct probe *probe, const struct probe_result *result)
     }
     gap_ms = probe_timing_gap_ms(&probe->state.timing, &probe->state.count,
                                  interval_in_probe_group_ms(probe), settings);
-    /* After a late answer, count the gap from now, so that the slow server gets a pause. */
+    /* After a late answer, GAP_MS begins now, not at the probe's start, to spare the server. */
     wait_for_turn(
         probe, probe_timing_was_late(&probe->state.timing, settings)
                    ? uv_now(probe->scheduler->loop) + gap_ms
@@ -402,8 +402,8 @@ static void on_not_quick(struct alarm *alarm)
     }
 }
 
-/* True: if this probe fails, a control looks for the cause. That is skipped if one more failure
- * wouldn't take the target offline, because no cause would be reported. */
+/* True: a control is to follow if this probe fails. False if the target would stay online after the
+ * failure: only an offline target's cause is reported, so the control would be wasted. */
 static bool needs_explanation(const struct probe *probe)
 {
     return probe->state.count.status != CHECK_ONLINE || is_learning(probe) ||
@@ -411,7 +411,7 @@ static bool needs_explanation(const struct probe *probe)
            probe->state.count.n_against + 1 >= probe->subject.key.settings->n_failures;
 }
 
-/* Starts an attempt. Returns as how many probes it counts in the limit BURST. */
+/* Starts an attempt. Returns how much of the limit BURST it uses up. */
 static unsigned start(struct probe *probe)
 {
     const bool is_source_datagram = probe->queue == QUEUE_UDP && has_source(probe);

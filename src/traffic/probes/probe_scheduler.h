@@ -13,14 +13,14 @@ struct probe_scheduler {
     struct probe_tools tools;
 
     /* Private. */
-    struct hash_table probe_groups; /* The groups of direct return's probes. */
+    struct hash_table probe_groups;
     uint32_t last_serial;
-    struct queue news; /* Probes whose subscribers must be brought up to date. */
+    struct queue news; /* Probes whose subscribers are still to be told the current results. */
     uv_timer_t timer;  /* Starts queued probes, and updates the subscribers of those in NEWS. */
     struct alarms alarms;
     uint64_t next_warning_ms;
     void (*closed)(struct probe_scheduler *scheduler);
-    unsigned n_closing; /* Timers that haven't closed yet. */
+    unsigned n_closing;
 };
 
 /* The regular probes of one target with one struct probe_key. */
@@ -32,11 +32,12 @@ struct probe {
 
     /* Private. */
     struct probe_scheduler *scheduler;
-    struct queue news_link;  /* Linked while the subscribers await an update. */
-    struct side_probe *side; /* NULL: no side probe runs. */
+    struct queue news_link; /* Linked while the subscribers await an update. */
+    struct side_probe *side;
 
-    bool is_repeated; /* The last probe failed only from the listen address, and is retried. */
-    uint8_t queue;    /* An enum queue_kind. */
+    /* The last probe is being repeated, because it failed but its control passed. */
+    bool is_repeated;
+    uint8_t queue; /* An enum queue_kind. */
     uint32_t serial;
     struct queue queue_link; /* Linked while the probe waits in QUEUE. */
     struct alarm alarm;      /* For the next probe, or for the running attempt's next step. */
@@ -46,7 +47,7 @@ struct probe {
     struct probe_group_place in_probe_group[]; /* One element with direct return, else none. */
 };
 
-/* SCHEDULER must be zeroed. Without memory the process ends, as in probe_new(). */
+/* SCHEDULER must be zeroed. Without memory the process ends (base/xalloc.h). */
 void probe_scheduler_init(struct probe_scheduler *scheduler, uv_loop_t *loop);
 
 /* All probes must have been freed. CLOSED may free SCHEDULER. */
@@ -65,7 +66,7 @@ void probe_hurry(struct probe *probe);
 /* Starts an attempt now, in place of one that is under way. */
 void probe_repeat(struct probe *probe);
 
-/* Brings the subscribers up to date, but not before this returns. */
+/* Calls probe_state_tell() for each subscriber soon, but not before this returns. */
 void probe_tell_soon(struct probe *probe);
 
 #endif

@@ -10,7 +10,7 @@
 struct probe_settings {
     struct hash_table settings;
     struct hash_table texts;
-    struct stored_text *last[N_CHECK_TEXTS]; /* The text of each kind taken last, or NULL. */
+    struct stored_text *last[N_CHECK_TEXTS]; /* A cache: the text of each kind used last. */
 };
 
 /* Frees ALL. Each probe_settings_take() must have had its probe_settings_release(). */
@@ -22,7 +22,8 @@ const struct check_settings *probe_settings_take(struct probe_settings *all,
                                                  const struct check_settings *settings);
 void probe_settings_release(struct probe_settings *all, const struct check_settings *settings);
 
-/* Returns the parsed form of CA, a PEM text of stored settings, which own it. NULL: no memory. */
+/* Returns the trusted CAs in CA, a PEM text of settings from probe_settings_take(). The result is
+ * valid as long as those settings. NULL: out of memory. */
 struct tls_trust *probe_settings_trust(const char *ca);
 
 #endif

@@ -113,8 +113,8 @@ static int find_local_address(const struct probe_target *target, struct ip *ret_
     return errno_value;
 }
 
-/* Sets FLOW's local address and port. An unbound FD is bound only to a port, because a UDP socket
- * sends to many targets. Returns 0 or an errno value. */
+/* Sets FLOW's local address and port. An unbound FD gets a port, but no address, because a UDP
+ * socket's source address differs by target. Returns 0 or an errno value. */
 static int find_local_end(int fd, struct probe_flow *flow)
 {
     const struct probe_target any = {.address.family = flow->target.address.family};

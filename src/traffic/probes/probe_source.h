@@ -2,8 +2,8 @@
  *
  * No socket can receive for a listen address, because it is on no interface. So a probe is sent from
  * the node's address, and its conntrack flow is created beforehand, with SNAT to the listen
- * address. That needs no rule, and so costs other packets nothing. As with a client's flow, no other
- * table translates the flow again. */
+ * address. That needs no rule, and so costs other packets nothing. The NAT rules of other programs
+ * don't apply to such a flow, just as they don't apply to a client's flow. */
 #ifndef LBSTATE_TRAFFIC_PROBE_SOURCE_H
 #define LBSTATE_TRAFFIC_PROBE_SOURCE_H
 
@@ -38,9 +38,9 @@ struct probe_result probe_source_begin(const struct probe_source *source, int fd
 /* Deletes FLOW, so that the next socket with the same port isn't translated. */
 void probe_source_end(const struct probe_source *source, const struct probe_flow *flow);
 
-/* Deletes the conntrack flow from the UDP socket FD to TARGET, if TARGET is on this node. A flow
- * from before lbstate's rules may have been translated by another table (detours.h). Probes would
- * keep it alive, and so test another path than that of clients. A failure is only logged. */
+/* Deletes the conntrack flow from the UDP socket FD to TARGET, if TARGET is on this node. Before
+ * lbstate's rules were loaded, another program's NAT rule may have redirected that flow. Probes
+ * would keep it alive, and so test a path that clients don't take. A failure is only logged. */
 void probe_source_forget_own(struct probe_translator *translator, int fd,
                              const struct probe_target *target);
 

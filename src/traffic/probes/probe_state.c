@@ -23,7 +23,8 @@ enum probe_responsiveness probe_state_get_responsiveness(const struct probe_stat
 void probe_state_introduce(const struct probe_state *state, const struct check_settings *settings,
                            struct probe_subscriber *subscriber, enum check_status known)
 {
-    /* A target that was taken offline by prober_give_up() stays so when its record is edited. */
+    /* An edit of a record replaces its subscribers. If the old subscriber had taken an unresponsive
+     * target offline with prober_give_up(), the new one keeps the target offline. */
     const bool is_given_up = known == CHECK_OFFLINE &&
                              probe_state_get_responsiveness(state, settings) == PROBE_UNRESPONSIVE;
 

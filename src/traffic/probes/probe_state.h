@@ -14,8 +14,8 @@ struct probe;
  * functions below rely on the order of the values. */
 enum probe_responsiveness {
     PROBE_PROMPT,
-    PROBE_LATE,         /* Answers are late, but always were, or the target is offline anyway. */
-    PROBE_SLOW,         /* The target isn't offline, but now misses the default timeout. */
+    PROBE_LATE,         /* The target answers late, but is offline or was never seen faster. */
+    PROBE_SLOW,         /* The target isn't offline, but now exceeds the default timeout. */
     PROBE_UNRESPONSIVE, /* The target used to answer in time, and has stopped answering. */
     PROBE_GIVEN_UP,     /* Unresponsive, and offline for one subscriber; see prober_give_up(). */
 };
@@ -39,13 +39,12 @@ struct probe_subscriber {
     const struct ip *source;
     /* Direct return: the listen address to which the probes go. SOURCE is then NULL. */
     const struct ip *destination;
-    bool rechecks_status; /* The known status is ignored: the first probe, sent at once, decides. */
+    bool rechecks_status; /* True: probe at once, and let that one result set the status. */
     bool was_quick;       /* An earlier holder has found that the target answers in time. */
     bool expects_answer;  /* A UDP target fails unless it or its host answers. */
 
-    /* Read-only. probe_state_tell() sets these members from the probes' state. prober_remind(),
-     * prober_renew() and prober_give_up() also change them, at once. */
-    enum check_status status;   /* Online or offline; until a result, as prober_add() got it. */
+    /* Read-only: what the probes have found, as far as this subscriber has been told. */
+    enum check_status status;   /* Before the first result: the status passed to prober_add(). */
     enum probe_cause cause;     /* Why the target is offline, or CAUSE_NONE. */
     enum probe_outcome outcome; /* Of the last probe. */
     enum probe_responsiveness responsiveness;
@@ -60,7 +59,7 @@ struct probe_subscriber {
 struct probe_history {
     uint64_t started_ms;    /* When the last probe with a result began. 0: none has one. */
     uint64_t passing_ms;    /* When the first pass since the last failure ended. */
-    uint32_t n_failures;    /* Failed probes, except those that found another server role. */
+    uint32_t n_failures;    /* Failed probes, except those for which probe_cause_is_role() holds. */
     enum probe_cause cause; /* Why the last probe failed. CAUSE_NONE: it passed. */
 };
 
@@ -72,12 +71,11 @@ struct probe_state {
     struct probe_streak streak;
     struct probe_history history;
 
-    /* Bit fields save memory, as a node may probe 30,000 targets. While OUTCOME is unknown, the
-     * status in COUNT is the one that the first subscriber passed to prober_add(). */
+    /* Bit fields save memory, as a node may probe 30,000 targets. */
     enum probe_outcome outcome : 8;
     enum probe_cause cause : 8; /* The code of the failure that REASON describes. */
     bool has_new_reason : 1;    /* The subscribers haven't been told REASON yet. */
-    bool is_awaited : 1;        /* Subscribers learn the next result even if it is the same. */
+    bool is_awaited : 1;        /* prober_renew() was called, and its probe has no result yet. */
     uint8_t n_voids;            /* Probes in a row that this node failed to make; capped. */
 };
 
@@ -93,21 +91,21 @@ static inline bool probe_is_unresponsive(enum probe_responsiveness responsivenes
     return responsiveness >= PROBE_UNRESPONSIVE;
 }
 
-/* True: the stored health should say that the target answers late; see probe_timing_is_late(). */
+/* True: the health report to lbstated says that the target answers after the default timeout. */
 static inline bool probe_is_late(enum probe_responsiveness responsiveness)
 {
     return responsiveness == PROBE_LATE || responsiveness == PROBE_SLOW;
 }
 
-/* Returns the target's responsiveness, but never PROBE_GIVEN_UP, which a subscriber decides. */
+/* Never returns PROBE_GIVEN_UP: that value belongs to one subscriber, not to the shared STATE. */
 enum probe_responsiveness probe_state_get_responsiveness(const struct probe_state *state,
                                                          const struct check_settings *settings);
 
-/* Resets SUBSCRIBER to the status KNOWN and to no outcome, without calling its ON_CHANGE. */
+/* Sets SUBSCRIBER's status to KNOWN and its outcome to PROBE_UNKNOWN. ON_CHANGE isn't called. */
 void probe_state_introduce(const struct probe_state *state, const struct check_settings *settings,
                            struct probe_subscriber *subscriber, enum check_status known);
 
-/* Brings SUBSCRIBER up to date, and calls its ON_CHANGE if anything has changed. */
+/* Copies the results in STATE to SUBSCRIBER, and calls its ON_CHANGE if anything has changed. */
 void probe_state_tell(const struct probe_state *state, const struct check_settings *settings,
                       struct probe_subscriber *subscriber);
 

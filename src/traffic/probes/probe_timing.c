@@ -8,8 +8,8 @@
 #define LOAD_PER_S 1000
 #define HTTPS_LOAD 5
 
-/* How long a UDP probe waits for an ICMP error, with the defaults of a lan network. Silence passes,
- * and three passes with their waits must bring an offline target back within 6 s. */
+/* How long a UDP probe waits for an ICMP error, with the defaults of a lan network. A probe passes
+ * if this wait ends without an error, and three passes must bring a target back within 6 s. */
 #define SHORT_SILENCE_MS 1250
 
 #define SHOWN_MAX_MS (UINT64_C(1) << 53) /* JSON parsers keep numbers up to this exactly. */
@@ -85,8 +85,8 @@ bool probe_timing_count(struct probe_timing *timing, const struct probe_result *
         count_miss(timing, settings);
     }
     if (has_hung && is_spared) {
-        /* A target that is known to answer late may still be working off earlier side probes. So
-         * this timeout counts as only one failure. */
+        /* The probe has timed out, but the target is known to answer late, and may still be busy
+         * with earlier side probes. So it doesn't go offline at once; one failure is counted. */
         return false;
     }
     timing->answer_ms = is_answer ? (uint16_t)MIN(result->waited_ms, UINT16_MAX) : 0;
@@ -134,8 +134,8 @@ uint32_t probe_timing_gap_ms(const struct probe_timing *timing, const struct pro
                                                                       : interval_ms;
 }
 
-/* True: the interval grows with the number of targets. Not so for a floating address, whose
- * failover the targets of other records must not delay. */
+/* True: the interval grows with the number of targets. A floating address keeps its interval, so
+ * that the targets of other records can't delay its failover. */
 static bool stretches(const struct check_settings *settings)
 {
     return settings->has_default_interval && !settings->is_floating;
@@ -192,7 +192,7 @@ struct probe_limits probe_timing_limits(const struct check_settings *settings, u
     if (settings->prompt_ms == 0 || limits.timeout_ms <= settings->prompt_ms) {
         return limits;
     }
-    /* The time to become unresponsive: the probe is the first miss, side probes the others. */
+    /* The target is unresponsive once the regular probe and n_failures - 1 side probes are late. */
     missed_ms = series_ms(MAX(settings->n_failures, 2) - 1, interval_ms, settings->prompt_ms);
     limits.offline_ms =
         MIN(limits.offline_ms, interval_ms + roundup(missed_ms, (uint64_t)settings->timeout_ms));

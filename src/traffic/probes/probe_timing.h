@@ -27,19 +27,19 @@ enum probe_timing_state { PROBE_TIMING_PROMPT, PROBE_TIMING_UNRESPONSIVE, PROBE_
 /* Whether a target has ever passed a probe within PROMPT_MS. */
 enum probe_quickness {
     QUICK_NEVER,
-    QUICK_BEFORE, /* It has passed in time by the stored health, but not in this process. */
+    QUICK_BEFORE, /* Only an earlier holder has seen the target pass in time. */
     QUICK_HERE,
 };
 
 /* How quickly one target answers. A zeroed one is that of a new target. */
 struct probe_timing {
     enum probe_timing_state state : 4;
-    enum probe_quickness quickness : 4; /* The owner may preset it from the stored health. */
+    enum probe_quickness quickness : 4;
 
     /* Private. */
     bool has_missed;    /* The running probe has been counted as missing PROMPT_MS. */
     uint16_t answer_ms; /* How long the last answer took. 0: a probe has failed since. */
-    uint32_t n_against; /* Probes in a row that contradict the state. */
+    uint32_t n_against; /* Timely passes in a row; in PROBE_TIMING_PROMPT, late probes in a row. */
 };
 
 /* True: the target gets side probes while a probe waits. A target that is known to answer late gets
@@ -54,7 +54,7 @@ uint32_t probe_timing_alone_ms(const struct probe_timing *timing, uint32_t inter
 void probe_timing_count_side(struct probe_timing *timing, uint64_t waited_ms,
                              const struct check_settings *settings);
 
-/* Resets what TIMING knows of the running probe. Call it when a regular probe begins. */
+/* Call it when a regular probe begins, so that the probe can be counted as late once. */
 void probe_timing_begin(struct probe_timing *timing);
 
 /* Counts the RESULT of a regular probe, or of a side probe that passed first. True: the target goes
@@ -66,11 +66,12 @@ bool probe_timing_count(struct probe_timing *timing, const struct probe_result *
 bool probe_timing_was_late(const struct probe_timing *timing,
                            const struct check_settings *settings);
 
-/* True: the health report tells the next holder that the target answers later than PROMPT_MS. To
- * save writes, that needs PROBE_TIMING_SLOW, unless the target has never answered in time. */
+/* True: the health report says that the target answers after PROMPT_MS. One late answer is enough
+ * only if the target has never answered in time, because each change is a write to the store. */
 bool probe_timing_is_late(const struct probe_timing *timing, const struct check_settings *settings);
 
-/* True: the target's probes exceed PROMPT_MS. False for a target that has always answered late. */
+/* True: the target is slow or unresponsive. The exception is a target that does answer, but hasn't
+ * passed within PROMPT_MS since this node began to probe it: late answers are normal for it. */
 bool probe_timing_is_slow(const struct probe_timing *timing, const struct check_settings *settings);
 
 /* True: the target is unresponsive, or its probe's wait of WAITED_MS has reached both PROMPT_MS and
@@ -78,7 +79,7 @@ bool probe_timing_is_slow(const struct probe_timing *timing, const struct check_
 bool probe_timing_is_overdue(const struct probe_timing *timing, uint64_t waited_ms,
                              const struct check_settings *settings);
 
-/* Returns the time until the next probe of a target with COUNT. INTERVAL_MS is the interval in effect. */
+/* Returns the time between two probes: INTERVAL_MS, but a recovering target may get half of it. */
 uint32_t probe_timing_gap_ms(const struct probe_timing *timing, const struct probe_count *count,
                              uint32_t interval_ms, const struct check_settings *settings);
 
@@ -97,9 +98,8 @@ uint32_t probe_timing_silence_ms(const struct check_settings *settings);
 /* The times of a check, as they are shown to users. */
 struct probe_limits {
     uint32_t timeout_ms; /* The longest wait of one probe. */
-    uint64_t
-        offline_ms; /* A target that falls silent is offline within this time. 0: silence passes. */
-    uint64_t give_up_ms; /* The shorter OFFLINE_MS if another target answers, or 0. */
+    uint64_t offline_ms; /* The time until a silent target is offline. 0: never (UDP). */
+    uint64_t give_up_ms; /* Replaces OFFLINE_MS if another target answers. 0: it isn't shorter. */
 };
 
 /* SETTINGS and PROTOCOL come from check_settings_resolve(). INTERVAL_MS is the interval in effect. */

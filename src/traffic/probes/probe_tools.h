@@ -17,7 +17,7 @@ struct probe_tools {
     struct hash_table senders; /* Read-only: one entry for each listen address that is a source. */
     struct udp_prober *udp;    /* Sends the UDP probes whose source is the node's address. */
     struct probe_settings settings;
-    struct probe_queues queues; /* The owner initialises and closes them. */
+    struct probe_queues queues; /* probe_tools_init() and probe_tools_close() leave these alone. */
 
     /* Only for probe_attempt.c. */
     struct tls_thread *tls_thread;     /* NULL until a probe needs it. */
@@ -29,8 +29,8 @@ struct probe_tools {
     struct response_drain response_drain;
 };
 
-/* A listen address as a source of probes. It has its own UDP sockets, because conntrack can give a
- * socket's datagrams to one target only one source address. */
+/* A listen address as a source of probes. It needs its own UDP sockets: all datagrams from one
+ * socket to one target are one conntrack flow, and so get the same source address. */
 struct probe_sender {
     struct hash_entry entry;
     struct probe_source source;

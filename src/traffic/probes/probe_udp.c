@@ -13,7 +13,7 @@
 #define ERROR_PAUSE_MS  1100
 #define DATAGRAM_GAP_MS 1 /* Between two datagrams to one host. */
 #define LATE_ERRORS_MAX 4
-#define REFUSAL_MS      3000 /* Silent probes fail so long after the target refused a client. */
+#define REFUSAL_MS      3000 /* How long unanswered probes fail after a client was refused. */
 #define READS_MAX       256  /* The most answers, and the most errors, read in one callback. */
 
 struct udp_socket {
@@ -54,8 +54,8 @@ struct udp_probe {
     uint32_t silence_ms;
     uv_timer_t timer;
 
-    /* ICMP errors that came after their probe had timed out, as those for a dead host do with a
-     * short timeout. Each such error fails one later probe that gets no reply. */
+    /* The number of ICMP errors that came after their probe had stopped waiting. "Host unreachable"
+     * can be that late. Each such error fails one later probe that gets no reply. */
     unsigned n_late_errors;
     int late_errno;
 
@@ -184,7 +184,8 @@ static bool read_error(struct udp_socket *socket)
         const struct probe_target sender = probe_target_from_socket(&report.sender);
         const struct probe_target probed = probe_target_from_socket(&target);
 
-        /* "Port unreachable" is from the target's host, even if from another of its addresses. */
+        /* The last argument says if the target's host, not a router, has sent the error. Only the
+         * host sends "port unreachable", though perhaps from another of its addresses. */
         handle_reply(socket->prober, &target, (int)report.error.ee_errno,
                      report.error.ee_errno == ECONNREFUSED ||
                          ip_compare(&sender.address, &probed.address) == 0);
@@ -192,7 +193,8 @@ static bool read_error(struct udp_socket *socket)
     return true;
 }
 
-/* Handles one answer. False: none is waiting. Other errors only repeat an ICMP error: read on. */
+/* Handles one answer. False: none is waiting. Other errors of recvfrom() are skipped, because
+ * read_error() gets the same ICMP errors from the socket's error queue. */
 static bool read_answer(struct udp_socket *socket)
 {
     union socket_address sender = {0};

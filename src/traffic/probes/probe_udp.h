@@ -21,8 +21,8 @@ struct udp_prober *udp_prober_new(uv_loop_t *loop, struct probe_source source);
 /* All probes must have been freed. The memory is freed later, by the loop. */
 void udp_prober_free(struct udp_prober *prober);
 
-/* TARGET has just sent an ICMP error to a client with the same source address as PROBER. For a few
- * seconds, silence then fails its probes, because the host's rate limit may drop their errors. */
+/* Call it when TARGET has sent an ICMP error to a client with PROBER's source address. For a few
+ * seconds, unanswered probes of TARGET then fail, as its host may rate-limit further errors. */
 void udp_prober_note_refusal(struct udp_prober *prober, const struct probe_target *target);
 
 /* Returns an idle probe of TARGET that waits SILENCE_MS for a reply. PAYLOAD (healthcheck.send, or

@@ -41,20 +41,19 @@ void prober_note_refusal(struct prober *prober, const struct ip *address, uint16
 /* Returns the interval in effect for SETTINGS; see probe_timing_interval_ms(). */
 uint32_t prober_get_interval_ms(const struct prober *prober, const struct check_settings *settings);
 
-/* Returns what all attempts share, for probe_once.h. */
 struct probe_tools *prober_get_tools(struct prober *prober);
 
-/* Subscribes to the probes of CHECK's target, whose status so far is KNOWN. If existing probes show
- * another status, ON_CHANGE is called soon, but not before this returns. An unknown target is
- * probed at once, and its first result decides. To keep a target's state across an edit, add the
- * new subscriber before removing the old one. Of CHECK, only the address, protocol and first port
- * count. The texts of SETTINGS are copied. */
+/* Subscribes to the probes of CHECK's address, protocol and first port. KNOWN is the target's
+ * status so far; if it is CHECK_UNKNOWN, a probe starts at once and its result sets the status. If
+ * existing probes show another status, ON_CHANGE is called soon, but not before this returns. To
+ * keep a target's state across an edit, add the new subscriber before removing the old one. The
+ * texts of SETTINGS are copied. */
 void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
                 const struct service_check *check, enum check_status known,
                 const struct check_settings *settings);
 
-/* Resets the subscriber's status to offline; ON_CHANGE then soon reports what the probes have
- * found. Call it after ignoring ON_CHANGE for a target that was forced offline. */
+/* Sets the subscriber's status to offline, so that ON_CHANGE soon reports a target that is online.
+ * Call it when health_bar() stops holding the target offline against the results of its probes. */
 void prober_remind(struct probe_subscriber *subscriber);
 
 /* As prober_hurry(), for the subscriber's target. It does nothing after a failed probe, so that
@@ -76,7 +75,8 @@ void prober_give_up(struct probe_subscriber *subscriber);
 /* Probes the subscriber's target now, in place of an attempt that is under way. */
 void prober_repeat(struct probe_subscriber *subscriber);
 
-/* As prober_repeat(). The subscriber's freshness is PROBE_AWAITED until the result, which ON_CHANGE tells. */
+/* Probes the target now, and calls ON_CHANGE with the result even if that is the same as before.
+ * Until then, the subscriber's member FRESHNESS is PROBE_AWAITED. */
 void prober_renew(struct probe_subscriber *subscriber);
 
 void prober_remove(struct prober *prober, struct probe_subscriber *subscriber);

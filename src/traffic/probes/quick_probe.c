@@ -10,15 +10,15 @@
 #define TIMEOUT_MS     200
 #define TIMEOUT_FACTOR 4
 
-/* The timeout if the target's usual time to connect is unknown, or the target has failed. It ends
- * before the kernel repeats the probe's SYN, after a second. */
+/* The timeout if the target's usual time to connect is unknown, or earlier quick probes have shown
+ * a failure. It ends before the kernel repeats the probe's SYN, after a second. */
 #define LONG_TIMEOUT_MS 900
 
-/* The timeout for a silent target if no control follows. It lasts beyond the probe's second SYN at
- * 1 s, but ends before a waiting client repeats its own SYN at 3 s. */
+/* The timeout in QUICK_PROBE_SILENT, unless time must remain for a control probe. It lasts beyond
+ * the probe's second SYN at 1 s, but ends before a waiting client repeats its own SYN at 3 s. */
 #define LAST_TIMEOUT_MS 1400
 
-/* A handshake this long has probably lost a SYN. It counts as usual only if the last did, too. */
+/* A handshake this long has probably lost a SYN. It is ignored unless the last one was as long. */
 #define REPEATED_MS  1000
 #define USUAL_MAX_MS 5000
 
@@ -45,8 +45,8 @@ uint32_t quick_probe_timeout_ms(enum quick_probe_state state, uint32_t usual_ms,
     return MAX(is_long ? LONG_TIMEOUT_MS : TIMEOUT_MS, TIMEOUT_FACTOR * usual_ms);
 }
 
-/* A timeout leaves a refusing target refusing: Linux limits the rate of its ICMP errors, and
- * reports a failure of ARP only every three seconds. */
+/* QUICK_PROBE_REFUSING stays after a timeout, because the error may only have been left out: Linux
+ * limits the rate of its ICMP errors, and reports a failure of ARP only every three seconds. */
 enum quick_probe_state quick_probe_next_state(enum quick_probe_state state,
                                               enum probe_outcome outcome, enum probe_cause cause)
 {

@@ -6,12 +6,12 @@
  *
  *     From each state, an error leads to refusing, and a pass to cleared.
  *
- * The probes from an address of a source pool ask whether the target fails only with that address:
+ * Probes from an address of traffic.source_pool test whether the target fails only that source:
  *
  *                failure             a pass from the usual source                failure
  *     --> asked --------> comparing -----------------------------> asked again --------> refusing
  *
- *     Any other result leads to cleared. So no address is blamed when a target dies or recovers.
+ *     Any other result leads to cleared, so no source is blamed if the target dies or recovers.
  */
 #ifndef LBSTATE_TRAFFIC_QUICK_PROBE_H
 #define LBSTATE_TRAFFIC_QUICK_PROBE_H
@@ -43,12 +43,12 @@ void connect_time_add(struct connect_time *time, uint64_t sample_ms);
  * direct return the limit is higher: the node sees no SYN-ACK, and must await the client's ACK. */
 bool quick_probe_is_needed(uint32_t waited_ms, uint32_t usual_ms, bool is_direct);
 
-/* Returns the time that the next probe has to connect. HAS_CONTROL: a control follows its failure. */
+/* Returns the next quick probe's timeout. HAS_CONTROL: if it fails, a control probe will follow. */
 uint32_t quick_probe_timeout_ms(enum quick_probe_state state, uint32_t usual_ms, bool has_control);
 
-/* Returns the state after a probe's result. A void probe (PROBE_UNKNOWN) leaves a silent or
- * refusing state as it is, and clears any other. A silent or refusing state also stays after
- * CAUSE_DETOUR or a later cause, because those don't tell a timeout from a refusal. */
+/* Returns the state after a quick probe's result. A void probe (PROBE_UNKNOWN) leaves a silent or
+ * refusing state as it is, and turns any other into QUICK_PROBE_CLEARED. A silent or refusing state
+ * also stays if CAUSE >= CAUSE_DETOUR, as those causes don't tell a timeout from a refusal. */
 enum quick_probe_state quick_probe_next_state(enum quick_probe_state state,
                                               enum probe_outcome outcome, enum probe_cause cause);
 

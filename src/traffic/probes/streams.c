@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* All backends answer from the listen address to the same few ports, so addresses and ports can't
- * identify a stream. The high 16 bits of its sequence numbers do; its data must not change them. */
+/* All backends answer from the listen address to the same few ports, so a stream is identified by
+ * the high 16 bits of its sequence numbers. SENT_MAX and START_MASK keep those bits constant. */
 #define NUMBER_SHIFT 16
 #define SENT_MAX     0x8000U
 #define START_MASK   (~(uint32_t)0xc000)

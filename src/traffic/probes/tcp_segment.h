@@ -18,7 +18,7 @@ struct tcp_segment {
     uint8_t flags;    /* TH_SYN and so on. */
     const char *data; /* Borrowed. */
     size_t size;
-    uint16_t mark; /* Only for writing: the IPv4 identification, or the IPv6 flow label. */
+    uint16_t mark; /* For writing: the IPv4 id or IPv6 flow label; marks the self-test's packets. */
     uint8_t hops;  /* The TTL. For writing, 0 stands for a client's usual TTL. */
 };
 

@@ -39,7 +39,7 @@ struct tls_output {
 
 struct tls_options {
     struct tls_trust *trust;   /* NULL: any certificate passes. */
-    struct tls_ticket *ticket; /* The earlier session to resume, or NULL. It is emptied. */
+    struct tls_ticket *ticket; /* The session to resume is moved out of this ticket. May be NULL. */
     const char *name;          /* The host name or address that the certificate must have. */
     struct buffer *request;    /* Sent after the handshake. The session takes its content. */
     void (*on_step)(void *data);

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define PACKET_SIZE_MAX (TCP_SEGMENT_WINDOW + 120) /* A network card may join segments. */
+#define PACKET_SIZE_MAX (TCP_SEGMENT_WINDOW + 120) /* GRO may merge a whole TCP window. */
 #define READS_MAX       256                        /* The most packets read in one callback. */
 
 #define N_RECENT 64
