@@ -12,7 +12,7 @@
 /* A node is stale after this time without confirmation. It outlasts an election or a restart. */
 #define STALE_AFTER_US UINT64_C(10000000)
 
-/* How long the holder's report of a failed probe may take to reach this node. */
+/* The longest expected time from another node's failed probe until this node learns of it. */
 #define REPORT_MS    1000
 #define GRACE_MAX_MS 11000
 
@@ -27,9 +27,9 @@ enum fitness {
 enum offer_state {
     OFFER_STATE_REFUSED,     /* The node can't serve the address, or its network has no BGP. */
     OFFER_STATE_PENDING,     /* No offer until a lease is answered and the kernel is ready. */
-    OFFER_STATE_ADOPTED,     /* The rank from before the restart stays until a lease works. */
+    OFFER_STATE_ADOPTED,     /* No lease is answered yet, so the last run's rank stays. */
     OFFER_STATE_WITHHELD,    /* Clients would fail here, or the node should get no clients. */
-    OFFER_STATE_LAST_RESORT, /* A standby, because another node may serve better. */
+    OFFER_STATE_LAST_RESORT, /* The rank is standby, as another node may serve better. */
     OFFER_STATE_USUAL,
 };
 
@@ -94,8 +94,8 @@ static struct vip *get_vip_in_grace_period(const struct queue *link)
     return queue_object(link, struct vip, advertisement.in_grace_periods);
 }
 
-/* Starts or ends VIP's grace period. A port that is down only here lowers the rank only after it,
- * as the holder may soon find the port down, too. RECORD is NULL unless this node serves VIP. */
+/* Starts VIP's grace period when a port is down only on this node, and ends it otherwise. The rank
+ * stays meanwhile: if the holder finds the port down too, no node is better. RECORD may be NULL. */
 static void update_grace_period(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *own = &vip->advertisement;
@@ -166,8 +166,9 @@ static void update_outage(struct vip *vip, const struct catalog_record *record)
     }
 }
 
-/* Ends the offer of each VIP that has no usable backend here, once an unconfirmed daemon's hellos
- * have said for outage.wait_ms that it has backends. By then it would have noticed dead ones. */
+/* Ends the offer of each VIP that has no usable backend here, if another node without a leader has
+ * reported usable backends for outage.wait_ms. That node's probes would have failed by then if the
+ * backends were down for all nodes. */
 static void review_outages(struct vips *vips)
 {
     struct advertisements *all = &vips->advertisements;
@@ -209,13 +210,13 @@ bool advertisement_has_backends(const struct vips *vips)
            all->n_unserved == 0 && all->uplinks != NULL && !uplinks_lack_peering(all->uplinks);
 }
 
-/* Returns how well this node serves VIP. Failed backends are judged by port, not by their findings.
- * A finding about the whole node, such as a full conntrack table, counts only with NAT. */
+/* Returns how well this node serves VIP. Failed backends matter only if a whole port is down. A
+ * finding about the whole node, such as a full conntrack table, matters only with NAT. */
 static enum fitness judge(const struct vip *vip, const struct catalog_record *record)
 {
     const struct vips *vips = vip->vips;
 
-    /* FITNESS_DOWN ends the offer. A standby offer would still attract some of the clients. */
+    /* Only other nodes reach backends. End the offer, as even a standby would attract clients. */
     if ((vip->reach.is_cut_from_all && is_stale(vips)) || vip->advertisement.outage.gives_way) {
         return FITNESS_DOWN;
     }
@@ -241,8 +242,8 @@ static bool is_hidden(const struct vip *vip, const struct catalog_record *record
            link_is_on_loopback(vips->link, &vip->address);
 }
 
-/* Updates IS_CUT_OFF: the node is stale, and a link to VIP's backends is dead. It lowers the rank,
- * so clients leave and no longer reveal the fault. Thus only the leader's confirmation ends it. */
+/* Sets IS_CUT_OFF if the node is stale and a link to VIP's backends is dead. The flag stays until a
+ * leader confirms the node: the lower rank sends clients away, so the fault may no longer show. */
 static void update_cut_off(struct vip *vip)
 {
     const struct advertisements *all = &vip->vips->advertisements;
@@ -278,7 +279,7 @@ static enum offer_state choose_state(const struct vip *vip, const struct catalog
         (!vip->is_assigned && (!wants || fitness == FITNESS_NONE))) {
         return OFFER_STATE_WITHHELD;
     }
-    /* Without health checks, a holder learns only from a dead link that it has no backends. */
+    /* A holder without health checks can't see its backends fail, so a dead link lowers it too. */
     if (fitness != FITNESS_FULL || (!wants && record->service->is_direct) ||
         (vip->is_assigned && record->service->n_checks == 0 && vip->advertisement.is_cut_off)) {
         return OFFER_STATE_LAST_RESORT;
@@ -286,8 +287,8 @@ static enum offer_state choose_state(const struct vip *vip, const struct catalog
     return OFFER_STATE_USUAL;
 }
 
-/* Counts VIP if it has health checks and this node can't serve it. With any such VIP, the node's
- * hellos deny having backends, so no other node ends an offer in its favour. RECORD may be NULL. */
+/* Counts VIP in N_UNSERVED if it has health checks and this node can't serve it. Unless that is 0,
+ * the node reports no usable backends, so no other node gives way to it. RECORD may be NULL. */
 static void count_unserved(struct vip *vip, const struct catalog_record *record,
                            enum offer_state state)
 {
@@ -333,8 +334,8 @@ static bool report_missing_backends(struct vip *vip)
     return true;
 }
 
-/* A node that misses backends can't lower a route that also has NAT addresses, so it resets the
- * affected connections. Not in a grace period: the route is about to move, which saves them. */
+/* Missed backends do not lower a whole route with NAT, so the node resets their connections. It
+ * resets none in a grace period, as another node is about to get the route and serve them. */
 bool advertisement_closes_missed(const struct vip *vip, const struct catalog_record *record)
 {
     return vip->advertisement.missing_backends.is_behind &&
@@ -371,12 +372,12 @@ static bool report_dissent(struct vip *vip, const struct catalog_record *record)
 /* Which open connections keep an address without a usable backend from being withdrawn. */
 enum drain {
     DRAIN_NONE,
-    DRAIN_ELSEWHERE, /* Other nodes' connections, which would move if this node's route ended. */
+    DRAIN_ELSEWHERE, /* Connections on other nodes. Ending this offer could reroute them. */
     DRAIN_HERE,
 };
 
-/* Returns where VIP's draining backends may still have connections. A node without an offer goes by
- * the holder's report. With direct return, connections on any node give DRAIN_HERE. */
+/* Returns where VIP's draining backends may still have connections. A node without an offer also
+ * believes a drain's end that the holder reports. Direct return never gives DRAIN_ELSEWHERE. */
 static enum drain find_drain(const struct vip *vip, const struct catalog_record *record)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
@@ -403,9 +404,9 @@ static enum drain find_drain(const struct vip *vip, const struct catalog_record 
                : DRAIN_NONE;
 }
 
-/* Updates how far traffic.withdraw has got. Once VIP is withdrawn, draining backends no longer
- * count, or each edit of the record would seem to restart their drain, and bring the offer back.
- * RECORD may be NULL. */
+/* Withdraws VIP if it has traffic.withdraw, no usable backend, and no draining connections. Once it
+ * is withdrawn, drains are no longer checked: each edit of the record would seem to restart them,
+ * and bring the offer back. RECORD may be NULL. */
 static void update_withdrawal(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *own = &vip->advertisement;
@@ -446,8 +447,8 @@ static const struct ip *find_covered_target(const struct vips *vips, const struc
                : NULL;
 }
 
-/* Warns of a backend inside the offered whole route. True: it has warned. The address isn't
- * refused: a narrower route may reach the backend, and a refusal would end the whole route. */
+/* Warns of a backend whose address lies in VIP's whole route. True: it has warned. VIP is still
+ * served: a narrower route may reach the backend, and refusing VIP would end the whole route. */
 static bool report_covered_target(struct vip *vip, const struct catalog_record *record,
                                   const struct route *route)
 {
@@ -475,7 +476,7 @@ static bool report_subnet(struct vip *vip, const struct catalog_record *record)
 }
 
 /* When another node becomes the holder, schedules the deletion of this node's NAT flows for VIP.
- * That node resets their connections, but the flows would delay each drain here for days. */
+ * Their connections are broken, but the flows would stay for days, and keep drains from ending. */
 static void note_holder(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *advertisement = &vip->advertisement;
@@ -490,7 +491,7 @@ static void note_holder(struct vip *vip, const struct catalog_record *record)
     advertisement->knows_holder = record != NULL;
 }
 
-/* Schedules an update of the VIP that offers AGGREGATE's route, unless it is UPDATED or missing. */
+/* Schedules an update of the VIP that offers the route. Skips UPDATED, whose update is running. */
 static void mark_anchor(const struct aggregate *aggregate, const struct vip *updated)
 {
     struct aggregate_member *anchor = aggregate_get_anchor(aggregate);
@@ -500,8 +501,8 @@ static void mark_anchor(const struct aggregate *aggregate, const struct vip *upd
     }
 }
 
-/* Returns how VIP counts for the rank of its whole route. Stale records alone don't lower that
- * rank, because each change of it moves NAT connections. */
+/* Returns how well this node serves VIP, for the rank of its whole route. Being stale alone doesn't
+ * lower that rank, because each change of the rank breaks NAT connections. */
 static enum serving judge_serving(const struct vip *vip, const struct catalog_record *record,
                                   enum offer_state state)
 {
@@ -518,7 +519,7 @@ static enum serving judge_serving(const struct vip *vip, const struct catalog_re
     if (rank == OFFER_NONE) {
         return SERVING_NONE;
     }
-    /* Check the ports too: with NAT, a dead port may leave the usual rank (standby) unchanged. */
+    /* RANK alone can't reveal a dead port if the usual rank is standby, hence lacks_port(). */
     return is_willing(vip->vips) && rank == get_usual_rank(vip, record) &&
                    !lacks_port(vip, record) &&
                    vip->vips->advertisements.records != RECORDS_OUTDATED &&
@@ -612,8 +613,8 @@ void advertisement_forget(struct vip *vip)
     missing_backends_forget(vip);
 }
 
-/* Returns the number of links to backends on which nobody answers. A link may just be quiet, so the
- * result is 0 unless another daemon is confirmed, or a finding says that clients fail here. */
+/* Returns the number of links to backends on which nobody answers. Silence alone proves no fault,
+ * so the result is 0 unless another node still has a leader, or clients are failing here. */
 static size_t count_dead_links(struct vips *vips, const struct link_survey *survey)
 {
     return survey->n_isolated > 0 && (survey->has_confirmed ||

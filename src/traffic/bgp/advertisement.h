@@ -30,8 +30,8 @@ enum records_state {
 /* A VIP with health checks that has no usable backend on this node. */
 struct outage {
     uint64_t revision;  /* The revision of the address's record. */
-    uint64_t wait_ms;   /* The delay from BETTER_US until this node ends its offer. */
-    uint64_t better_us; /* Since when another daemon's hellos say that it has backends, or 0. */
+    uint64_t wait_ms;   /* How long another node must have backends before this offer ends. */
+    uint64_t better_us; /* Since when another node reports usable backends. 0: none does. */
     bool gives_way;     /* This node has ended its offer, as another daemon has backends. */
     struct queue link;
 };
@@ -43,7 +43,7 @@ struct advertisement {
     struct missing_backends missing_backends;
 
     /* Private. */
-    uint64_t n_reports; /* The record's count of health reports, to notice the holder's next. */
+    uint64_t n_reports; /* The record's count of health reports. A change shows a new one. */
     uint64_t holder;
     bool knows_holder;
     /* No leader confirms the node, and its link to one of the address's backends is dead. */
@@ -69,17 +69,19 @@ struct advertisements {
     /* Private. */
     size_t n_logged; /* The number of offered addresses that was logged last. */
     enum records_state records;
-    size_t n_dead_links;        /* Dead links to backends. 0 unless the node is stale. */
+    size_t n_dead_links;        /* While stale: links to backends on which nobody answers. */
     struct queue exceptions;    /* The VIPs whose rank differs from offer_usual_rank(). */
     struct queue grace_periods; /* The VIPs in a grace period, ordered by GRACE_END_US. */
     size_t n_unserved;          /* The VIPs with health checks that this node can't serve. */
     struct queue outages;
-    uint64_t serving_revision; /* The newest revision of a daemon that has backends, or 0. */
+    /* The revision of the newest records among the other nodes that report usable backends, or
+     * 0. */
+    uint64_t serving_revision;
 };
 
 /* Sets the rank of VIP from its findings, which must be up to date. RECORD is NULL unless its
- * network has BGP. ROUTE may be NULL. CAN_SERVE: the node has no refusal of the address.
- * HAS_INTERFACE: the address' route works. */
+ * network has BGP. ROUTE, its subnet, may be NULL. CAN_SERVE: this node has rules for VIP, and no
+ * error keeps it from serving. HAS_INTERFACE: the interface for VIP's clients works. */
 void advertisement_update(struct vip *vip, const struct catalog_record *record,
                           const struct route *route, bool can_serve, bool has_interface);
 
@@ -92,7 +94,7 @@ void advertisement_forget(struct vip *vip);
 bool advertisement_review(struct vips *vips);
 
 /* Call it instead of advertisement_review() until the records are loaded. After 10 s without a
- * leader, it lowers the whole routes from before the restart to standby: nothing checks them. */
+ * leader, it lowers the last run's whole routes to standby, as their backends are unchecked. */
 void advertisement_review_adopted(struct vips *vips);
 
 /* True: the node offers each address that has health checks, and has a usable backend for each. */
@@ -101,8 +103,8 @@ bool advertisement_has_backends(const struct vips *vips);
 /* Warns of an uplink that is lost while another works. Call it when the uplinks have changed. */
 void advertisement_check_uplinks(struct vips *vips);
 
-/* True: the router keeps sending this node connections to backends that only other nodes reach. The
- * node must reset those connections, or they would hang. RECORD may be NULL. */
+/* True: this node must reset VIP's connections to backends that only other nodes reach. They would
+ * hang, because the node stays preferred and so keeps getting them. RECORD may be NULL. */
 bool advertisement_closes_missed(const struct vip *vip, const struct catalog_record *record);
 
 /* Returns the rank at which the node offers VIP: that of its whole route, or else its own. */
@@ -119,7 +121,7 @@ const char *advertisement_get_obstacle(const struct vip *vip, const char **ret_r
 /* Unless FAMILY has its own BGP session, writes the JSON key "sessions" with its state. */
 void advertisement_write_sessions(struct json_writer *w, const struct uplinks *uplinks, int family);
 
-/* Writes the members of a lease that describe the offers. Writes nothing if no network has BGP. */
+/* Writes the JSON keys of a lease that describe the offers; none if no network has BGP. */
 void advertisement_write(const struct vips *vips, struct json_writer *w);
 
 #endif

@@ -52,7 +52,7 @@ void aggregates_join(struct aggregates *aggregates, struct aggregate_member *mem
     if (member->aggregate == NULL) {
         member->aggregate = aggregate;
         queue_init(&member->in_served);
-        /* An address that joins as served was offered before the restart, so its route stays. */
+        /* Only an offer from before a restart joins as served. Don't wait for pending ones. */
         aggregate->rank = serving >= SERVING_WEAK ? OFFER_STANDBY : aggregate->rank;
     } else {
         aggregate->counts[member->serving]--;

@@ -31,9 +31,9 @@ struct aggregate {
     /* Private. */
     struct hash_entry entry;
     size_t counts[SERVING_FULL + 1];
-    struct queue served; /* The members that are served or withdrawn. */
+    struct queue served; /* The addresses with SERVING_WITHDRAWN or a better state. */
     bool had_nat;        /* A member used NAT at the last aggregates_review(). */
-    uint64_t needed_us;  /* When another node last said it uses the route. 0: not reviewed. */
+    uint64_t needed_us;  /* When another node last used the route. At first 0. */
 };
 
 /* One listen address in an aggregate. Embedded in its owner, who zeroes it. */
@@ -60,7 +60,7 @@ void aggregates_close(struct aggregates *aggregates);
 void aggregates_join(struct aggregates *aggregates, struct aggregate_member *member,
                      const struct ip_subnet *route, enum serving serving);
 
-/* Stores whether the joined MEMBER uses NAT, and has a backend or connection here (IS_NEEDING). */
+/* Stores whether MEMBER uses NAT, and whether it has a backend or connection on this node. */
 void aggregate_describe(struct aggregate_member *member, bool is_nat, bool is_needing);
 
 /* Removes MEMBER, and returns its former aggregate. NULL: it had none, or was the last member. */

@@ -8,17 +8,17 @@
 #define ADDRESSES_MAX   1024
 #define WEAK_ROUTES_MAX 16
 
-/* Sent instead of the count of missed targets if the rank is lowered, so that no node gives way. */
+/* A node with a lowered rank sends this instead of its count, so that no node gives way to it. */
 #define WEAK (-1)
 
 /* The time for another node's count to arrive here, after its own probe of a backend has failed. */
 #define DELAY_MS 1000
 
-/* After this time without a report of fewer missed targets, earlier ones no longer count. */
+/* The wait before giving way restarts if no node has reported fewer missed targets for so long. */
 #define GAP_US UINT64_C(1500000)
 
-/* A node stops giving way this long after the last report of fewer missed targets than its own. The
- * time outlasts one lost probe on the other node. */
+/* A node stops giving way this long after another node last reported fewer missed targets. The time
+ * is long enough that one lost probe on that node doesn't change the ranks. */
 #define HOLD_US UINT64_C(6000000)
 
 static void count_target(struct vip *vip, const struct target *target)
@@ -101,7 +101,7 @@ struct census {
     const struct aggregate *routes[WEAK_ROUTES_MAX];
 };
 
-/* Counts VIP's address or route in CENSUS. False: there are too many to tell another node. */
+/* Counts VIP's address or route in CENSUS. False: ADDRESSES_MAX or WEAK_ROUTES_MAX is exceeded. */
 static bool add_to_census(struct census *census, const struct vip *vip)
 {
     const struct aggregate *route = get_weak_route(vip);
@@ -155,9 +155,9 @@ void missing_backends_write(const struct vips *vips, struct json_writer *w)
     json_write_object_end(w);
 }
 
-/* True: another node, whose counts are TOLD, misses fewer of VIP's targets. That node counts each
- * target in doubt, and this one only those that surely fail, so probing later is no advantage. A
- * node that already gives way counts all its offline targets, so it waits until they are online. */
+/* True: another node, whose counts are TOLD, misses fewer of VIP's targets. It counts even doubtful
+ * targets, and this node only failing ones, so no node looks better just because it notices a
+ * failure later. While this node gives way, it also counts its recovering targets as missed. */
 static bool is_better(const json_t *told, const struct vip *vip)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
@@ -176,8 +176,8 @@ static bool is_better(const json_t *told, const struct vip *vip)
     return n >= 0 && n < (own->is_behind ? own->n_offline : own->n_failing);
 }
 
-/* True: VIP's whole route has NAT, and this node isn't preferred for it. IS_BEHIND then stays
- * false, or the node would reset connections to recovering targets as soon as it is preferred. */
+/* True: VIP's whole route has NAT, and this node isn't preferred for it. The caller then clears
+ * IS_BEHIND, which would reset connections to recovering targets once the node is preferred. */
 static bool awaits_return(const struct vip *vip)
 {
     const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;

@@ -41,7 +41,7 @@ void missing_backends_forget(struct vip *vip);
  * nothing if this node has no offer or BGP session, and so can't be the better one. */
 void missing_backends_write(const struct vips *vips, struct json_writer *w);
 
-/* Compares this node's missed targets with TOLD, from another node's missing_backends_write().
+/* Compares this node's missed targets with TOLD, the "shortfalls" of another node's answer.
  * Schedules an update of each VIP that begins or ceases to give way. While no node answers, pass
  * NULL every few seconds. NOW_US is monotonic. */
 void missing_backends_compare(struct vips *vips, const json_t *told, uint64_t now_us);

@@ -93,8 +93,8 @@ static bool is_route(const struct exported_address *shown)
            shown->subnet.prefix < (shown->subnet.address.family == 4 ? 32 : 128);
 }
 
-/* Removes from its bridge the address by which OFFER's whole route was offered so far. If that
- * address were removed later, the kernel or the routing daemon would drop the route with it. */
+/* If another address still offers the whole route that OFFER is to offer, removes it from the
+ * bridge now. Removed after OFFER is added, it would take the shared route with it. */
 static void take_former_anchor(struct offers *offers, const struct offer *offer)
 {
     HASH_TABLE_FOR_EACH(struct offer, other, &offers->table, entry) {
@@ -107,8 +107,8 @@ static void take_former_anchor(struct offers *offers, const struct offer *offer)
     }
 }
 
-/* Makes the bridges match OFFER: adds, renews or removes its address. At a new rank the address
- * leaves the old bridge first, as FRR 8 mishandles one on both. A renewal retries a failure. */
+/* Adds, renews or removes OFFER's address on the bridges. With a new rank it leaves the old bridge
+ * first, as FRR 8 mishandles an address on both. If adding fails, the next renewal tries again. */
 static void show(struct offers *offers, struct offer *offer)
 {
     int family = offer->wanted.subnet.address.family;

@@ -19,10 +19,9 @@ struct peerings {
     size_t n_called;
 };
 
-/* Lists the BGP sessions: the TCP connections of port 179 on which both ends have sent a greeting.
- * CALLED gets the peers of connecting sockets with the traffic class CS6, which BIRD and FRR set.
- * This walks the kernel's table of connections, which may take milliseconds. False: the kernel
- * doesn't tell. */
+/* Lists the BGP sessions: the TCP connections of port 179 on which both ends have sent enough bytes
+ * to open one. Also lists the peers of connecting sockets with the traffic class CS6, which BIRD
+ * and FRR set. This may take milliseconds. False: the kernel can't list its sockets. */
 MUST_CHECK bool peerings_list(struct peerings *ret_peerings);
 
 /* True: FRR's zebra listens at its usual socket. */

@@ -21,8 +21,9 @@
 /* A peer is remembered for longer than a routing daemon waits to reconnect: BIRD up to 5 min. */
 #define PEER_MEMORY_US (600 * UINT64_C(1000000))
 
-/* A packet from a router proves that its family is announced. But a router may keep a lost
- * session's routes for STALE_ROUTES_US; meanwhile a packet is a proof only for SHORT_PROOF_US. */
+/* A client's packet from a router shows that the router has this node's routes of its family. But a
+ * router may keep a lost session's routes for STALE_ROUTES_US. In that time, a packet makes the
+ * family count as announced only for SHORT_PROOF_US. */
 #define STALE_ROUTES_US (360 * UINT64_C(1000000))
 #define SHORT_PROOF_US  (20 * UINT64_C(1000000))
 
@@ -52,7 +53,7 @@ struct family {
     uint64_t lacks_after_us; /* When the family counts as without a session, unless one is seen. */
     bool lacks_peering;
     bool has_had_peering;
-    uint64_t proven_until_us; /* Until then a router's packet proves the family is announced. */
+    uint64_t proven_until_us; /* Until then the family counts as announced without a session. */
 };
 
 struct uplinks {
@@ -93,7 +94,7 @@ static struct router find_router(struct uplinks *uplinks, const struct peering *
         return router;
     }
     hop = route_lookup_find(uplinks->route_lookup, &peering->peer);
-    /* The route decides, unless the socket is bound to another Ethernet interface. */
+    /* Take the next hop from the route, unless the socket is bound to another Ethernet link. */
     if (hop.interface.index == peering->interface || find_interface(uplinks, &router) == NULL) {
         router.interface = hop.interface.index;
         router.next_hop = hop.gateway.family != 0 ? hop.gateway : peering->peer;
@@ -303,7 +304,7 @@ void uplinks_close(struct uplinks *uplinks)
     }
 }
 
-/* True: clients may arrive through ROUTER. False: it may lead only to a route reflector. */
+/* True: clients are expected through ROUTER. False: it possibly leads only to a route reflector. */
 static bool brings_clients(const struct uplinks *uplinks, const struct router *router, int family,
                            const char *parent)
 {

@@ -1,14 +1,14 @@
 /* uplinks.h - this node's routers, the interfaces that lead to them, and whether a routing daemon
  * has a BGP session. The module checks once a second. All functions run on the loop.
  *
- * A *router* is the next hop towards the peer of a BGP session. The routers of a FAMILY, 4 or 6,
- * have a session over that family, or over link-local addresses, which carries both. Without one,
- * the other family's routers count. A router outlasts its session, as in a graceful restart.
+ * A *router* is the next hop towards a BGP peer, and stays one after the session has ended. The
+ * routers of a FAMILY, 4 or 6, are those with a session over that family or over link-local
+ * addresses. If there are none, the other family's routers are used.
  *
- * A session may lead to a route reflector, from which no client comes. So a router counts only on
- * the usual interface, or if it is the peer itself. The usual interface is a network's PARENT, or
- * for "" that of uplinks_guess_name(). With a PARENT, a peer on another interface must also have a
- * link-local address or be the default gateway, unless PARENT has had a peer on its link, too. */
+ * A peer may be a route reflector, from which no client comes. So a router is ignored unless it is
+ * the peer itself, or is on the network's PARENT (for "": the interface of uplinks_guess_name()).
+ * If a PARENT has never had a peer on its link, a peer on another interface must also have a
+ * link-local address or be the default gateway. */
 #ifndef LBSTATE_TRAFFIC_UPLINKS_H
 #define LBSTATE_TRAFFIC_UPLINKS_H
 
@@ -57,8 +57,8 @@ const char *uplinks_guess_name(const struct uplinks *uplinks, int family);
  * uplinks_open(). False also if the kernel doesn't tell. */
 bool uplinks_lack_peering(const struct uplinks *uplinks);
 
-/* Returns an interface that has lost its on-link peer for longer than a restart takes, while
- * another interface still has one; or NULL. The text is valid until uplinks_close(). */
+/* Returns an interface whose directly connected BGP peers have had no session for longer than a
+ * restart takes, while another interface has one; or NULL. Valid until uplinks_close(). */
 const char *uplinks_find_lost(const struct uplinks *uplinks);
 
 /* Returns whether FAMILY has its own BGP session, has lost it for longer than a restart takes, or

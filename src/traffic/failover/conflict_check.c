@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* A holder that has a conflict says so each second. Without that for this long, it has none. */
+/* A holder reports a conflict each second. If it reports none for this long, it has none. */
 #define BLOCK_HEARD_US UINT64_C(1500000)
 
 void conflict_check_follow(struct conflict_check *conflict_check,
@@ -18,8 +18,8 @@ void conflict_check_follow(struct conflict_check *conflict_check,
     }
 }
 
-/* True: the last holder has served the address, so it needs no ACD probe. The holder's frames tell;
- * without any, it is enough that the holder has answered pings for BLOCK_HEARD_US. */
+/* True: the last holder has served the address, so it needs no ACD probe. If no frame has said
+ * whether it did, assumes so once it has answered pings for BLOCK_HEARD_US without a conflict. */
 static bool was_served(const struct conflict_check *conflict_check, const struct link *link)
 {
     if (conflict_check->usage != USAGE_UNKNOWN) {

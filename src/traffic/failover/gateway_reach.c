@@ -44,8 +44,8 @@ struct client_search {
     bool is_found;
 };
 
-/* Sets IS_FOUND if ELEMENT, a VIP's port in the set served_routed, has recently served a client
- * behind the gateway. Only TCP counts: a UDP port also enters the set for clients on the link. */
+/* Sets IS_FOUND if ELEMENT shows that a VIP has served a client through the gateway within AGE_MS.
+ * UDP is skipped, because the set served_routed also lists a UDP port for clients on the link. */
 static void note_port(void *data, const struct raw_element *element)
 {
     struct client_search *search = data;
@@ -99,7 +99,7 @@ static bool may_be_harmless(const struct vip *vip)
 }
 
 /* True: clients probably fail because GATEWAY does. A gateway that has never answered may be
- * unused, so it counts only with NAT, and only if another node's gateway or an earlier one did. */
+ * unused. It gives true only with NAT, if its predecessor or another node's gateway answered. */
 static bool loses_clients(const struct gateway *gateway, bool is_direct)
 {
     if (is_direct) {
@@ -110,7 +110,7 @@ static bool loses_clients(const struct gateway *gateway, bool is_direct)
 }
 
 /* Returns the severity of the fault of VIP's gateway. The holder becomes unfit later than the other
- * nodes, so those with the same fault are unfit by then, and don't get the address. */
+ * nodes, so that the address doesn't move to a node that is about to report the same fault. */
 static enum finding_severity judge(const struct vip *vip, const struct catalog_record *record)
 {
     enum gateway_peers needed = vip_is_wanted(vip) ? PEERS_BETTER_FOR_LONG : PEERS_BETTER;
@@ -124,8 +124,8 @@ static enum finding_severity judge(const struct vip *vip, const struct catalog_r
     return loses_clients(vip->gateway, vip->is_direct) ? FINDING_UNSERVED : FINDING_WARNING;
 }
 
-/* True: GATEWAY gets a finding. Without a default route, an `ip rule` may still route the replies,
- * so that counts only with NAT, and if another node's gateway answers. See also host_path.h. */
+/* True: GATEWAY gets a finding, as it is silent or has no default route. A missing route is a fault
+ * only with NAT, and if another node's gateway answers: an `ip rule` may route the replies. */
 static bool has_fault(const struct gateway *gateway, bool is_direct)
 {
     return gateway->state == GATEWAY_SILENT ||

@@ -105,8 +105,8 @@ static void request(struct vip *vip)
 {
     bool is_sent;
 
-    /* A daemon has appeared since the last request. If it was frozen, it missed the backends'
-     * outage, and would take the address although they work here again too. So probe them first. */
+    /* A daemon has appeared since the last request. If it was frozen, its health results are old,
+     * and it would grant at once. So probe first: the backends may work here again by now. */
     if (note_daemons(vip) && vip->handover.state == HANDOVER_REQUESTED && vip->health != NULL &&
         vip->reach.lacks_port) {
         health_repeat_failed(vip->health);

@@ -17,7 +17,7 @@ struct vips;
 enum handover_state {
     HANDOVER_NONE,
     HANDOVER_WANTED,    /* This node wants a hand-over, but hasn't sent a request (yet). */
-    HANDOVER_REQUESTED, /* This node has sent the last request that was due. */
+    HANDOVER_REQUESTED, /* This node wants a hand-over, and has sent a request. */
     HANDOVER_ASKED,     /* Another node has the address, and keeps requesting a hand-over. */
 };
 
@@ -36,7 +36,7 @@ struct handover {
     /* Private. */
     int interface;
     bool needs_gateway;
-    size_t n_daemons; /* The daemons that answered hellos when the last request was due. */
+    size_t n_daemons; /* How many daemons answered at the last request, to notice a new one. */
     uint64_t due_us;  /* When this node's next request is due, or HANDOVER_ASKED ends. */
     struct queue link;
 };
@@ -51,7 +51,7 @@ struct handovers {
 void handovers_init(struct handovers *handovers);
 
 /* Starts or stops this node's requests. Call it in each update of VIP. INTERFACE is the index of
- * the interface on which clients fail, or 0. NEEDS_GATEWAY: the need is only NEED_GATEWAY. */
+ * the one on which clients fail; 0 stops. NEEDS_GATEWAY: ask only for NEED_GATEWAY. */
 void handover_want(struct vip *vip, int interface, bool needs_gateway);
 
 /* Enters HANDOVER_ASKED, because the node that has VIP's address has sent REQUEST. Marks VIP. */

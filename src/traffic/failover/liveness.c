@@ -147,7 +147,7 @@ static void unite(struct liveness *liveness, struct liveness_group *group)
     }
 }
 
-/* GROUP keeps pinging the same address: a new one would need a new series of echo replies. */
+/* GROUP keeps its pinged address, because the echo replies so far count only for that address. */
 void liveness_regroup(struct liveness *liveness, struct liveness_group *group,
                       const struct silence *silence)
 {
@@ -306,7 +306,7 @@ static uint64_t write_heard(const struct liveness *liveness, const struct link *
             write_silence(w, "kernel_silent_ms", silence->kernel_ms, liveness->extra_failover_ms,
                           &left_ms);
         }
-        /* Leave "failing": false out for a daemon without records, which checks no backend. */
+        /* A daemon without records checks no backend, so don't report it as "failing": false. */
         if (silence->is_private &&
             (silence->speaker.revision != 0 || silence->speaker.is_failing)) {
             json_write_integer_member(w, "failing", silence->speaker.is_failing);

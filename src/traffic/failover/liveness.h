@@ -22,7 +22,7 @@ struct liveness_key {
     uint64_t holder_id; /* The holder that the store names. */
     uint64_t member_id; /* The pinged machine: the holder, or its successor's liveness_id_of(). */
     int interface;
-    /* A live holder may not answer for these addresses, so leases don't report their silence. */
+    /* The holder can't serve these addresses, so their silence doesn't report it as lost. */
     bool is_stranded;
 };
 
@@ -52,7 +52,7 @@ struct liveness_group {
 
 struct liveness_facts {
     struct liveness_key key;
-    struct route route; /* The network's route, but with the listen address in subnet.address. */
+    struct route route; /* Its subnet.address is the address to ping, not the subnet's first. */
     bool is_quick;      /* The network has a traffic.failover_ms below the default. */
     bool is_floating;
     bool is_taken;
@@ -77,9 +77,9 @@ void liveness_set(struct liveness *liveness, struct liveness_address *entry,
 
 void liveness_remove(struct liveness *liveness, struct liveness_address *entry);
 
-/* Splits GROUP into one of load balancers and one of floating addresses while the pinged daemon has
- * no records, since it may then serve only one of the two. Merges them once it has records. Call it
- * with each new SILENCE. It may add a group at the list's head, and frees none. */
+/* While the pinged daemon has no records, it possibly answers only for its load balancers or only
+ * for its floating addresses. So GROUP is split by kind until it has records. Call it with each new
+ * SILENCE. It may add a group at the list's head, and frees none. */
 void liveness_regroup(struct liveness *liveness, struct liveness_group *group,
                       const struct silence *silence);
 
@@ -98,8 +98,8 @@ void liveness_settle(struct liveness *liveness, struct link *link);
 /* Returns for how many addresses this node answers as a stand-in. */
 size_t liveness_count_served(const struct liveness *liveness);
 
-/* Returns how many addresses this node has yielded to machines that serve them, but are no known
- * members. A lease's list "stand_ins" leaves those out. */
+/* Returns how many addresses this node has yielded to machines that serve them, but whose member id
+ * is unknown. A lease's list "stand_ins" can't name those machines. */
 size_t liveness_count_yielded(const struct liveness *liveness, const struct link *link);
 
 /* Writes the JSON keys "heard" and "stand_ins" of a lease; OWN_ID is this node's member id. Returns

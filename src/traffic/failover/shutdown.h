@@ -7,7 +7,7 @@
 
 enum shutdown_drain { DRAIN_NONE, DRAIN_BEFORE_LEAVING, DRAIN_WHILE_SILENT };
 
-/* The state of the drain. Zeroed at first, and must live until the loop has ended. */
+/* The wait for open connections (the drain). Zeroed at first; must outlive the loop. */
 struct shutdown {
     /* Private. */
     enum shutdown_drain drain;

@@ -172,7 +172,7 @@ static int read_announcements(struct syn_relay *relay, int fd, struct error *err
 }
 
 /* The relay's thread. It sleeps between reading announcements and sending SYNs, so that routers and
- * backends have learnt the next holder before they answer. */
+ * backends have also seen the announcement, and send the replies to the next holder. */
 static void *run(void *data)
 {
     struct syn_relay *relay = data;

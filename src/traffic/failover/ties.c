@@ -21,8 +21,8 @@ static struct vip_tie *find_root(struct vip_tie *tie)
     return tie;
 }
 
-/* Returns the tie of the address in TIE's traffic.with. Ties that name the same address without a
- * record still form a group: MISSING keeps the first, which gets NULL, and the later get it. */
+/* Returns the tie of the address in TIE's traffic.with. If that address has no VIP, returns the
+ * first tie that named it, so that they form a group. The first enters MISSING, and gets NULL. */
 static struct vip_tie *find_partner(struct vips *vips, struct hash_table *missing,
                                     struct vip_tie *tie)
 {

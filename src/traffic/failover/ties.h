@@ -19,10 +19,10 @@ struct tie_facts {
     bool is_taken;      /* This node stands in for the address, because its holder is silent. */
     /* This node stands in for the address and its link works, so it may take the tied ones, too. */
     bool pulls;
-    /* Another machine has the address, or is about to. The address would stay there if the rest of
-     * its group were handed over to this node. */
+    /* Another stand-in keeps the address, or its holder is falling silent. So the address wouldn't
+     * follow if the rest of its group were handed over to this node. */
     bool would_stay;
-    /* The kind of node that a received hand-over request wants, if this node could serve. */
+    /* What a received hand-over request asks for. NEED_NONE: none, or the checks fail here too. */
     enum handover_need offer;
     bool fails;          /* This node has the address, and its clients fail. */
     bool loses_clients;  /* This node has the address, but is unfit because of its gateway. */

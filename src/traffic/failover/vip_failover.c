@@ -10,8 +10,8 @@
 /* A confirmed holder waits this long for the leader to assign a yielded address to its stand-in. */
 #define HAND_OVER_US UINT64_C(3000000)
 
-/* After this silence, a holder's address is expected to move to a stand-in. It is shorter than the
- * wait for a hand-over request, so a holder that is losing its link is noticed before it asks. */
+/* After this silence, a holder's addresses are expected to move to a stand-in. It is shorter than
+ * the delay of a first hand-over request, so a holder's failing link shows before it can ask. */
 #define FALLING_SILENT_MS (FAILOVER_HANDOVER_GAP_MS - 2 * PINGS_INTERVAL_MS)
 
 enum takeover vip_failover_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit)
@@ -54,7 +54,7 @@ static void take_from(struct vip *vip, uint64_t peer_id, const char *reason)
 static void note_successor(struct vip *vip, uint64_t successor)
 {
     if (vip->handover.state == HANDOVER_ASKED) {
-        handover_forget(vip); /* The previous machine asked for a hand-over, not this one. */
+        handover_forget(vip); /* The request came from the machine that had the address before. */
     }
     vip->failover = (struct vip_failover){.was_pulled_in_vain = vip->failover.was_pulled_in_vain,
                                           .holder = vip->failover.holder,
@@ -94,14 +94,14 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
         *s = (struct vip_failover){0};
     }
     s->holder = holder;
-    /* If the rules from before the restart serve an address that has another holder, this node was
-     * probably standing in. It goes on doing so; if the holder is alive, that wins the contest. */
+    /* If the last run's rules serve an address that has another holder, this node was probably
+     * standing in. It goes on doing so. A live holder wins the address back in a contest. */
     if (vip->is_adopted && vip->vips->member_id != 0) {
         vip->is_adopted = false;
         stands_in = vip_is_answered(vip) && !is_assigned && holder != 0;
     }
-    /* A successor that the store now names is simply the holder, unless it is a clone with this
-     * node's id. A successor without a member id matters only to the stored holder. */
+    /* Forget the successor once the store names it as the holder, unless it is a clone with this
+     * node's id. Also forget one whose member id is unknown, unless this node is the holder. */
     if ((s->successor == holder && holder != vip->vips->member_id) ||
         (!is_assigned && !liveness_is_member(s->successor))) {
         s->successor = 0;
@@ -187,13 +187,14 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
     if (vip_is_answered(vip) || s->holder == 0) {
         return false;
     }
-    /* This node is taking the address from a live holder, so ignore that holder's answers. */
+    /* This node is pulling the address or got it by a hand-over. The old holder still answers for
+     * it, which is no reason to yield. */
     if ((s->is_pulled || s->is_handed_over) && frame->is_private &&
         frame->priority < PRIORITY_PULLED) {
         return false;
     }
-    /* Another daemon serves the address that this node was about to take, so this node yields. The
-     * stored holder yields only to a stand-in, and only while its rules lack the address. */
+    /* Another daemon serves the address that this node was about to take, so this node yields. If
+     * the store names this node, it yields only to a stand-in, before it has rules for VIP. */
     if (vip_is_wanted(vip)) {
         if (vip->is_assigned && !(is_stand_in && !vip->is_held)) {
             return false;
@@ -314,7 +315,7 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
         frame->speaker.revision > (uint64_t)vips->catalog.revision) {
         return;
     }
-    /* Ignore a sender that no longer has the address. If it is cut off, it may not know that. */
+    /* Ignore a request from a machine that has lost the address without noticing. */
     if (liveness_id_of(frame) != vip->monitored.group->key.member_id) {
         return;
     }
@@ -333,8 +334,8 @@ static bool takes_over(const struct vip *vip, struct tie_facts facts)
         (facts.offer == NEED_GATEWAY && facts.lacks_gateway)) {
         return false;
     }
-    /* A floating address whose service fails on the holder goes to any node whose service passes;
-     * that node later pulls the tied addresses. Otherwise the whole group must be able to move. */
+    /* Take a floating address whose service fails on the holder in any case; its tied addresses are
+     * pulled later. Take any other only if this node is fit, and the whole group can follow. */
     return (vip->floating != NULL && vip->failover.successor == 0 && facts.offer == NEED_ANY) ||
            (!facts.is_unfit && !facts.would_stay);
 }
@@ -360,8 +361,8 @@ static void grant(struct vip *vip, struct tie_facts facts)
     vip->conflict_check.usage = USAGE_SERVED;
 }
 
-/* Handles a whole burst of hand-over requests at once, without a timer. Several nodes may grant
- * them, and only if each takes all the addresses together does the same node win every contest. */
+/* Grants all received requests in one pass. Several nodes may grant the same ones; taking all
+ * addresses at once lets one node win every contest, so that the addresses stay together. */
 void vip_failover_grant(struct vips *vips)
 {
     if (!vips->failovers.has_offers) {
@@ -404,7 +405,8 @@ static bool may_stand_in(const struct vip *vip, const struct line *line)
 }
 
 /* Takes each address of GROUP whose holder has been silent long enough. It takes none on a split
- * link, where the holder may serve the other side, or if its records may list a deleted address. */
+ * link, where the holder may serve the other side. It also takes none while this node has no leader
+ * and older records than another node, because the address may have been deleted. */
 static void consider(struct vips *vips, const struct liveness_group *group,
                      const struct silence *silence)
 {
@@ -434,7 +436,7 @@ static void consider(struct vips *vips, const struct liveness_group *group,
 }
 
 /* Returns which kind of node should take a tied group with FACTS from this stand-in, or NEED_NONE.
- * If two stand-ins share a group, the one with the lower member id gets it, if it can serve it. */
+ * A group that is split between two stand-ins goes to the lower member id, if that can serve it. */
 static enum handover_need find_group_need(const struct vips *vips, struct tie_facts facts)
 {
     if (facts.fails ||
@@ -446,8 +448,8 @@ static enum handover_need find_group_need(const struct vips *vips, struct tie_fa
                : NEED_NONE;
 }
 
-/* True: this stand-in must give VIP back, as the holder answers again and still has addresses tied
- * to VIP. A node pulls those only while VIP's holder is silent, so they would stay apart. */
+/* True: this stand-in must give VIP back, to reunite its tied group. The holder answers again and
+ * still has the group's other addresses, which can be pulled only while it is silent. */
 static bool misses_pull(const struct vip *vip, struct tie_facts facts,
                         const struct silence *silence)
 {
@@ -457,7 +459,7 @@ static bool misses_pull(const struct vip *vip, struct tie_facts facts,
 }
 
 /* Pulls each address of GROUP that is tied to one for which this node stands in, even from a holder
- * that answers. A confirmed holder is spared, because the leader moves its addresses. */
+ * that answers. Pulls none from a holder that reaches the leader: the leader moves those. */
 static void follow_ties(const struct liveness_group *group, const struct silence *silence)
 {
     bool may_pull = group->key.member_id == group->key.holder_id && silence->is_private &&

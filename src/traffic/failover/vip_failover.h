@@ -20,9 +20,9 @@ struct vip_failover {
 
     /* Private. */
     enum handover_need group_need; /* To whom this stand-in wants to hand the tied addresses. */
-    enum handover_need offer; /* What a received hand-over request asks for, until it is judged. */
-    bool is_handed_over;      /* The holder has asked for the hand-over, so it is still alive. */
-    bool has_spoken;          /* The successor has just claimed the address. */
+    enum handover_need offer;      /* A received hand-over request, until vip_failover_grant(). */
+    bool is_handed_over; /* The holder has asked for the hand-over, so it is still alive. */
+    bool has_spoken;     /* The successor has just claimed the address. */
     uint64_t holder;
 };
 
@@ -46,9 +46,9 @@ enum takeover {
 enum takeover vip_failover_judge(const struct silence *silence, unsigned failover_ms,
                                  bool is_unfit);
 
-/* Applies the stored holder, and decides whether the node should have the address. Call it first in
- * each update of VIP, before its IS_ASSIGNED changes. RECORD may be NULL. CAN_SERVE: the node has
- * the rules and a working interface. */
+/* Sets VIP's state from the holder that RECORD names; IS_ASSIGNED: that is this node. Call it first
+ * in each update of VIP, before vip.is_assigned changes. RECORD may be NULL. CAN_SERVE: the node
+ * has the rules and a working interface. */
 void vip_failover_follow(struct vip *vip, const struct catalog_record *record, bool is_assigned,
                          bool can_serve);
 
@@ -69,13 +69,13 @@ enum handover_need vip_failover_get_need(const struct vip *vip);
 void vip_failover_on_handover(struct vip *vip, const struct frame *frame);
 
 /* Takes the addresses whose hand-over another node has requested, if this node can serve them, and
- * marks their VIPs. No VIP may be marked before the call. */
+ * marks their VIPs. All scheduled updates of VIPs must have run before. */
 void vip_failover_grant(struct vips *vips);
 
 /* Yields VIP, because FRAME shows that another daemon has granted this node's hand-over request. */
 void vip_failover_on_handover_taken(struct vip *vip, const struct frame *frame);
 
-/* Stands in for the addresses of silent holders, and marks them. No VIP may be marked before. */
+/* Stands in for the addresses of silent holders, and marks them. Update all marked VIPs first. */
 void vip_failover_take(struct vips *vips);
 
 /* True: the leader should assign the yielded VIP to the machine that has it now. */

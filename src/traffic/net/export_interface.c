@@ -63,7 +63,6 @@ static int read_bridge(const struct nlmsghdr *message, void *data)
     const struct ifinfomsg *header = mnl_nlmsg_get_payload(message);
     const void *mac = find(message, sizeof *header, IFLA_ADDRESS, ETH_ALEN);
     const char *info = find(message, sizeof *header, IFLA_LINKINFO, 0);
-    /* IFLA_INFO_KIND is the first attribute in IFLA_LINKINFO, so the search needs no exact end. */
     const char *kind = info == NULL ? NULL
                                     : find_between(info, mnl_nlmsg_get_payload_tail(message),
                                                    IFLA_INFO_KIND, sizeof "bridge");
@@ -224,9 +223,9 @@ int export_interface_adopt(struct export_interface *exports, struct buffer *all)
     return errno_value;
 }
 
-/* Begins the request that adds or deletes SHOWN. A single IPv4 address is added as a point-to-point
- * peer, which keeps it from being local. That doesn't work for IPv6, where FRR never withdraws a
- * peer, or for a whole route, which BIRD takes from IFA_LOCAL. */
+/* Begins the request that adds or deletes SHOWN. A single IPv4 address is added as the peer of a
+ * point-to-point address, so the kernel doesn't treat it as local. Other offers can't be peers: FRR
+ * never withdraws an IPv6 peer, and BIRD reads a whole route from the local end (IFA_LOCAL). */
 static void begin_change(const struct export_interface *exports, union rtnetlink_buffer *buffer,
                          uint16_t type, const struct exported_address *shown)
 {

@@ -45,7 +45,7 @@ MUST_CHECK int export_interface_remove(struct export_interface *exports, struct 
 MUST_CHECK int export_interface_put(struct export_interface *exports,
                                     const struct exported_address *shown, unsigned lifetime_s);
 
-/* After export_interface_put(), makes SHOWN non-local. Returns as export_routes_disown() does. */
+/* Keeps the kernel from treating the added SHOWN as local; see export_routes_disown(). */
 bool export_interface_disown(struct export_interface *exports,
                              const struct exported_address *shown);
 

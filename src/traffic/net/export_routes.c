@@ -6,7 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
-/* The added routes' metric. They rank below a backend's local route, but above the offer's own. */
+/* The added routes' metric. A backend's local route overrides them; the offer's route doesn't. */
 #define METRIC 27746
 
 /* The lifetime of an added IPv6 route. It is longer than that of any offered address. */
@@ -77,8 +77,8 @@ static bool delete_kernel_route(struct request *request, struct ip address)
     return finish(request);
 }
 
-/* Makes export_routes_source local, by a route that lasts while the bridge has an IPv4 address.
- * With any such route, the kernel checks packets' sources against routes, not against addresses. */
+/* Makes export_routes_source local, by a route that lasts while the bridge has an IPv4 address. As
+ * a side effect, the kernel no longer drops a packet just because its source is on the bridge. */
 static bool add_source(struct request *request)
 {
     const struct ip_subnet host = {export_routes_source, 32};
@@ -90,13 +90,13 @@ static bool add_source(struct request *request)
     return finish(request);
 }
 
-/* Begins a request for the route to OFFERED, which gives clients on this node the source address
- * SOURCE. A NULL SOURCE deletes the route. For IPv6 it is a host route, because the kernel would
- * choose the offered address as the source only for that destination. It expires unless renewed.
+/* Begins a request to add the route to OFFERED that gives this node's own clients the source
+ * address SOURCE, or for NULL to delete it. Without it, the kernel would choose the offered address
+ * as their source. For IPv6 a host route suffices. It expires unless renewed.
  *
- * The IPv4 route covers all of OFFERED, and lasts until the bridge has no IPv4 address. It is in
- * the table `main`, because with any `ip rule` the table `local` overrides narrower routes. Routing
- * daemons take it for the kernel's own route of OFFERED, and don't import it. */
+ * The IPv4 route covers all of OFFERED, and lasts until the bridge has no IPv4 address. In the
+ * table `local` it would override narrower routes once any `ip rule` exists, so it is in `main`.
+ * Routing daemons mistake it for the kernel's own route of OFFERED, and don't import it. */
 static void begin_own_route(struct request *request, const struct ip_subnet *offered,
                             const struct ip *source)
 {
@@ -168,9 +168,9 @@ static struct way find_way(struct request *request, const struct ip *to)
     return way;
 }
 
-/* Returns the source address of the IPv6 default route, for clients on this node. The kernel
- * chooses a source only if there is a route. So a node without a default route gets a route to an
- * address in RFC 6666's discard prefix, which is deleted with the bridge. */
+/* Returns the source address that the kernel chooses for the IPv6 default route. Without a default
+ * route it chooses none, so this adds a dummy route into RFC 6666's discard prefix, and returns the
+ * source for that. The dummy route is deleted with the bridge. */
 static struct ip choose_source(struct request *request)
 {
     static const struct ip far = {6, {0x20, 0}};
@@ -185,8 +185,8 @@ static struct ip choose_source(struct request *request)
 }
 
 /* Replaces the kernel's local route for OFFERED by an ordinary one. True: there was a local route.
- * An ordinary route with an outdated source address is deleted and added again, since adding alone
- * changes nothing. It stays if a backend of direct return on this node has the address. */
+ * Adding doesn't update an existing route, so one with an outdated source is deleted first, unless
+ * the address is still local because a backend of direct return on this node has it. */
 static bool disown_ipv6(struct request *request, const struct ip_subnet *offered)
 {
     const struct ip wanted = choose_source(request);

@@ -14,7 +14,7 @@
 
 struct mnl_socket;
 
-/* The local address of each point-to-point IPv4 offer, and the source for clients on this node. */
+/* The link-local source address of this node's own connections to an offered IPv4 address. */
 extern const struct ip export_routes_source;
 
 /* Replaces the local route for OFFERED by a route for clients on this node. Call it whenever

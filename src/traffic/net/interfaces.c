@@ -135,9 +135,9 @@ static const struct interface *find_name(const struct inventory *inventory, cons
     return NULL;
 }
 
-/* Returns the Ethernet interface with the narrowest subnet around SUBNET. In a tie a working one
- * wins, unless the kernel still routes replies into a dead one. That then wins in both families:
- * other nodes ping just one address of this node, so all its addresses must fall silent. */
+/* Returns the Ethernet interface with the narrowest subnet around SUBNET. Among equals it prefers a
+ * working one. But a dead one that the kernel still routes through wins, for IPv4 and IPv6: other
+ * nodes ping just one address of this node, so all must fall silent to cause a failover. */
 static const struct interface *find_subnet(const struct inventory *inventory,
                                            const struct ip_subnet *subnet)
 {

@@ -45,7 +45,7 @@ struct interface {
     uint32_t n_carrier_changes;
     bool was_down;
     bool has_spare;   /* It has no carrier, and another interface is in one of its subnets. */
-    bool keeps_route; /* With HAS_SPARE: the kernel still routes that subnet to this dead one. */
+    bool keeps_route; /* It has no carrier, but the kernel prefers it for a shared subnet. */
 };
 
 struct interfaces;
@@ -65,7 +65,7 @@ void interfaces_close(struct interfaces *interfaces);
 int interfaces_fd(const struct interfaces *interfaces);
 bool interfaces_read_notifications(struct interfaces *interfaces);
 
-/* True: routes decide between two interfaces in a subnet, so reload the interfaces with them. */
+/* True: reload after each change of routes. It can change which interface a subnet uses. */
 bool interfaces_depend_on_routes(const struct interfaces *interfaces);
 
 /* Reads the interfaces again. Earlier pointers stay valid only if this fails, or nothing has

@@ -221,7 +221,7 @@ static int dump(uint16_t type, size_t header_size, mnl_cb_t add, struct inventor
 
     rtnetlink_begin(&buffer, type, NLM_F_DUMP, header_size);
     if (type == RTM_GETLINK) {
-        /* Setting any filter makes the kernel use messages big enough for each interface. */
+        /* Without any filter, the kernel's buffer may be too small for a large interface. */
         mnl_attr_put_u32(&buffer.header, IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS);
     }
     return rtnetlink_ask(NULL, &buffer, add, inventory);
@@ -241,7 +241,7 @@ static bool is_shared(const struct inventory *inventory, const struct interface_
     return false;
 }
 
-/* Returns an address in the other half of SUBNET, which is unlikely to be one of this machine. */
+/* Returns an address in SUBNET that is probably not this machine's: its top host bit is flipped. */
 static struct ip pick_neighbour(const struct ip_subnet *subnet)
 {
     struct ip neighbour = subnet->address;

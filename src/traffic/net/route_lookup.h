@@ -32,8 +32,8 @@ struct hop {
     struct ip source;  /* The source address for this host's own packets, or all zeros. */
     bool refuses_forwarding;
     bool host_forwards;     /* net.ipv4.ip_forward. */
-    bool has_strict_filter; /* rp_filter is 1, or has that effect. */
-    bool lacks_loose_mode;  /* Even rp_filter=2 is strict: the interface has no IPv4 address. */
+    bool has_strict_filter; /* rp_filter is 1, or is 2 and LACKS_LOOSE_MODE is set. */
+    bool lacks_loose_mode;  /* rp_filter=2 acts like 1, as the interface has no IPv4 address. */
 };
 
 enum {
@@ -44,7 +44,7 @@ enum {
 
 struct route_lookup;
 
-/* Subscribes to changes of routes. ERROR_IO: a netlink socket failed. ERROR_NO_MEMORY. */
+/* Subscribes to changes of routes. Fails if netlink does (ERROR_IO), or without memory. */
 MUST_CHECK int route_lookup_open(struct route_lookup **ret_route_lookup, struct error *error);
 
 /* Closes the sockets, and frees ROUTE_LOOKUP, which may be NULL. */
@@ -68,7 +68,7 @@ struct hop route_lookup_find_forwarded(struct route_lookup *route_lookup, const 
 /* Finds the default route of FAMILY, which is 4 or 6. */
 struct hop route_lookup_find_default(struct route_lookup *route_lookup, int family);
 
-/* Finds the default route for packets from this host's address SOURCE, which a rule may match. */
+/* Finds the default route for this host's packets from SOURCE, which an `ip rule` may select. */
 struct hop route_lookup_find_default_from(struct route_lookup *route_lookup,
                                           const struct ip *source);
 

@@ -1,4 +1,4 @@
-/* single_target.h - the chosen target of a port with traffic.balance=single, as sent and stored. */
+/* single_target.h - the one target that gets all clients of a port with traffic.balance=single. */
 #ifndef LBSTATE_TRAFFIC_SINGLE_TARGET_H
 #define LBSTATE_TRAFFIC_SINGLE_TARGET_H
 

@@ -3,9 +3,9 @@
 #define LBSTATE_TRAFFIC_SOCKET_MARKS_H
 
 /* The values of SO_PRIORITY by which the rules recognize this process's packets. RULESET_PROBE
- * marks a health check, which other tables' NAT must not change. RULESET_*SET_APART mark the
- * packets of detours_set_apart(), and RULESET_QUESTION plus an id those of detours_find(). */
-#define RULESET_PROBE       0xfffc0000U /* Its low bits are 0, or pfifo_fast would delay probes. */
+ * marks a health check, which other tables' NAT must not change. The others are for host/detours.h:
+ * two turn a target's own conntrack zone on and off, and RULESET_QUESTION marks a test for NAT. */
+#define RULESET_PROBE       0xfffc0000U /* Ends in 0: pfifo_fast picks a queue by the low bits. */
 #define RULESET_SET_APART   0xfffc0002U
 #define RULESET_UNSET_APART 0xfffc0003U
 #define RULESET_QUESTION    0xfffd0000U
@@ -19,7 +19,7 @@
  * rules must not pass it to another backend. They recognize it by this initial TTL, which no common
  * system uses, and by this TCP window. Unlike a priority, both survive routers. */
 #define RULESET_PROBE_HOPS   208
-#define RULESET_PROBE_DETOUR 16 /* The rules recognize a probe for so many hops. */
+#define RULESET_PROBE_DETOUR 16 /* The most routers that a recognized probe may have passed. */
 #define RULESET_PROBE_WINDOW 8191
 
 #endif

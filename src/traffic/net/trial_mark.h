@@ -1,9 +1,9 @@
 /* trial_mark.h - how a node recognizes another member's test connections (selftest/trials.h), which
  * it neither counts nor traces.
  *
- * A trial has a source port above Linux's ephemeral range. A few clients of other systems have such
- * a port too, so exact tests also check TRIAL_MARK in IPv4's identification or IPv6's flow label.
- * Answers lack the mark. */
+ * They have a source port above Linux's ephemeral range. A few real clients have such a port too,
+ * so a test connection also has TRIAL_MARK in IPv4's identification or IPv6's flow label. Answers
+ * lack the mark. */
 #ifndef LBSTATE_TRAFFIC_TRIAL_MARK_H
 #define LBSTATE_TRAFFIC_TRIAL_MARK_H
 
