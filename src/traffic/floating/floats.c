@@ -12,14 +12,14 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The kernel answers for an address so many seconds after the daemon last vouched. So a brief stall
- * of the daemon harms nobody, but after its death the new holder's announcements come last. */
+/* The kernel answers for an address so many seconds after the daemon last vouched. That outlasts a
+ * brief stall. If the daemon dies, the answers end before a stand-in's last announcement. */
 #define ANSWER_S MUTE_VOUCH_MIN_S
 #define TURN_US  UINT64_C(500000)
 
-/* The lifetime of a vouched address, and the interval at which all are renewed. They are renewed
- * together and seldom, because ntpd looks for new addresses only after 2 s without any change of an
- * address. The kernel may remove an expired address up to a second late. */
+/* The lifetime of a vouched address, and the interval at which all are renewed. Renewals are rare
+ * and simultaneous, because ntpd binds a new address only after 2 s in which no address has
+ * changed. The kernel may remove an expired address up to a second late. */
 #define LIFETIME_S 7
 #define RENEWAL_US UINT64_C(4000000)
 
@@ -158,8 +158,8 @@ static const struct interface *find_interface(const struct vip *vip, const struc
     return route == NULL ? NULL : link_find_place(vip->vips->link, &vip->address, route->parent);
 }
 
-/* Refuses an IPv4 address if INTERFACE has none of its own: removing the floating address later
- * would then make the kernel delete the interface's routes. */
+/* Refuses an IPv4 address if INTERFACE has none of its own. The kernel deletes an interface's
+ * routes with its last IPv4 address, so removing the floating address would delete them. */
 static void judge_interface(struct floating *floating, const struct interface *interface)
 {
     floating->is_refused =
@@ -230,8 +230,8 @@ bool floats_has_other_role(const struct vip *vip)
     return own_service_has_other_role(&vip->floating->service);
 }
 
-/* Until its check has a result, a node refuses only an address that another node holds. If it
- * refused a new address too, the leader would at once move that away, with all tied addresses. */
+/* While its check has no result, a node refuses the address only if another node holds it. If it
+ * refused a new address, the leader would move that and those tied to it (traffic.with) at once. */
 const char *floats_get_refusal(const struct vip *vip, bool has_other_holder)
 {
     const struct floating *floating = vip->floating;
@@ -287,7 +287,7 @@ void floats_update(struct vip *vip, const struct route *route)
     report(vip);
 }
 
-/* Adds the address to its interface. If it is there already (ERROR_CONFLICT), review() finds it. */
+/* Adds the address to its interface. ERROR_CONFLICT, "it is there already", is no fault. */
 static void add(struct floating *floating)
 {
     const struct placed_address address = {floating->vip->address, floating->interface};
@@ -450,7 +450,7 @@ void floats_settle(struct vips *vips)
     }
 }
 
-/* The daemon ends vouching for good, so only a short lifetime stops the kernel from answering. */
+/* Gives the addresses that stay a short lifetime, so that they expire if no daemon starts again. */
 void floats_part(struct vips *vips)
 {
     struct floats *floats = &vips->floats;

@@ -74,8 +74,8 @@ bool floats_fails(const struct vip *vip);
 /* True: the service of VIP fails its check only because it has another role, such as replica. */
 bool floats_has_other_role(const struct vip *vip);
 
-/* Chooses the interface for the address, if the node answers for VIP, and sets the finding of the
- * topic `backends`. Call it last in each update. ROUTE is NULL unless the node should have VIP. */
+/* Chooses the interface for the address, if the node answers for VIP, and updates the finding about
+ * the service. Call it last in each update. ROUTE is NULL unless the node should have VIP. */
 void floats_update(struct vip *vip, const struct route *route);
 
 /* Takes the address off the interface at the next floats_settle(). This and the next two functions

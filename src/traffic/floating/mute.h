@@ -13,7 +13,8 @@
 
 #include "rules/ip.h"
 
-/* A vouching packet's SO_PRIORITY is this plus VOUCH_S. Only a privileged process can set it. */
+/* The SO_PRIORITY of a vouching packet is this plus the seconds for which the daemon vouches. Only
+ * a privileged process can set such a priority. */
 #define MUTE_VOUCH_PRIORITY 0xfffa0000U
 
 /* The range of the argument VOUCH_S of mute_vouch(), in seconds. */
@@ -29,7 +30,7 @@ struct mute {
     int fds[2];
 };
 
-/* Lets the kernel claim ADDRESS for VOUCH_S seconds from now. With 0, the rules forget ADDRESS.
+/* Lets the kernel answer ARP and ND for ADDRESS for VOUCH_S seconds. With 0, the rules forget it.
  * False: the packet didn't reach the rules. True doesn't prove that the rules are loaded. */
 bool mute_vouch(struct mute *mute, const struct ip *address, unsigned vouch_s);
 

@@ -35,7 +35,7 @@ static bool has_new_rules(const struct own_service *service)
 }
 
 /* True: the listening socket may be Docker's proxy, not the service. Only Docker's firewall rules
- * show that, and this node's copy is older than the socket, or newer than the choice of check. */
+ * show that, and the daemon hasn't read them since the socket opened, or hasn't yet used them. */
 static bool may_be_proxy(const struct own_service *service)
 {
     return service->readings->firewall.has_docker &&
@@ -165,7 +165,7 @@ void own_service_follow(struct own_service *service, struct prober *prober,
         service->status = CHECK_UNKNOWN;
         service->listens_us = 0;
     }
-    settings.port = 0; /* Otherwise each failure's reason would begin with the port. */
+    settings.port = 0; /* CHECK has the port. Set here, it would prefix each failure's reason. */
     *next = (struct probe_subscriber){.data = service, .on_change = on_probes_change};
     prober_add(prober, next, &check, service->status, &settings);
     if (is_probed(service)) {

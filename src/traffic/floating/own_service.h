@@ -39,13 +39,13 @@ struct own_service {
     struct prober *prober;
     int64_t version;
     const struct host_readings *readings;
-    uint64_t firewall_epoch; /* The version of the firewall's rules by which CHECK was chosen. */
+    uint64_t firewall_epoch; /* readings->firewall_epoch when CHECK's target was last chosen. */
     bool trusts_socket;      /* The check only connects, so a listening socket can replace it. */
     /* Since when a socket listens at the floating address. UINT64_MAX: none. 0: since the start. */
     uint64_t opened_us;
     uint64_t time_to_fail_us; /* How long failing probes would take to set the service offline. */
-    uint64_t listens_us;      /* Until then the socket last seen there counts as a pass. */
-    uint64_t deaf_since_us;   /* Since when the service ignores the floating address, or 0. */
+    uint64_t listens_us;      /* HAS_SOCKET stays true until then, even if the socket is gone. */
+    uint64_t deaf_since_us;   /* Since when a socket listens at OWN, but not at FLOATING; or 0. */
 };
 
 /* Returns the protocol of the probes for RECORD, which must have a check of its own. */
@@ -55,8 +55,9 @@ uint8_t own_service_protocol(const struct catalog_record *record);
  * RECORD names, or else the port of its check, if it has one. */
 struct client_ports own_service_list_ports(const struct catalog_record *record);
 
-/* Starts or updates RECORD's check against the node's address OWN, and keeps the status. PROBER and
- * READINGS are borrowed. Call it again after ON_CHANGED, as Docker's rules may have changed. */
+/* Starts or updates RECORD's check at the node's address OWN. An update doesn't reset the status.
+ * PROBER and READINGS are borrowed. Call it again after ON_CHANGED: the probes may have to go to
+ * another Docker container. */
 void own_service_follow(struct own_service *service, struct prober *prober,
                         const struct host_readings *readings, const struct catalog_record *record,
                         const struct ip *own);
@@ -64,7 +65,7 @@ void own_service_follow(struct own_service *service, struct prober *prober,
 /* Ends the probes, and forgets their results. */
 void own_service_stop(struct own_service *service);
 
-/* Looks at which of the two addresses the service listens. Call it about twice a second.
+/* Updates HAS_SOCKET and IS_DEAF from the kernel's listening sockets. Call it about twice a second.
  * HAS_ADDRESS: the node has the floating address. ERROR_IO: the kernel can't be asked. */
 MUST_CHECK int own_service_look(struct own_service *service, bool has_address, struct error *error);
 
@@ -80,7 +81,6 @@ bool own_service_is_failing(const struct own_service *service);
 /* True: the status is CHECK_OFFLINE, but only because the service has another role. */
 bool own_service_has_other_role(const struct own_service *service);
 
-/* Returns the finding's code for a check of SERVICE that has failed for CAUSE. */
 enum finding_code own_service_code(const struct own_service *service, enum probe_cause cause);
 
 #endif

@@ -2,8 +2,8 @@
 
 #define PROBE_GAP_US UINT64_C(1000000)
 
-/* A backend is removed from the table after so many unanswered probes. One that has never answered,
- * but only sent requests, gets the higher limit: its next request may take longer. */
+/* A backend is removed from the table after so many probes without a frame from it. One that
+ * answers no probes shows itself only by its own rare requests, so it gets the higher limit. */
 #define GONE_AFTER      3
 #define MUTE_GONE_AFTER 10
 

@@ -32,8 +32,8 @@ struct arp_backends {
  * known backend in the frame's address family. */
 uint64_t arp_backends_find(const struct arp_backends *arp_backends, const struct frame *frame);
 
-/* Notes that the backend with MAC has answered for the address of PLACE (IS_ANSWER), or has sent a
- * request from it. Returns a bit mask with that backend's bit, or 0 if the table is full. */
+/* Adds or renews the table's entry for the backend with MAC, which has answered for the address of
+ * PLACE (IS_ANSWER) or sent a request from it. Returns its bit, or 0 if the table is full. */
 uint64_t arp_backends_note(struct arp_backends *arp_backends, const struct place *place,
                            const struct mac *mac, bool is_answer, uint64_t now_us);
 

@@ -14,7 +14,8 @@
 #define CHALLENGE_GAP_US       SECOND
 #define REMINDER_GAP_US        (10 * MS) /* Between two periodic announcements of any addresses. */
 
-/* The least time between two re-announcements of all addresses. Any host can request one. */
+/* The least time between two re-announcements of all addresses. The limit is needed because any
+ * host can cause one, by broadcasting a ping. */
 #define REFRESH_GAP_US           SECOND
 #define REFRESH_GAP_PER_CLAIM_US (4 * MS)
 
@@ -27,8 +28,8 @@
 #define BURST          3
 #define REACTION_BURST 4
 
-/* After more first announcements than this in a second, their first repetitions bypass the rate
- * limit, too. If the switch limits ARP, the announcements have exceeded its limit anyway. */
+/* If more new addresses than this are announced in a second, the first repetition of each also
+ * bypasses the rate limit. So many announcements have already exceeded a switch's ARP limit. */
 #define FLOOD 15
 
 static const struct {
@@ -207,7 +208,7 @@ void claims_verify_again(struct claims *claims, uint64_t now_us)
 }
 
 /* A ping is always answered, because that attracts no clients. An unconfirmed holder doesn't answer
- * a probe: the answer would keep the address from the prober, which may be the new holder. */
+ * a probe: the prober may be the new holder, and would see a conflict and not use the address. */
 bool claims_may_answer(const struct claims *claims, const struct claim *claim,
                        const struct frame *frame, uint64_t now_us)
 {
@@ -235,8 +236,8 @@ static bool may_react(const struct claims *claims, uint64_t now_us)
 }
 
 /* Asks whether another daemon has the address of CLAIM. False: not sent. It uses ARP or ND if the
- * rate limit allows, and else a private frame, which some links drop. A verified claim turns to
- * private frames earlier, so that its frequent challenges leave room for announcements. */
+ * rate limit allows, and else a private frame, which some links drop. A verified claim may use less
+ * of the limit than an unverified one, so that its challenges don't delay announcements. */
 static bool challenge(struct claims *claims, struct claim *claim, uint64_t now_us)
 {
     unsigned burst = claims_is_unverified(claim) ? REACTION_BURST : BURST - 1;
@@ -252,8 +253,8 @@ void claims_answered(struct claims *claims, struct claim *claim, const struct fr
 {
     if (frame->kind != FRAME_PING && !is_backed(claims, claim, now_us) &&
         now_us >= claim->next_challenge_us) {
-        /* If another daemon has this address too, it doesn't see the unicast answer. So challenge
-         * it: the winner then announces the address, which corrects the asker's cache. */
+        /* Another daemon may have answered this request too, so send a challenge to find it. The
+         * contest's winner then announces the address, which corrects the asker's cache. */
         challenge(claims, claim, now_us);
     }
 }
@@ -322,12 +323,12 @@ static bool compare_priorities(struct claims *claims, struct claim *claim,
     enum claim_priority own = claims_get_priority(claims, claim, contest->is_isolated, now_us);
 
     if (own == PRIORITY_CONFIRMED && frame->priority == PRIORITY_CONFIRMED) {
-        /* Both nodes are confirmed. Both keep the address until one's confirmation runs out. */
+        /* Neither yields while the leader confirms both. One confirmation will run out. */
         defend(claims, claim, now_us);
         return true;
     }
-    /* Don't yield to a sender that hears nobody: it can't serve clients. It outranks this node only
-     * until this node's challenges have ended. */
+    /* Don't yield to a sender that hears nobody: it can't serve clients. Its priority is higher
+     * only because this node's claim is still unverified. */
     if (claims_is_unverified(claim) && contest->is_deaf &&
         (frame->priority == PRIORITY_ISOLATED_STAND_IN ||
          frame->priority == PRIORITY_ISOLATED_HOLDER)) {
@@ -361,9 +362,9 @@ static bool ask_for_priority(struct claims *claims, struct claim *claim,
     return true;
 }
 
-/* True: ignore the private FRAME, as it may predate this new stand-in's first announcement. That
- * applies to answers to pings, and to frames of the daemon that asked for the hand-over. If the
- * sender really keeps the address, the next announcement starts a contest. */
+/* True: ignore the private FRAME, because this node has just begun to stand in, and the sender may
+ * not have heard that yet. This applies to answers to pings, and to frames of the daemon that asked
+ * this node to take over. If the sender keeps the address, a later contest settles that. */
 static bool may_be_outdated(const struct claim *claim, const struct frame *frame)
 {
     return claim->is_stand_in &&
@@ -382,8 +383,8 @@ bool claims_contest(struct claims *claims, struct claim *claim, const struct fra
         return may_be_outdated(claim, frame) ||
                compare_priorities(claims, claim, frame, contest, now_us);
     }
-    /* The sender doesn't hear this node, so it may hear no client either: keep the address. If
-     * instead this node's frames get lost, that does no harm, as nobody gets its announcements. */
+    /* The sender doesn't hear this node, so it may hear no client either: keep the address. If the
+     * real fault is that this node can't send, its announcements reach nobody and do no harm. */
     if (frame->kind == FRAME_CLAIM && contest->is_deaf && !claims_is_unverified(claim)) {
         claims->send(claims->data, claim, FRAME_CLAIM, true);
         schedule(claims, claim, CLAIM_ANNOUNCE, now_us);
@@ -476,8 +477,8 @@ static uint64_t step_due_us(const struct claims *claims, size_t step)
                  step == CLAIM_REST ? claims->next_reminder_us : 0);
 }
 
-/* Schedules an announcement for each claim in CLAIM_REST; the others are announced soon anyway.
- * Unconfirmed claims wait a second, so that a challenge can first reveal a better claim. */
+/* Schedules an announcement for each idle claim (CLAIM_REST); the others have one pending. An
+ * unconfirmed claim waits a second, so that a challenge can first find a stronger claim. */
 static void refresh(struct claims *claims, uint64_t now_us)
 {
     struct claim *claim;

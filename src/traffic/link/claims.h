@@ -30,7 +30,7 @@ enum claim_step {
 /* The circumstances under which this node begins to answer for an address. */
 struct claim_terms {
     bool is_stand_in;  /* The store names another node as the holder of the address. */
-    bool is_announced; /* An earlier run has announced the address, so no client waits. */
+    bool is_announced; /* The daemon announced the address before its restart. */
     bool is_urgent;    /* The holder has just fallen silent: announce without first challenging. */
     bool is_pulled;    /* Taken only because it is tied to another address; see PRIORITY_PULLED. */
     /* For a stand-in: the daemon that has asked to hand the address over. Zeroed: none. */
@@ -71,7 +71,7 @@ struct claims {
     uint64_t next_refresh_us; /* The earliest time to announce all addresses again. */
     uint64_t next_reminder_us;
     struct pace pace;
-    uint64_t rush_start_us; /* The start of the current second of counting announcements. */
+    uint64_t rush_start_us; /* The start of the second that N_RUSHED covers. */
     unsigned n_rushed;      /* The addresses first announced since RUSH_START_US. */
     uint64_t flood_until_us;
     struct queue round; /* The claims for which claims_compare() has yet to send a challenge. */
@@ -94,7 +94,6 @@ void claims_add(struct claims *claims, struct claim *claim, struct claim_terms t
                 uint64_t now_us);
 void claims_remove(struct claims *claims, struct claim *claim);
 
-/* Changes whether CLAIM is that of a stand-in, and keeps its other terms. */
 void claims_set_stand_in(struct claim *claim, bool is_stand_in);
 
 enum claim_priority claims_get_priority(const struct claims *claims, const struct claim *claim,

@@ -13,12 +13,12 @@
 #define RECHECKS_PER_TURN  32
 #define QUESTIONS_PER_TURN 32 /* The most calls of is_backend() in a turn; each asks the kernel. */
 
-/* A conflicting host counts as gone after so many unanswered probes. A host that has never answered
- * gets the higher limit, because its next request may take longer. */
+/* A conflicting host counts as gone after so many probes without a frame from it. A host that
+ * answers no probes shows itself only by its own rare requests, so it gets the higher limit. */
 #define GONE_AFTER      3
 #define MUTE_GONE_AFTER 6
 
-#define DECOYS_AGAIN_AFTER 10 /* A host is tested again for being a proxy after so many answers. */
+#define DECOYS_AGAIN_AFTER 10 /* Repeat test_for_proxy() after so many answers of a host. */
 
 static const uint64_t delays_us[ACD_STEPS] = {[ACD_PROBE_AGAIN] = FAILOVER_PROBE_GAP_MS * MS,
                                               [ACD_DECIDE] = FAILOVER_PROBE_GAP_MS * MS,
@@ -174,7 +174,7 @@ static void note_arp_backend(struct conflicts *conflicts, struct acd *acd, const
 }
 
 /* True: FRAME is from a backend with direct return for ACD's address. A sender that runs lbtrafficd
- * may be answering as a holder, so it counts only after keeps_conflict() agrees. */
+ * may be answering as a holder, so it gets false until keeps_conflict() finds it a backend. */
 static bool is_from_arp_backend(struct conflicts *conflicts, struct acd *acd,
                                 const struct frame *frame, bool is_daemon)
 {
@@ -201,8 +201,8 @@ static void note_conflict(struct conflicts *conflicts, struct acd *acd, const st
         note_arp_backend(conflicts, acd, &frame->sender, is_answer, now_us);
         return;
     }
-    /* Ignore a known proxy's answers, and a daemon's announcements, which claims.c handles. Just
-     * after a move ignore all announcements: the former holder may not be known as a daemon. */
+    /* Ignore a known proxy's answers, and a daemon's announcements, which claims.c handles. Ignore
+     * all announcements if the address has just moved here: they may be from the former holder. */
     if (is_answer ? mac_equal(&frame->sender, &acd->proxy)
                   : frame->kind == FRAME_CLAIM && (is_daemon || now_us < acd->moved_until_us)) {
         return;
@@ -258,7 +258,8 @@ static void set_free(struct conflicts *conflicts, struct acd *acd, uint64_t now_
     }
 }
 
-/* True: FRAME shows that the other host is a daemon, with which claims.c settles the conflict. */
+/* True: FRAME shows that another daemon, not a foreign machine, has ACD's address. The conflict
+ * then ends here, and a contest in claims.c decides which node keeps the address. */
 static bool is_settled_by_claims(const struct conflicts *conflicts, const struct acd *acd,
                                  const struct frame *frame, uint64_t now_us)
 {
@@ -310,7 +311,7 @@ static bool waits_for_link(const struct conflicts *conflicts, const struct acd *
     return !acd->is_free && segments_are_silent(conflicts->segments, acd->place.interface->index);
 }
 
-/* Judges the conflicting host by its frames since the last probe. False: the conflict has ended. */
+/* Updates and reports ACD's conflict. False: the host is gone, or is only a proxy or a backend. */
 static bool keeps_conflict(struct conflicts *conflicts, struct acd *acd, uint64_t now_us)
 {
     struct conflict *conflict = &acd->conflict;
@@ -348,8 +349,8 @@ static bool keeps_conflict(struct conflicts *conflicts, struct acd *acd, uint64_
     return true;
 }
 
-/* Ends the conflict, and lets the node use the address. But a host that has turned out to be a
- * backend may have hidden a real conflict, so an address not yet in use is probed again first. */
+/* Ends the conflict, and lets the node use the address. Only one host is tracked, so if that was
+ * just a backend, a real owner may have been missed: an unused address is then probed again. */
 static void end_conflict(struct conflicts *conflicts, struct acd *acd, uint64_t now_us)
 {
     if (acd->has_conflict && acd->conflict.is_arp_backend && !acd->is_free) {
@@ -361,10 +362,10 @@ static void end_conflict(struct conflicts *conflicts, struct acd *acd, uint64_t 
     }
 }
 
-/* Chooses when to probe a conflicting host again: soon, if it is a node that may have just released
- * the address, because clients fail after 3 s without ARP. The signs of a release are:
- * - The host has answered only one probe, so it may be the former holder.
- * - It misses a probe while its daemon answers hellos, as in a migration from keepalived. */
+/* Chooses when to probe a conflicting host again. Clients fail after 3 s without ARP, so the probe
+ * comes soon if the host runs lbtrafficd and may have just released the address. That is so if it
+ * has answered only one probe, like a former holder, or has stopped answering, like a node on which
+ * keepalived has ended. */
 static enum acd_step choose_recheck(const struct conflicts *conflicts, const struct acd *acd)
 {
     const struct conflict *conflict = &acd->conflict;
@@ -381,19 +382,19 @@ static bool take_step(struct conflicts *conflicts, struct acd *acd, uint64_t now
 {
     if (acd->step == ACD_PROBE) {
         if (!probe(conflicts, acd, false)) {
-            schedule(conflicts, acd, ACD_PROBE, now_us); /* Retry after the other addresses. */
+            schedule(conflicts, acd, ACD_PROBE, now_us); /* Not sent: requeue it at the end. */
             return false;
         }
         schedule(conflicts, acd, ACD_PROBE_AGAIN, now_us);
     } else if (acd->step == ACD_PROBE_AGAIN) {
-        /* Skip the second ARP probe while neighbours are asked: they share the rate limit. */
+        /* Skip the second ARP probe while the test of a link needs the ARP rate limit. */
         if (acd->place.address.family == 6 ||
             !segments_are_asking(conflicts->segments, acd->place.interface->index)) {
             probe(conflicts, acd, true);
         }
         schedule(conflicts, acd, ACD_DECIDE, now_us);
     } else if (acd->has_conflict && keeps_conflict(conflicts, acd, now_us)) {
-        /* If the rate limit blocks the probe, mark the host as heard: it had nothing to answer. */
+        /* If the probe can't be sent, set WAS_HEARD, so that no missed answer is counted. */
         acd->conflict.was_heard = !probe(conflicts, acd, true);
         schedule(conflicts, acd, choose_recheck(conflicts, acd), now_us);
     } else if (!acd->has_conflict && waits_for_link(conflicts, acd)) {
@@ -428,7 +429,7 @@ uint64_t conflicts_due_us(const struct conflicts *conflicts)
     return due_us;
 }
 
-/* A host is judged only when the next probe is sent, so a delayed probe doesn't count as missed. */
+/* keeps_conflict() runs only after a probe was sent, so a blocked probe isn't counted as missed. */
 void conflicts_turn(struct conflicts *conflicts, uint64_t now_us)
 {
     struct acd *acd;
@@ -438,7 +439,7 @@ void conflicts_turn(struct conflicts *conflicts, uint64_t now_us)
     while ((acd = first_due(conflicts, ACD_RECHECK_SOON, now_us)) != NULL ||
            (acd = first_due(conflicts, ACD_RECHECK, now_us)) != NULL) {
         if (!acd->has_conflict) {
-            /* The address only waited for a silent link. Once that works, probe it as a new one. */
+            /* The address is unused because its link was silent. Probe it anew once that ends. */
             schedule(conflicts, acd, waits_for_link(conflicts, acd) ? ACD_RECHECK : ACD_PROBE,
                      now_us);
         } else if (n++ == RECHECKS_PER_TURN || !probe(conflicts, acd, true)) {
@@ -470,8 +471,8 @@ void conflicts_hurry(struct conflicts *conflicts, const struct ip *address)
     hurry(conflicts, find(conflicts, address));
 }
 
-/* When a backend stops answering for the one address that is probed, it may still answer for its
- * other addresses. So each of those gets a probe soon. */
+/* Each backend is probed for only one of its listen addresses. When it stops answering for that
+ * one, it may still answer for the others, so each of them gets a probe soon. */
 void conflicts_watch_arp_backends(struct conflicts *conflicts, const struct interfaces *interfaces,
                                   uint64_t now_us)
 {

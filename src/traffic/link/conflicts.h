@@ -5,9 +5,9 @@
  * - A backend of the address, if the address has direct return (arp_backends.h).
  * - An ARP or ND proxy. In IPv6 its answers lack the flag Override. In IPv4 it also answers for two
  *   other addresses (the decoys), and doesn't answer an echo request.
- * - An lbtrafficd that announces the address, or answers only one probe. It may be giving it up.
+ * - An lbtrafficd that announces the address, or answers only one probe, as a former holder may.
  *
- * A daemon that starts behind a dead switch port, and knows no machine there, finds no conflict. */
+ * Behind a dead switch port, a node that knows no neighbour to ask takes each address for free. */
 #ifndef LBSTATE_TRAFFIC_CONFLICTS_H
 #define LBSTATE_TRAFFIC_CONFLICTS_H
 
@@ -64,7 +64,7 @@ struct conflicts {
     struct outlet outlet;
     const struct segments *segments; /* Borrowed. */
     /* Called when an address becomes free, its reported conflict or ARP backends change, or a
-     * neighbour may have cached a backend's MAC. Gets OUTLET's data, and may remove no address. */
+     * neighbour may have cached a backend's MAC. Gets outlet.data. Must not remove an address. */
     void (*on_changed)(void *data, const struct acd *acd);
     /* True: MAC is a backend of ADDRESS with direct return. Gets OUTLET's data. May be NULL. */
     bool (*is_backend)(void *data, const struct ip *address, const struct mac *mac);
@@ -98,14 +98,14 @@ void conflicts_locate(struct conflicts *conflicts, const struct interfaces *inte
 void conflicts_hear(struct conflicts *conflicts, const struct received_frame *received,
                     bool is_daemon, uint64_t now_us);
 
-/* Sends the due probes for new addresses, or declares them free: at most BURST first probes, second
- * probes and decisions each. First pass the frames that have arrived to conflicts_hear(). */
+/* Takes the due steps for new addresses: the first probe, the second, and the decision whether the
+ * address is free. Takes each step for at most BURST addresses. Call conflicts_hear() first. */
 void conflicts_run(struct conflicts *conflicts, unsigned burst, uint64_t now_us);
 
 /* Returns when conflicts_run() has work, or CLOCK_NEVER_US if there is none. */
 uint64_t conflicts_due_us(const struct conflicts *conflicts);
 
-/* Sends the periodic probes, within the ARP rate limit, and judges conflicts. Call it each turn. */
+/* Call it each turn. Sends the periodic probes, and ends the conflicts whose host is gone. */
 void conflicts_turn(struct conflicts *conflicts, uint64_t now_us);
 
 /* Probes whether the backends that wrongly answer ARP or ND still do so. Call it in each turn. */

@@ -62,7 +62,7 @@ enum {
     AT_ROUTER_REPORT_MINUTES = 79,
     AT_ROUTER_REPORT_END = 81,
 
-    AT_CHOICE_TARGET_PORT = 79, /* FRAME_SINGLE_TARGET; its listen port is at AT_REPORT_*. */
+    AT_CHOICE_TARGET_PORT = 79, /* This and the next three are for FRAME_SINGLE_TARGET. */
     AT_CHOICE_TARGET = 81,
     AT_CHOICE_GENERATION = 97,
     AT_CHOICE_END = 101,
@@ -262,7 +262,8 @@ static bool parse_nd(const uint8_t *data, size_t size, struct frame *frame)
     } else if (data[AT_ND_TYPE] == ND_NEIGHBOR_ADVERT) {
         frame->kind = FRAME_CLAIM;
         frame->asker = frame->is_unicast ? destination : (struct ip){.family = 6};
-        frame->is_by_proxy = (data[AT_ND_FLAGS] & ND_OVERRIDE) == 0; /* RFC 4861, 7.2.8. */
+        /* A proxy leaves the flag Override unset (RFC 4861, 7.2.8). */
+        frame->is_by_proxy = (data[AT_ND_FLAGS] & ND_OVERRIDE) == 0;
         if (destination.bytes[0] == 0xff && (data[AT_ND_FLAGS] & ND_SOLICITED) != 0) {
             return false;
         }
@@ -430,7 +431,7 @@ static size_t write_nd(const struct frame *frame, uint8_t *out)
         destination = is_solicited ? frame->asker : all_nodes;
         out[AT_ND_TYPE] = ND_NEIGHBOR_ADVERT;
         out[AT_ND_FLAGS] = is_solicited ? ND_OVERRIDE | ND_SOLICITED : ND_OVERRIDE;
-        out[AT_ND_FLAGS] |= frame->is_router ? ND_ROUTER : 0; /* RFC 4861, 7.2.4. */
+        out[AT_ND_FLAGS] |= frame->is_router ? ND_ROUTER : 0;
         size += write_nd_option(out + size, ND_OPT_TARGET_LINKADDR, &frame->sender);
     } else {
         out[AT_ND_TYPE] = ND_NEIGHBOR_SOLICIT;
@@ -441,7 +442,7 @@ static size_t write_nd(const struct frame *frame, uint8_t *out)
             size += write_nd_option(out + size, ND_OPTION_NONCE, &marks[frame->kind]);
         }
     }
-    memset(out + AT_RECEIVER, 0x33, 2); /* RFC 2464, 7. */
+    memset(out + AT_RECEIVER, 0x33, 2); /* An IPv6 group's MAC begins with 33:33 (RFC 2464, 7). */
     memcpy(out + AT_RECEIVER + 2, destination.bytes + 12, 4);
     memcpy(out + AT_ND_TARGET, frame->address.bytes, 16);
     finish_icmpv6(out, size, source, &destination, ND_HOP_LIMIT);

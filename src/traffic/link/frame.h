@@ -21,8 +21,8 @@ enum frame_kind {
     /* The kinds from here to FRAME_HELLO_REPLY exist only as private frames. */
     FRAME_BLOCKED,  /* The address is assigned to the sender, but the sender may not use it. */
     FRAME_HANDOVER, /* The sender's clients fail, so it asks another node to take the address. */
-    FRAME_FAILURE_REPORT, /* Tells the holder of a failed self-test, when lbstated can't. */
-    FRAME_ROUTER_REPORT,  /* Says that a router has brought clients to the address's holder. */
+    FRAME_FAILURE_REPORT, /* Tells the holder that the sender's self-test got no answer. */
+    FRAME_ROUTER_REPORT,  /* The router is known to deliver the address's port to its holder. */
     FRAME_SINGLE_TARGET,  /* The target that a port with traffic.balance=single has chosen. */
     FRAME_HELLO,          /* Asks daemons whether they hear the sender. Has no address. */
     FRAME_HELLO_REPLY,    /* The answer to a hello. Has no address. */
@@ -41,7 +41,7 @@ enum claim_priority {
     PRIORITY_ISOLATED_HOLDER,
     PRIORITY_STAND_IN,
     PRIORITY_HOLDER,
-    PRIORITY_PULLED, /* A stand-in that also has an address which traffic.with ties to this one. */
+    PRIORITY_PULLED, /* A stand-in that also has an address tied to this one by traffic.with. */
     PRIORITY_CONFIRMED,
 };
 
@@ -51,7 +51,7 @@ struct speaker {
     uint64_t history;   /* A hash that identifies the sender's database. 0: it has no records. */
     uint64_t member_id; /* 0: the sender doesn't know its id. */
     uint64_t revision;  /* The revision of the sender's records. */
-    uint64_t whole_revision; /* The revision of the sender's newest bgp-routes record, or 0. */
+    uint64_t whole_revision; /* The revision of its newest record on a bgp-routes network, or 0. */
     bool is_failing;         /* Clients of one of the sender's addresses fail. */
     bool is_willing;         /* The sender would stand in for a holder. */
     bool is_stopping;        /* The sender's daemon is stopping, and expects to be back soon. */
@@ -67,9 +67,9 @@ struct frame {
     /* The IP address of the machine that asks, or is answered. All zeros: it has given none. */
     struct ip asker;
     struct mac sender;
-    bool is_unicast;        /* A claim that isn't unicast is an announcement, and has no asker. */
+    bool is_unicast;        /* Sent to RECEIVER only. A unicast FRAME_CLAIM is an answer. */
     struct mac receiver;    /* Only if IS_UNICAST. */
-    bool is_private;        /* The frame has FRAME_PRIVATE_TYPE, and no asker. */
+    bool is_private;        /* The EtherType is FRAME_PRIVATE_TYPE. ASKER is then unused. */
     bool is_by_proxy;       /* An ND proxy's claim: it lacks Override. Set only by frame_parse(). */
     bool is_router;         /* Sets the flag Router in an IPv6 claim. Read only by frame_write(). */
     struct speaker speaker; /* Only in a private frame. */

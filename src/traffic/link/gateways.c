@@ -14,8 +14,8 @@
 /* One lost request is no fault: a gateway may lose one, or ignore all unicast requests. */
 #define LOST_MAX 1
 
-/* For so many turns this node still counts as worse off, after the other daemons' gateways have
- * failed too. Otherwise the node that noticed a router's death first would briefly seem fitter. */
+/* For so many turns, PEERS_BETTER stays set after the other daemons have lost their gateways too.
+ * Nodes notice a dead router at different times, and none should seem healthier for that. */
 #define BETTER_LINGERS (500 / PINGS_INTERVAL_MS)
 
 _Static_assert(LOST_MAX + 2 < GATEWAY_MOVE_AFTER,
@@ -160,8 +160,8 @@ static bool judge(struct gateway *gateway, const struct gateways_turn *turn)
            gateway->has_clients != before.has_clients;
 }
 
-/* Sends an ARP or ND request to GATEWAY. False: not sent. It has a sender address, as some routers
- * need one. After a miss it is broadcast, since another router may have taken over. */
+/* Sends an ARP or ND request to GATEWAY. False: not sent. The request carries this node's address,
+ * as some routers need one. After a miss it is broadcast: another router may have taken over. */
 static bool ask(const struct gateway *gateway, const struct interface *interface,
                 const struct gateways_turn *turn)
 {
@@ -178,7 +178,7 @@ static bool ask(const struct gateway *gateway, const struct interface *interface
 }
 
 /* Keeps a silent GATEWAY from counting as a fault while clients are served through it, as when a
- * router limits ARP. Only clients since the last request count, so a dead router has none. */
+ * router limits ARP. Only clients since the last request show that the router is still alive. */
 static void look_for_clients(const struct gateways *gateways, struct gateway *gateway)
 {
     gateway->n_excused -= gateway->n_excused > 0;

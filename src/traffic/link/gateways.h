@@ -2,7 +2,7 @@
  * drop pings. It compares the result with what the other daemons on the link say of their gateways
  * (doc/development/traffic-protocol.md). The module has no socket and no clock.
  *
- * Silence is counted in requests, so time in which this process didn't run doesn't count. */
+ * Silence is measured in unanswered requests, so a freeze of this process adds none. */
 #ifndef LBSTATE_TRAFFIC_GATEWAYS_H
 #define LBSTATE_TRAFFIC_GATEWAYS_H
 
@@ -13,7 +13,7 @@
 #define GATEWAY_SILENT_AFTER 4
 #define GATEWAY_MOVE_AFTER   6
 
-/* One client served through a silent gateway shows for so many requests that the gateway works. */
+/* After a client is served through a silent gateway, has_clients is set for so many requests. */
 #define GATEWAY_CLIENT_COUNTS_FOR 10
 
 enum gateway_state {
@@ -22,7 +22,7 @@ enum gateway_state {
     GATEWAY_UNROUTED, /* The node has no default route of the family at all. */
 };
 
-/* While this node's gateway fails: whether another willing daemon on the link has a working one. */
+/* Whether another willing daemon on the link reaches its gateway, while this node doesn't. */
 enum gateway_peers {
     PEERS_NO_BETTER,
     PEERS_BETTER,
@@ -57,11 +57,11 @@ struct gateway {
     bool awaits_answer;
     bool answers; /* The gateway answers from MAC; it has missed at most the last request. */
     struct mac mac;
-    uint64_t epoch;     /* The interface's epoch (interfaces.h), or 0 while no requests are sent. */
-    unsigned n_turns;   /* Turns since the last request. */
-    unsigned n_missed;  /* Unanswered requests in a row. */
-    unsigned n_worse;   /* Misses in a row while another daemon's gateway has answered. */
-    unsigned n_excused; /* For so many more unanswered requests, the last client still counts. */
+    uint64_t epoch;       /* interface->epoch, to notice an outage. 0: no requests are sent. */
+    unsigned n_turns;     /* Turns since the last request. */
+    unsigned n_missed;    /* Unanswered requests in a row. */
+    unsigned n_worse;     /* Misses in a row while another daemon's gateway has answered. */
+    unsigned n_excused;   /* Unanswered requests left until HAS_CLIENTS is cleared. */
     unsigned n_lingering; /* Turns left in which another node's gateway counts as working. */
 };
 

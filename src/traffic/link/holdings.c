@@ -63,8 +63,8 @@ static bool send_for_claim(void *data, struct claim *claim, enum frame_kind kind
                                  : place_make_frame(&held->place, kind));
 }
 
-/* True: this node has asked neighbours on CLAIM's link, and nobody answers. False if it knows no
- * neighbour to ask: it would then stop announcing, and never learn that the link works again. */
+/* True: this node has asked neighbours on CLAIM's link, and nobody answers. A node that knows no
+ * neighbour gets false, or else it would stop announcing with no way to notice a repair. */
 static bool is_unanswered(void *data, const struct claim *claim)
 {
     const struct segments *segments = ((const struct holdings *)data)->segments;
@@ -211,8 +211,8 @@ static void answer(struct holdings *holdings, struct held *held, const struct fr
     }
 }
 
-/* True: treat SENDER, which has announced HELD, as a daemon. An unknown sender counts while this
- * node challenges: a kernel would answer by unicast, but a daemon of release 0.2.0 announces. */
+/* True: treat SENDER, which has announced HELD, as a daemon. While this node sends challenges, an
+ * unknown sender is taken for a daemon of release 0.2.0: it answers them with an announcement. */
 static bool is_from_daemon(const struct held *held, enum sender sender)
 {
     return sender == SENDER_UNKNOWN ? claims_is_unverified(&held->claim) : sender != SENDER_FOREIGN;
@@ -226,7 +226,8 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
     struct held *held = frame_has_asker(frame) ? find(holdings, &frame->asker) : NULL;
 
     holdings->now_us = now_us;
-    /* The machine that announced a held address is a daemon, so announce again without delay. */
+    /* The unknown machine that announced a held address turns out to be a daemon. So send now the
+     * announcements that were delayed by 10 s, as RFC 5227 demands against foreign machines. */
     if (frame->is_private && mac_equal(&frame->sender, &holdings->stranger)) {
         holdings->stranger = (struct mac){0};
         claims_hurry_defences(&holdings->claims[0], now_us);
@@ -248,7 +249,7 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
             .tells_priority = sender >= SENDER_PRIVATE,
             .is_deaf = segments_is_deaf(holdings->segments, received->interface, &frame->sender)};
 
-        /* If two daemons claim one address, they usually both claim further addresses. */
+        /* The sender may claim more of this node's addresses, so send challenges for them, too. */
         if (frame->is_private) {
             holdings_compare(holdings);
         }

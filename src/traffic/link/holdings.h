@@ -11,7 +11,7 @@ struct holdings {
     struct outlet outlet;
     struct segments *segments; /* Borrowed. */
     bool is_anonymous; /* The node doesn't know its member id, so its claims get a low priority. */
-    /* Called when an address can't join its multicast group. All callbacks get OUTLET's data. */
+    /* Called when an address can't join its multicast group. All callbacks get outlet.data. */
     void (*on_unjoined)(void *data, const struct error *error);
     /* Called just before ADDRESS is announced. */
     void (*on_announcing)(void *data, const struct ip *address);
@@ -23,7 +23,7 @@ struct holdings {
     struct claims claims[2]; /* For IPv4 and IPv6. */
     struct multicast multicast;
     struct mac stranger; /* The last unknown machine that has announced a held address. */
-    uint64_t now_us;     /* The time of the running call, for the priority in private frames. */
+    uint64_t now_us;     /* The time that the current holdings_hear() or holdings_run() got. */
 };
 
 /* What is known of a machine that has sent a frame. */

@@ -21,8 +21,8 @@
 #define BURST_PERIOD_US (CLAIMS_PERIOD_MS * UINT64_C(1000))
 #define LATENESS_MAX_US (3 * BURST_PERIOD_US)
 
-/* The most batches of frames that one call reads, so that a flood leaves time for other work. A
- * turn first empties even a full queue, so that no unread answer counts as missing. */
+/* The most batches of frames that one call reads, so that a flood leaves time for other work. The
+ * timer's limit is enough for a full socket, because an unread answer would count as missing. */
 #define BATCHES_MAX         8
 #define BATCHES_BEFORE_TURN 256
 

@@ -29,8 +29,8 @@ struct link_options {
      * link_check_*() may have other results now. */
     void (*on_interfaces)(void *data);
 
-    /* Called when this node has yielded the address of FRAME to a daemon with a better claim. The
-     * link fills in FRAME's speaker.member_id if it knows the sender, also for on_usage(). */
+    /* Called when this node has yielded the address of FRAME to a daemon with a better claim. Here
+     * and in on_usage(), even ARP and ND frames have speaker.member_id if the sender is known. */
     void (*on_yielded)(void *data, const struct frame *frame);
 
     /* Called when link_inspect() changes for ADDRESS. The callback may call no link function. */
@@ -74,14 +74,14 @@ void link_close(struct link *link, void (*closed)(void *data), void *data);
 /* In the functions below, PARENT is the name of an interface. If it is NULL, the interface is the
  * one that has an address in the same subnet. */
 
-/* Checks that ROUTE has an interface that is up, has a carrier, forwards its family and isn't cut
- * off. The node sends hellos there, until link_forget_routes(). The errors are those of
- * interfaces_check(), and ERROR_NO_MEMORY. */
+/* Checks that ROUTE has an interface that is up, has a carrier, forwards its family, and lacks the
+ * fault SEGMENT_CUT_OFF. The node sends hellos there, until link_forget_routes(). The errors are
+ * those of interfaces_check(), and ERROR_NO_MEMORY. */
 MUST_CHECK int link_check_route(struct link *link, const struct ip_subnet *route,
                                 const char *parent, struct error *error);
 void link_forget_routes(struct link *link);
 
-/* Sets how much longer than FAILOVER_SILENT_MS this node's leases list a silent daemon as heard. */
+/* A lease lists the daemons that have answered a hello within FAILOVER_SILENT_MS plus this time. */
 void link_set_extra_failover_ms(struct link *link, unsigned extra_failover_ms);
 
 /* Says for which families link_check_route() accepts an interface on which the kernel's IP
@@ -98,7 +98,7 @@ const char *link_find_excused_fault(const struct link *link, const struct ip *ad
 MUST_CHECK int link_check_interface(const struct link *link, const struct ip_subnet *route,
                                     const char *parent, struct error *error);
 
-/* Call it after the kernel's routes have changed: they may decide between two interfaces. */
+/* Call it when the kernel's routes change: they choose among interfaces in the same subnet. */
 void link_note_routes(struct link *link);
 
 /* Returns the node's interfaces. The result is valid until link_close(), and always up to date. */
@@ -112,7 +112,7 @@ struct segments *link_get_segments(struct link *link);
 MUST_CHECK bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off);
 
 /* link_write_segments() writes whom this node hears on each link, as the array "links" of a lease.
- * link_judge() passes on what the leader concludes from that; see segments_judge(). */
+ * link_judge() stores the leader's reply: whether the link with NAME works (segments_judge()). */
 void link_write_segments(const struct link *link, struct json_writer *w);
 void link_judge(struct link *link, const char *name, enum split_status verdict,
                 const struct ip *hint);
@@ -121,7 +121,7 @@ void link_judge(struct link *link, const char *name, enum split_status verdict,
 const struct interface *link_find_interface(const struct link *link, const struct ip_subnet *route,
                                             const char *parent);
 
-/* As link_find_interface(), for one address. PARENT may be "", too. */
+/* As link_find_interface(), but for a single ADDRESS. A PARENT of "" means the same as NULL. */
 const struct interface *link_find_place(const struct link *link, const struct ip *address,
                                         const char *parent);
 
@@ -166,7 +166,7 @@ size_t link_get_arp_backends(const struct link *link, const struct ip *address,
 void link_probe_soon(struct link *link, const struct ip *address);
 
 /* Answers for ADDRESS from now on, whenever the address has an interface, and announces it several
- * times. A further call changes only the parent and IS_STAND_IN. */
+ * times. A further call changes only PARENT and terms.is_stand_in. */
 void link_hold(struct link *link, const struct ip *address, const char *parent,
                struct claim_terms terms);
 
@@ -179,9 +179,9 @@ void link_repeat(struct link *link, const struct ip *address);
 /* True: the node doesn't answer neighbours for ADDRESS now, because another node may have it. */
 bool link_is_unverified(struct link *link, const struct ip *address);
 
-/* Asks the other daemons on the interface with INDEX to take ADDRESS. False: no frame was sent.
- * None is sent while the store confirms this node, because the leader then moves ADDRESS.
- * NEEDS_GATEWAY: only a successor that reaches its gateway would help. */
+/* Asks the other daemons on the interface with INDEX to take ADDRESS. False: no frame was sent. A
+ * confirmed node sends none: it reaches the leader, so the leader can move ADDRESS instead.
+ * NEEDS_GATEWAY: only a node that reaches its gateway should take ADDRESS. */
 bool link_request_handover(struct link *link, const struct ip *address, int index,
                            bool needs_gateway);
 

@@ -2,7 +2,8 @@
 
 #include <string.h>
 
-#define ROUND_MIN          10 /* The fewest turns per round, so all members ask at the same time. */
+/* A test of the link lasts at least so many turns, so that the members' tests overlap in time. */
+#define ROUND_MIN          10
 #define ROUND_REQUESTS_MIN 4
 #define ROUND_HINTS_MAX    2
 
@@ -121,7 +122,7 @@ bool neighbours_ask(struct neighbours *all, const struct interface *interface,
 
         end_round(all, has_asked ? NEIGHBOURS_SILENT : NEIGHBOURS_NONE);
     } else if (all->result == NEIGHBOURS_NONE || all->result == NEIGHBOURS_SILENT) {
-        /* The link works again. Report no result for one round, until all members have noticed. */
+        /* The link works again. Report that a round later, when all members have noticed it too. */
         end_round(all, NEIGHBOURS_UNASKED);
     } else {
         end_round(all, NEIGHBOURS_ANSWERING);

@@ -19,7 +19,7 @@ struct neighbours {
     /* Read-only. */
     struct neighbour known[NEIGHBOURS_MAX]; /* The most recently heard comes first. */
     size_t n_known;
-    enum lease_neighbours result; /* The result of the last round. */
+    enum lease_neighbours result; /* Whether a neighbour answered in the last test. */
 
     /* A neighbour has answered in the running round of requests. segments.c sets it. */
     bool has_round_answer;
@@ -28,7 +28,7 @@ struct neighbours {
     /* Private. */
     struct ip expected[NEIGHBOURS_EXPECTED_MAX]; /* The most recently added comes first. */
     size_t n_expected;
-    /* The requests to machines that aren't known neighbours, since any neighbour last answered. */
+    /* How many requests went to HINT or EXPECTED since a neighbour last answered. */
     size_t n_expected_requests;
     unsigned n_round_turns;
     unsigned n_round_requests;
@@ -42,7 +42,7 @@ void neighbours_remove(struct neighbours *all, const struct mac *mac);
 /* Adds ADDRESS to EXPECTED, the machines to ask if no known neighbour answers. */
 void neighbours_expect(struct neighbours *all, const struct ip *address);
 
-/* True: FRAME is the answer of an expected machine. */
+/* True: FRAME is a unicast answer for an address that was passed to neighbours_expect(). */
 bool neighbours_is_from_expected(const struct neighbours *all, const struct frame *frame);
 
 /* In each turn, call one of these. neighbours_ask() goes on testing the link, and returns true if
@@ -54,7 +54,7 @@ void neighbours_rest(struct neighbours *all);
 /* True: the neighbours were asked, and none has answered lately. */
 bool neighbours_are_silent(const struct neighbours *all);
 
-/* True: the running round has requests left, so other ARP should leave the rate limit to them. */
+/* True: the link's test has more requests to send, so other ARP should leave it the rate limit. */
 bool neighbours_need_pace(const struct neighbours *all);
 
 #endif

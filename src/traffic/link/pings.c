@@ -5,16 +5,17 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* How the pings to a holder change after it has been silent for these times. */
-#define PUBLIC_AFTER_MS      200  /* Add public pings: the holder may get no private frames. */
-#define ASK_ALL_AFTER_MS     500  /* Broadcast: the holder's MAC address may have changed. */
+#define PUBLIC_AFTER_MS      200  /* After this silence, also ping the holder by ARP or ND. */
+#define ASK_ALL_AFTER_MS     500  /* After this silence, broadcast pings: the MAC may be new. */
 #define PUBLIC_GAP_MS        1000 /* Between two public pings to a holder that stays silent. */
-#define KERNEL_RARE_AFTER_MS 3000 /* Send fewer echo requests: a firewall may log each. */
+#define KERNEL_RARE_AFTER_MS 3000 /* After this silence, send echoes seldom: firewalls log them. */
 #define KERNEL_RARE_GAP_MS   5000
 
-/* Limits that decide whether the holder's kernel answers echo requests reliably. */
-#define KERNEL_PROOF    8 /* Echo replies in a row; a rate limit would let fewer pass. */
-#define KERNEL_FILTERED 3 /* Lost echoes, while the daemon answers, that show a firewall. */
+/* A holder's kernel counts as answering echo requests reliably after KERNEL_PROOF replies in a row,
+ * more than an ICMP rate limit would allow. It no longer does if it misses KERNEL_FILTERED in a row
+ * while its daemon answers, because a firewall then drops them. */
+#define KERNEL_PROOF    8
+#define KERNEL_FILTERED 3
 
 /* The node warns if a holder answers so many quick pings, but its kernel keeps missing echoes. */
 #define KERNEL_LACKING 200
@@ -51,10 +52,10 @@ struct pinged {
     enum way way;           /* How the daemon has last answered. */
     struct speaker speaker; /* The holder's state in its last answer. */
     bool was_asked_publicly;
-    uint64_t next_public_ms; /* The next public ping is due when the silence reaches this. */
+    uint64_t next_public_ms; /* The value of daemon.silent_ms at which to ping by ARP or ND. */
 
     struct question kernel;
-    bool is_translated;  /* The holder says that it serves the address, so it gets echo requests. */
+    bool is_translated;  /* The holder serves the address. Only then does it get echo requests. */
     uint64_t n_echoes;   /* Echo replies in a row. */
     uint64_t skipped_ms; /* The time since the last echo request. */
     unsigned n_unproven; /* Quick pings answered while the echo replies were unreliable. */
@@ -126,8 +127,8 @@ void pings_remove(struct pinged *pinged)
     }
 }
 
-/* Returns how many possible stand-ins for PINGED's holder there are, and come before this node. A
- * holder with another database, as after a restore, makes this node's records count as outdated. */
+/* Returns this node's position among the possible stand-ins for PINGED's holder. Also sets
+ * IS_BEHIND if the holder's records are from another database, as after a restore from a backup. */
 static struct line get_line(const struct pings *pings, const struct pinged *pinged)
 {
     int index = pinged->place.interface->index;
@@ -190,8 +191,8 @@ static void hear_kernel(struct pinged *pinged)
     pinged->kernel = (struct question){0};
 }
 
-/* Records that the holder's daemon is alive, because it has sent FRAME. Any frame can mark it as
- * stopping, but only an answered ping undoes that: a restarted daemon sends before it serves. */
+/* Resets the VOICE silence, because the holder's daemon has sent FRAME. FRAME can set is_stopping,
+ * but only an answered ping clears it: a restarted daemon sends frames before it serves again. */
 static void hear_voice(struct pinged *pinged, const struct frame *frame)
 {
     pinged->voice = (struct question){0};
@@ -253,7 +254,7 @@ void pings_hear(struct pings *pings, const struct received_frame *received, uint
 
 /* Sends the ping FRAME, by unicast while the holder answers, with two exceptions. A private ping is
  * broadcast until one is answered, since the known MAC may be another machine's. A stand-in
- * broadcasts ARP and ND pings, which makes a returned holder announce its addresses. */
+ * broadcasts ARP and ND pings: a holder that is back then announces its addresses again. */
 static bool send_ping(const struct pinged *pinged, struct frame frame, bool is_paced,
                       const struct outlet *outlet)
 {
@@ -263,8 +264,8 @@ static bool send_ping(const struct pinged *pinged, struct frame frame, bool is_p
     return outlet->send(outlet->data, pinged->place.interface, &frame, is_paced);
 }
 
-/* Pings by ARP or ND, if private pings go unanswered. Pings to a holder that answers only ARP or ND
- * bypass the rate limit: that holder pings ten times a second too, so the switch allows it. */
+/* Pings by ARP or ND, if private pings go unanswered. A holder that answers only ARP or ND gets ten
+ * a second, above the rate limit. It sends as many itself, so the switch evidently allows that. */
 static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
 {
     uint64_t silent_ms = pinged->daemon.silent_ms;
@@ -272,8 +273,8 @@ static void ask_publicly(struct pinged *pinged, const struct outlet *outlet)
     bool is_due =
         silent_ms >= pinged->next_public_ms &&
         (pinged->way == WAY_UNKNOWN ? pinged->daemon.awaited_ms > 0 : silent_ms >= PUBLIC_AFTER_MS);
-    /* A holder that has never answered counts as silent only after an ARP or ND ping. So the first
-     * bypasses the rate limit, which other requests on a dead link might use up for ever. */
+    /* A holder that has never answered counts as silent only after an ARP or ND ping. The first
+     * such ping bypasses the rate limit, which other requests on a dead link might use up. */
     bool is_paced = !is_usual && (pinged->was_asked_publicly || pinged->way != WAY_UNKNOWN);
 
     if ((is_usual || is_due) && !(pinged->is_floating && pinged->way == WAY_PRIVATE) &&

@@ -63,9 +63,9 @@ void pings_locate(struct pings *pings, const struct interfaces *interfaces);
 
 void pings_hear(struct pings *pings, const struct received_frame *received, uint64_t now_us);
 
-/* Sends the quick pings, and with IS_TURN all pings. Calls are at least PINGS_QUICK_MS apart, and
- * turns PINGS_INTERVAL_MS. HAS_HEARD_ALL says for each socket that all its frames since the last
- * turn were passed to pings_hear(). False: no call is needed before the next turn. */
+/* With IS_TURN, pings all holders; else only those ordered with IS_QUICK. Calls are at least
+ * PINGS_QUICK_MS apart, and turns PINGS_INTERVAL_MS. HAS_HEARD_ALL: for each socket, whether no
+ * frame was lost since the last turn. False: no call is needed before the next turn. */
 bool pings_tick(struct pings *pings, bool is_turn, const bool has_heard_all[N_FRAME_SOCKETS],
                 const struct outlet *outlet);
 

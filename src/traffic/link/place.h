@@ -10,19 +10,19 @@ struct place {
     /* The configured interface, or "". One byte longer, so that a truncated name matches none. */
     char parent[INTERFACE_NAME_SIZE + 1];
     const struct interface *interface; /* NULL: the address has no working interface. */
-    uint64_t epoch;                    /* INTERFACE's epoch, to notice an outage; or 0. */
+    uint64_t epoch;                    /* interface->epoch, to notice an outage; or 0. */
 };
 
 /* The callback through which the modules of this folder send their frames. */
 struct outlet {
     void *data;
     /* False: the frame wasn't sent. With IS_PACED, ARP is sent only within the rate limit. A hello
-     * or request that the interface refuses returns true, so that it counts as unanswered. */
+     * or request returns true even if sending fails: it stays unanswered, and reveals the fault. */
     bool (*send)(void *data, const struct interface *interface, const struct frame *frame,
                  bool is_paced);
 };
 
-/* Sets the name of the interface. PARENT may be NULL: the subnet then decides. */
+/* Sets the interface's name. With NULL, the interface in the address's subnet is used. */
 void place_set_parent(struct place *place, const char *parent);
 
 /* Finds the interface. To be called after each change of the place or of INTERFACES. True: the
@@ -38,7 +38,6 @@ bool place_has_frame(const struct place *place, const struct received_frame *rec
 /* Returns a public broadcast frame about the address. PLACE must have an interface. */
 struct frame place_make_frame(const struct place *place, enum frame_kind kind);
 
-/* As place_make_frame(), but the frame is private. */
 struct frame place_make_private(const struct place *place, enum frame_kind kind);
 
 /* Sends an ICMP echo request for the address of PLACE to RECEIVER. False: it wasn't sent. */

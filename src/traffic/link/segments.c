@@ -12,20 +12,20 @@
 /* In turns: the time between hellos, between broadcast hellos, and until a verdict expires. */
 #define HELLO_GAP     2
 #define BROADCAST_GAP 4
-#define VERDICT_LIFE  20 /* Longer than the election of a leader takes. */
+#define VERDICT_LIFE  20 /* A verdict must outlast the election of a new leader. */
 
 /* The node is isolated if all these turns, as bits of unanswered_turns, had no answer. */
 #define ISOLATED_TURNS                                                                             \
     (((UINT32_C(1) << FAILOVER_ISOLATED_MS / PINGS_INTERVAL_MS) - 1)                               \
      << FAILOVER_ISOLATED_SKIP_MS / PINGS_INTERVAL_MS)
 
-/* Counts of hellos. After so many, a daemon is deaf (it sends frames, but answers no hello), silent
- * (no answers), quiet (no frames at all) or gone (no answers for long). */
-#define DEAF_AFTER   2 /* One hello isn't enough: the link may have been repaired just after it. */
+/* After so many hellos, another daemon counts as deaf (it sends frames, but answers no hello),
+ * silent (no answers), quiet (no frames at all) or gone (no answers for long). */
+#define DEAF_AFTER   2 /* Not 1: a working daemon misses a hello sent just before a repair. */
 #define SILENT_AFTER (FAILOVER_SILENT_MS / (HELLO_GAP * PINGS_INTERVAL_MS))
-/* This exceeds the gap between broadcast hellos: a daemon that hears nobody may send only those. */
+/* Longer than the gap between broadcast hellos, which may be all that a deaf daemon sends. */
 #define QUIET_AFTER (BROADCAST_GAP / HELLO_GAP + 1)
-#define GONE_AFTER  50 /* A gone daemon gets only the broadcast hellos. */
+#define GONE_AFTER  50 /* After so many unanswered hellos, a daemon gets only broadcast ones. */
 
 struct daemon {
     struct mac mac;
@@ -48,7 +48,8 @@ struct segment {
     /* A bit for each turn without an answer. The lowest bit is the present turn. */
     uint32_t unanswered_turns;
 
-    /* The link's name in leases, if HAS_ROUTE. All members use the route that sorts first. */
+    /* With HAS_ROUTE, NAME identifies the link in leases. Of several routes on the link, the one
+     * whose text sorts first gives the name, so that all members choose the same. */
     bool has_route;
     char name[LEASE_LINK_NAME_SIZE];
     /* The link's name in leases if it has no route, but leads to backends. "": it never did. */
@@ -270,7 +271,7 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
     }
     segment->has_answer_after_loss |= has_returned && daemon->silent_ms != UINT64_MAX;
     if (frame->kind == FRAME_HELLO_REPLY) {
-        /* The leader's verdict was about the link without this daemon, so it lapses. */
+        /* A silent daemon answers again, so drop the leader's verdict: it is outdated. */
         if (has_returned && segment->verdict != SPLIT_ASK) {
             segment->verdict_life = 0;
         }
@@ -317,7 +318,7 @@ bool segments_hear(struct segments *segments, const struct interface *interface,
     if (daemon == NULL || !daemon->is_private) {
         hear_neighbour(segments, segment, frame, outlet);
     } else if (neighbours_is_from_expected(&segment->neighbours, frame)) {
-        note_answer(segment); /* The expected machine runs a daemon, but counts as a neighbour. */
+        note_answer(segment); /* This daemon's machine is one of segments_expect(). */
     }
     return false;
 }
@@ -518,7 +519,7 @@ static bool reaches_a_daemon(const struct segment *segment)
     return false;
 }
 
-/* True: clients arrive on this link, but no daemon answers there, so neighbours must test it. */
+/* True: the link has listen addresses, but no other daemon answers there. */
 static bool is_alone(const struct segment *segment)
 {
     return segment->has_route && !reaches_a_daemon(segment);

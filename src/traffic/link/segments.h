@@ -15,7 +15,7 @@ enum segment_fault {
     SEGMENT_SPLIT, /* Members don't hear each other; the leader can't tell whose fault it is. */
     /* No neighbour answers ARP or ND. In addition, no daemon answers, or the link is split. */
     SEGMENT_DESERTED,
-    SEGMENT_CUT_OFF, /* The leader has found that another member is better connected. */
+    SEGMENT_CUT_OFF, /* Members don't hear each other, and the leader blames this node. */
 };
 
 /* This node's position in the line of daemons that could stand in for a holder on a link. */
@@ -24,12 +24,12 @@ struct line {
     /* The daemons that would stand in before this node: by rising id, starting after the holder. */
     unsigned n_before;
     bool is_behind;   /* The holder or another willing daemon has newer records than this node. */
-    bool is_split;    /* The link has the fault SEGMENT_SPLIT. */
+    bool is_split;    /* Members on the link don't hear each other (SEGMENT_SPLIT). */
     bool is_isolated; /* Nobody on the link has answered this node for two seconds. */
 };
 
 struct segments {
-    unsigned extra_failover_ms; /* Leases list a silent daemon as heard for this much longer. */
+    unsigned extra_failover_ms; /* See link_set_extra_failover_ms(). */
     /* True: ADDRESS has a record. Set by the owner, and may be NULL. Gets the outlet's data. */
     bool (*is_listen_address)(void *data, const struct ip *address);
     struct queue all; /* Private. */
@@ -46,7 +46,7 @@ void segments_clear_routes(struct segments *segments);
  * router there. Unlike segments_add_route(), this works while the daemon has no records. */
 void segments_add_address(struct segments *segments, const struct interface *interface);
 
-/* Starts hellos on INTERFACE. Leases name its link after ROUTE and PARENT. False: out of memory. */
+/* Starts hellos on INTERFACE. ROUTE and PARENT form the link's name in leases. False: no memory. */
 MUST_CHECK bool segments_add_route(struct segments *segments, const struct interface *interface,
                                    const struct ip_subnet *route, const char *parent);
 
@@ -55,8 +55,8 @@ MUST_CHECK bool segments_add_route(struct segments *segments, const struct inter
 MUST_CHECK bool segments_add_backends(struct segments *segments, const struct interface *interface,
                                       const struct ip_subnet *subnet);
 
-/* Adds ADDRESS, such as a gateway, to the four machines that are asked to test the link of INDEX if
- * no other answers. It replaces the oldest. Does nothing before segments_add_route(). */
+/* Adds ADDRESS, such as a gateway, to the machines that this node asks by ARP or ND to test the
+ * link of INDEX, if no known neighbour answers. Keeps the last four. Needs segments_add_route(). */
 void segments_expect(struct segments *segments, int index, const struct ip *address);
 
 /* Updates the segments' interfaces. Call it after the interfaces have changed. */
@@ -91,7 +91,7 @@ bool segments_reach_gateway(const struct segments *segments, int interface, int 
 
 /* A summary of the daemons that answer on any link. */
 struct link_survey {
-    uint64_t whole_revision; /* The highest of the daemons' speaker.whole_revision, or 0. */
+    uint64_t whole_revision; /* The revision of their newest bgp-routes record, or 0. */
     size_t n_daemons;        /* A daemon counts once for each link on which it answers. */
     bool has_confirmed;      /* The store confirms at least one of the daemons. */
     size_t n_isolated;       /* The links to backends on which this node is isolated. */
@@ -102,8 +102,8 @@ struct link_survey {
 /* Summarizes the daemons whose records have HISTORY, which are those of one cluster. */
 struct link_survey segments_survey(const struct segments *segments, uint64_t history);
 
-/* True: nobody answered on INTERFACE in the two seconds that ended half a second ago. With that
- * delay, a node still knows just after a repair that it was the one cut off. */
+/* True: nobody answered this node on INTERFACE from 2.5 s to 0.5 s ago. The last 0.5 s are left
+ * out, so that a node that was cut off still has a low priority just after the link's repair. */
 bool segments_is_isolated(const struct segments *segments, int interface);
 
 /* Broadcasts a hello on each link now, so that all daemons learn this node's state at once. */
@@ -128,8 +128,8 @@ enum segment_fault segments_fault(const struct segments *segments, int interface
 /* True: the node has asked its neighbours on INTERFACE, and none has answered lately. */
 bool segments_are_silent(const struct segments *segments, int interface);
 
-/* True: a link is being tested by requests to neighbours, so other ARP should wait. The test of a
- * link that is already known to be silent counts only if that link is on INTERFACE. */
+/* True: this node is testing a link by ARP or ND, so other ARP should leave the rate limit to the
+ * test. Ignores the tests of links already found silent, except that of INTERFACE. */
 bool segments_are_asking(const struct segments *segments, int interface);
 
 /* Writes the array "links" of a lease. */
