@@ -207,7 +207,6 @@ void answered_ports_write(struct answered_ports *ports, size_t n_max, uint64_t n
     json_write_array_end(w);
 }
 
-/* Returns the integer in VALUE, or 0 if VALUE is no integer from 0 to MAX. */
 static uint32_t read_number(const json_t *value, uint32_t max)
 {
     const json_int_t number = json_integer_value(value);

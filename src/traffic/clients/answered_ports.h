@@ -28,7 +28,7 @@
 #define ANSWERED_TARGETS_MAX 4
 
 struct answered_port {
-    struct answered_port_key { /* A hash key, so it has no padding. */
+    struct answered_port_key { /* Hashed byte by byte, so it must have no padding. */
         struct ip address;
         uint32_t number;
     } key;
@@ -56,7 +56,7 @@ struct answered_ports {
 void answered_ports_init(struct answered_ports *ports, const struct catalog *catalog);
 void answered_ports_close(struct answered_ports *ports);
 
-/* The first returns NULL if the port is missing, and the second if the table is full. */
+/* Both return the port's entry. Find returns NULL if there is none, add if the table is full. */
 struct answered_port *answered_ports_find(const struct answered_ports *ports,
                                           const struct ip *address, uint16_t number);
 struct answered_port *answered_ports_add(struct answered_ports *ports, const struct ip *address,

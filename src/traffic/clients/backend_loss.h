@@ -18,8 +18,8 @@
  * some on purpose. If the port has served only two clients, two are enough. */
 #define BACKEND_LOSS_CLIENTS 3U
 
-/* Counts a port's recent failed attempts that were no fault, as when a server ignores some
- * requests. Each raises BACKEND_LOSS_ATTEMPTS by two for that port's backends. Starts zeroed. */
+/* Counts a port's recent failed attempts that were no fault, as when a server ignores requests. For
+ * each, a backend must fail two more attempts before its loss is certain. Starts zeroed. */
 struct usual_failures {
     unsigned n;
     uint64_t halved_us;
@@ -33,7 +33,7 @@ struct backend_loss {
     bool is_certain;
     uint64_t first_us; /* When the first failed attempt began, or 0 without one. */
     uint64_t last_us;
-    /* Failed attempts that count as usual (struct usual_failures) if the loss ends uncertain. */
+    /* The failures to add to the port's usual_failures if the loss ends without being certain. */
     unsigned n_own;
 
     /* The members below cover only the failures of clients that the backend has served before. */
@@ -47,19 +47,19 @@ struct backend_loss {
 struct backend_failure {
     struct ip client;
     bool is_known; /* The backend has served this client before. */
-    /* True: increment the loss's N_OWN. A routed client's failure goes into two losses, of all
-     * clients and of routed ones. It sets this only for the second, so that it counts once. */
+    /* True: add this failure to the port's usual_failures if it proves harmless. A routed client's
+     * failure goes into two losses (all clients, routed clients), so only one of them gets true. */
     bool is_own;
     uint64_t begun_us;
 };
 
 void backend_loss_add(struct backend_loss *loss, const struct backend_failure *failure);
 
-/* What the kernel says now of the clients that a loss covers: all clients, or the routed ones. */
+/* The kernel's present data for one loss. For a loss of routed clients, only those are counted. */
 struct backend_sample {
     uint64_t now_us;
-    uint64_t served_us;  /* When the backend last served one of the covered clients, or 0. */
-    bool is_port_served; /* Some backend has served a covered client within SERVED_MEMORY_MS. */
+    uint64_t served_us;  /* When the backend last served a client, or 0 if it never has. */
+    bool is_port_served; /* Any backend of the port has served a client within SERVED_MEMORY_MS. */
     unsigned n_served;   /* The port has served at least this many clients within an hour. */
 };
 

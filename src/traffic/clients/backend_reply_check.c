@@ -24,7 +24,7 @@
 struct failing_backend {
     struct ip backend;
     bool is_routed;
-    struct backend_loss loss; /* The entry is free while LOSS has no failure. */
+    struct backend_loss loss;
 };
 
 struct port {
@@ -358,7 +358,7 @@ static int advance(const struct backend_reply_check *check, struct mnl_socket *s
     return rv;
 }
 
-/* Returns a backend of PORT with a certain loss, or NULL. A loss of all clients comes first. */
+/* Returns a backend of PORT with a certain loss, or NULL. Prefers one that fails all clients. */
 static const struct failing_backend *find_lost(const struct port *port)
 {
     const struct failing_backend *found = NULL;

@@ -5,8 +5,8 @@
 
 #define NEAR_PERCENT 95
 
-/* Clients without a route count as reachable once this many samples in a row show only such clients
- * and an answer. In a single sample, the answer may be for a client of the previous sample. */
+/* A route may be missing although policy routing reaches the clients. This many samples in a row
+ * prove that; one doesn't, as its answer may be for a client of the previous sample. */
 #define UNROUTED_REFUTATIONS 2
 
 #define BACKOFF_US        UINT64_C(600000000)
@@ -45,16 +45,16 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
         return false;
     }
     if (!has(stages, TRACE_ARRIVED)) {
-        /* No client with a route back has come. Ignore the others if they sent UDP that needs no
-         * answer, or during a loss of another kind, which forged sources must not reset. */
+        /* Only clients without a route back came, or none. Ignore the sample if its UDP shows no
+         * failure, or if it would reset a loss of another kind: the sources may be forged. */
         if (!has(stages, TRACE_UNROUTED) || kind == LOSS_NONE ||
             (loss->kind > LOSS_UNROUTED && now_us - loss->last_us <= LOSS_MEMORY_US)) {
             return false;
         }
         kind = LOSS_UNROUTED;
     }
-    /* A UDP sample with neither answer nor ICMP error shows a working port. But the target's rate
-     * limit may hold back its errors, so a loss at the target ends only after LOSS_SAMPLES. */
+    /* UDP needs no answer, so a sample without an ICMP error shows a working port. But targets
+     * limit the rate of their errors, so only LOSS_SAMPLES such samples end a target's loss. */
     if (kind == LOSS_NONE) {
         if (loss->kind > LOSS_REQUESTS && ++loss->n_quiet < LOSS_SAMPLES) {
             return false;
@@ -92,7 +92,7 @@ void unrouted_clients_add_sample(struct unrouted_clients *unrouted, unsigned sta
         now_us == unrouted->last_us) {
         return;
     }
-    /* Only clients without a route came, and an answer left: policy routing may reach them. */
+    /* Count the clients without a route as served if an answer left and no other client came. */
     if (has(stages, TRACE_DELIVERED) && !has(stages, TRACE_ARRIVED)) {
         *unrouted =
             (struct unrouted_clients){.n_served = unrouted->n_served + 1, .last_us = now_us};
@@ -173,7 +173,7 @@ void known_ports_merge(struct known_ports *known, struct known_port port)
 {
     struct known_port *entry = find_entry(known, &port);
 
-    age_if_before_edit(known, &port); /* The sender may not know of the record's edit yet. */
+    age_if_before_edit(known, &port);
     if (entry->protocol == 0 || port.served_s - KNOWN_PORT_NEWS_S >= entry->served_s) {
         *entry = port;
     }

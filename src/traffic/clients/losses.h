@@ -13,7 +13,7 @@
 
 enum loss_kind {
     LOSS_NONE,
-    LOSS_UNROUTED, /* Clients fail, and the node has no route to them, as with forged sources. */
+    LOSS_UNROUTED, /* Only clients to which this node has no route come, and they fail. */
     LOSS_REQUESTS, /* Requests arrive, but don't reach a target. */
     LOSS_ANSWERS,  /* The target's answers arrive, but don't leave for the client. */
     LOSS_SILENCE,  /* No target answers. Only for TCP, because UDP needs no answer. */
@@ -24,7 +24,7 @@ enum loss_kind {
 struct loss {
     enum loss_kind kind;
     unsigned n_samples; /* The samples that have shown KIND since a client was last served. */
-    unsigned n_quiet;   /* UDP samples with neither answer nor error. LOSS_SAMPLES end the loss. */
+    unsigned n_quiet;   /* UDP samples in a row that had neither an answer nor an ICMP error. */
     uint64_t last_us;
     bool is_astray;  /* Clients have arrived on another interface than their route takes. */
     bool has_served; /* The port has served a client since the firewall last changed. */
@@ -37,16 +37,16 @@ bool loss_add_sample(struct loss *loss, uint8_t protocol, unsigned stages, uint6
 /* True if LOSS has lasted for LOSS_SAMPLES samples, and its last sample is recent. */
 bool loss_is_certain(const struct loss *loss, uint64_t now_us);
 
-/* If clients without a route haven't failed for this long, their failures are counted anew. A
- * client repeats its SYN sooner. */
+/* The count of failures in struct unrouted_clients restarts after this long without one. A real
+ * client repeats its SYN within this time, so its failures add up. */
 #define UNROUTED_MEMORY_US UINT64_C(10000000)
 
-/* Tracks an address's TCP clients to which the node has no route. Unlike in struct loss, their
- * failures count even while other clients are served. Starts zeroed. */
+/* Counts the failures of an address's TCP clients to which this node has no route. Serving other
+ * clients doesn't reset this count, as it would in struct loss. Starts zeroed. */
 struct unrouted_clients {
     unsigned n_samples;
-    /* The samples in a row in which clients without a route were served. Two prove that the node
-     * reaches such clients, so their failures are ignored from then on. */
+    /* The samples in a row in which clients without a route were served. At 2, policy routing
+     * evidently reaches them, and no further failures are counted. */
     unsigned n_served;
     uint64_t last_us;
 };
@@ -67,8 +67,8 @@ struct suspect {
     struct loss loss;
 };
 
-/* Adds a sample to the loss of KEY's port and target in SUSPECTS; a new one needs a free entry.
- * STAGES has no bit below TRACE_PASSED. True: that loss was certain before, or is now. */
+/* Adds a sample to the entry of SUSPECTS for KEY's port and target, unless there is no room. STAGES
+ * has bits for TRACE_PASSED and later stages. True if the target's loss is certain, or just was. */
 bool suspects_add_sample(struct suspect suspects[SUSPECTS_MAX], const struct trace *key,
                          unsigned stages, uint64_t now_us);
 
@@ -101,7 +101,7 @@ static inline bool known_ports_are_empty(const struct known_ports *known)
 }
 
 /* Adds KEY's port to KNOWN if STAGES shows a served client. Returns true if failures at that port
- * are faults: if KNOWN has it as open, or if KNOWN is empty, since the target may then be dead. */
+ * are faults: if it is open, or if no port has ever served, which suggests a dead target. */
 bool known_ports_update(struct known_ports *known, const struct trace *key, unsigned stages,
                         int32_t now_s);
 
@@ -111,8 +111,8 @@ bool known_ports_have(const struct known_ports *known, uint8_t protocol, uint16_
 /* Merges PORT, which another node has reported, into KNOWN. */
 void known_ports_merge(struct known_ports *known, struct known_port port);
 
-/* Notes an edit of the record, which may mean that a service has ended. Each port in KNOWN counts
- * as closed once another port serves a client, until it serves one again itself. */
+/* Call after an edit of the record, which may have closed ports. From then on, as soon as any port
+ * serves a client, the ports that haven't served one since the edit count as closed. */
 void known_ports_note_edit(struct known_ports *known, int32_t now_s);
 
 /* A sample of the conntrack table. The counters wrap. */
@@ -132,11 +132,11 @@ struct conntrack_pressure {
     unsigned n_samples;
 };
 
-/* True if the conntrack table is nearly full. Only then are N_DROPPED and N_EVICTED used. */
+/* True if the conntrack table is nearly full. If not, SAMPLE's two counters needn't be filled. */
 bool conntrack_pressure_is_near(const struct tracking_sample *sample);
 
 /* Sets IS_FULL if the kernel refuses more new flows than it evicts old ones, in two samples in a
- * row. A SYN flood only causes evictions. Clears IS_FULL once the table isn't nearly full. */
+ * row. Evictions alone, as in a SYN flood, don't set it. Clears it once the table has room. */
 void conntrack_pressure_add_sample(struct conntrack_pressure *conntrack_pressure,
                                    const struct tracking_sample *sample);
 

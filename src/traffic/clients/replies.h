@@ -51,7 +51,7 @@ MUST_CHECK int replies_read(struct mnl_socket *socket,
                             void (*visit)(void *data, const struct open_attempt *attempt),
                             void *data, struct error *error);
 
-/* As replies_read(), for the unanswered UDP flows of clients answered within five minutes. */
+/* As replies_read(), for unanswered UDP flows whose client got an answer in the last 5 minutes. */
 MUST_CHECK int replies_read_questions(struct mnl_socket *socket,
                                       void (*visit)(void *data, const struct open_attempt *attempt),
                                       void *data, struct error *error);

@@ -33,7 +33,7 @@ _Static_assert(REPLY_LOSS_CLIENTS >= SERVED_GROUPS, "As many clients can fail as
  * twice: for all clients (BACK_ANY), and for routed clients alone (BACK_ROUTED). */
 enum way_back { BACK_ANY, BACK_ROUTED, N_WAYS_BACK };
 
-/* A hash key, so it has no padding. */
+/* Hashed byte by byte, so it must have no padding. */
 struct port_key {
     struct ip address;
     uint16_t protocol;
@@ -58,10 +58,10 @@ struct failing_port {
     struct open_attempt attempts[CLIENTS_PER_PORT]; /* The failed attempts of this reading. */
     unsigned n_attempts;
     struct failing_way ways[N_WAYS_BACK];
-    /* This node's firewall treats some of the port's clients differently, so it may ban them. */
+    /* This node's firewall may drop some of the port's clients on purpose, and admit others. */
     bool node_may_ban;
     bool has_groups;
-    struct served_groups groups; /* The port's served clients. Read when first needed. */
+    struct served_groups groups; /* How many clients the port has served, if HAS_GROUPS. */
 };
 
 static struct failing_port *next_port(const struct reply_check *check,
@@ -189,7 +189,8 @@ static void take_question(void *data, const struct open_attempt *attempt)
     backend_reply_check_take(check->backends, attempt, check->now_us);
 }
 
-/* Counts an unanswered flow to a silent UDP port, if another node has served its client there. */
+/* Takes a flow at a UDP port that sends no answers. It is a failed attempt only if another node has
+ * seen the port answer this client. */
 static void take_attempt_at_silent_port(void *data, const struct open_attempt *attempt)
 {
     const struct reply_check *check = data;
@@ -310,13 +311,13 @@ static int assign_attempt(struct reply_check *check, const struct vip *vip,
         history != NULL && transfer_history_knows_client(history, &attempt->client, check->now_us);
     back = client.is_routed && !is_on_link(vip, &attempt->client) ? BACK_ROUTED : BACK_ANY;
     if (is_unanswered_syn(vip, attempt) && !port->node_may_ban) {
-        /* Count an unanswered SYN only if the port serves other clients. If it serves nobody,
-         * host_path.h reports that. */
+        /* Count an unanswered SYN as a failure only if the port serves other clients. A port that
+         * serves nobody already gets a finding from host_path.h. */
         rv = served_find_way_back(check->socket, false, &attempt->address, attempt->protocol,
                                   attempt->port, false, &is_counted, error);
     } else if (attempt->stage == ATTEMPT_PASSED_ON && !client.is_known) {
-        /* With direct return, the backends may ban this unknown client. Count it only if the port
-         * has served so many clients that it is open to all. */
+        /* With direct return, a backend that bans this unknown client looks like a fault. So count
+         * the failure only if the port has served so many clients that it is open to all. */
         rv = read_groups(check, vip, port, error);
         is_counted =
             (back == BACK_ROUTED ? port->groups.n_routed : port->groups.n_all) >= PUBLIC_GROUPS;
@@ -330,7 +331,8 @@ static int assign_attempt(struct reply_check *check, const struct vip *vip,
     return rv;
 }
 
-/* Updates PORT->node_may_ban, once per reading at most, as evaluating the firewall is costly. */
+/* Finds out if this node's firewall may drop some of PORT's clients on purpose. That is costly, so
+ * it is done only if an attempt has got no reply. */
 static void note_bans(const struct vip *vip, struct failing_port *port)
 {
     for (const struct open_attempt *i = port->attempts; i < port->attempts + port->n_attempts;

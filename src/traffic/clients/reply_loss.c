@@ -2,10 +2,10 @@
 
 #include <sys/param.h>
 
-/* Attempts that began closer than this are the same: two readings give slightly different times. */
+/* Two start times closer than this belong to one attempt, as each reading only estimates them. */
 #define SAME_ATTEMPT_US UINT64_C(500000)
 
-/* This many banned clients, or scanners, may come at once to a healthy port with few clients. */
+/* Up to this many failing clients are no fault if they may be banned, or may be scanners. */
 #define USUAL_BANNED_MAX   2U
 #define USUAL_SCANNERS_MAX 3U
 
@@ -101,8 +101,8 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     unsigned n_known = failing->n_known + failing->n_ignored - n_banned;
     unsigned n_all = n_known + n_banned + failing->n_persistent + failing->n_strangers;
 
-    /* It's a fault if very many clients fail, or at least as many known ones as the port has
-     * served. A tool like fail2ban would ban only a few. */
+    /* It's a fault if very many clients fail, or if the failing known clients are as many as all
+     * that the port has served in the last hour. Bans, as by fail2ban, would hit only a few. */
     if (n_all >= REPLY_LOSS_CLIENTS ||
         n_known + n_banned >= MAX(extent->n_served, USUAL_BANNED_MAX + 1)) {
         return REPLY_CLIENTS_FAIL;
@@ -110,8 +110,8 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     if (n_all == n_banned) {
         return REPLY_NO_FAULT;
     }
-    /* A single failing known client may be broken itself. It's a fault only if the port has served
-     * no other client, or no other routed one while further known clients fail, too. */
+    /* One failing known client may itself be broken. So it's a fault only if it is the port's only
+     * client, or if it is the only routed one and a known client on the link fails, too. */
     if (n_known == 1 &&
         (extent->n_served_any <= 1 || (extent->n_served <= 1 && extent->n_known_any > 1))) {
         return REPLY_CLIENTS_FAIL;
@@ -119,8 +119,8 @@ enum reply_verdict reply_loss_judge(const struct reply_extent *extent)
     if (n_known > 1 && (n_known >= extent->n_served || !extent->is_direct)) {
         return REPLY_CLIENTS_FAIL;
     }
-    /* A port that has never worked has no known clients. So add the unknown ones that keep trying:
-     * it's a fault if more fail than were served, and than scanners explain. */
+    /* A port that has never worked has no known clients, so also count unknown ones that keep
+     * trying. It's a fault if the sum exceeds both the served clients and the usual scanners. */
     return n_known + failing->n_persistent > MAX(extent->n_served, USUAL_SCANNERS_MAX)
                ? REPLY_CLIENTS_FAIL
                : REPLY_FEW_CLIENTS_FAIL;

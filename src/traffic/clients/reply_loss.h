@@ -41,7 +41,7 @@ struct reply_loss {
 
 struct reply_sample {
     uint64_t now_us;
-    bool is_served;     /* A client of the loss's kind (any or routed) was just served. */
+    bool is_served;     /* The port has just served a client; a routed one, for a loss of those. */
     uint64_t failed_us; /* When the newest failed attempt began, or 0 without one. */
 };
 
@@ -87,9 +87,9 @@ struct failing_counts failing_clients_count(const struct failing_clients *client
 struct reply_extent {
     struct failing_counts failing;
     unsigned n_served;     /* The clients served in the last hour; a lower bound. */
-    unsigned n_served_any; /* Served clients, routed or not; a lower bound. */
+    unsigned n_served_any; /* The clients served in the last hour, routed or not; a lower bound. */
     unsigned n_known_any;  /* The number of known clients that fail, routed or not. */
-    bool node_may_ban;     /* The node's firewall treats some of the port's clients differently. */
+    bool node_may_ban;     /* This node's firewall may drop some clients and admit others. */
     bool is_direct;        /* With direct return, a backend's ban looks like a lost reply. */
 };
 

@@ -17,7 +17,7 @@ struct mnl_socket;
 enum clients {
     CLIENTS_UNKNOWN,
     CLIENTS_SERVED,
-    CLIENTS_FAILING, /* Only with direct return: a target has left clients waiting. */
+    CLIENTS_FAILING, /* Direct return: a backend gets SYNs, but completes no handshake. */
 };
 
 /* Tells how one port's clients fare. IS_DIRECT chooses the table for direct return. Waits for no
@@ -52,7 +52,7 @@ struct served_groups {
     unsigned n_routed;
 };
 
-/* Counts a port's groups, by two netlink requests each. Thread and errors as for served_find(). */
+/* Estimates how many clients a port has served. Thread and errors as for served_find(). */
 MUST_CHECK int served_count_groups(struct mnl_socket *socket, bool is_direct,
                                    const struct ip *address, uint8_t protocol, uint16_t port,
                                    struct served_groups *ret_groups, struct error *error);

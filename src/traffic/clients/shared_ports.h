@@ -34,12 +34,12 @@ void shared_ports_init(struct shared_ports *shared, void (*on_first)(struct addr
 /* The caller must first call shared_ports_forget() for each address. */
 void shared_ports_close(struct shared_ports *shared);
 
-/* True if the nodes must exchange SERVICE's open ports: a range or a default target may have closed
- * ports on purpose, or the port of a floating address is only guessed from its health check. */
+/* True if only served clients show which of SERVICE's ports are open, so that the nodes must
+ * exchange them. That can be so for a range, a default target, or a floating address. */
 bool shared_ports_concern(const struct service *service);
 
-/* Starts or stops sharing PORTS, as SERVICE needs. The caller owns PORTS, and must call
- * shared_ports_forget() before freeing it. */
+/* Includes PORTS in the exchange between the nodes if shared_ports_concern(SERVICE), else removes
+ * it. The caller owns PORTS, and must call shared_ports_forget() before freeing it. */
 void shared_ports_follow(struct shared_ports *shared, struct address_ports *ports,
                          const struct service *service);
 void shared_ports_forget(struct shared_ports *shared, struct address_ports *ports);
@@ -49,24 +49,24 @@ bool shared_ports_add_sample(const struct shared_ports *shared, struct address_p
                              const struct trace *key, unsigned stages, uint64_t now_us);
 
 /* A floating address without traffic.ports is *guessed* to serve clients at its health check's
- * port, which may be just for monitoring. True if SERVICE has such a port, and no client is known
- * to use it: it has served none, and unless another port has, HAS_DROPPED_CLIENTS is false. */
+ * port. True if SERVICE is such an address, and that port has served no client. But false if no
+ * port has, and HAS_DROPPED_CLIENTS says that clients came and this host dropped them. */
 bool shared_ports_is_guess_unused(const struct address_ports *ports, const struct service *service,
                                   bool has_dropped_clients);
 
-/* Marks the port of the trace DELIVERED as open, as the floating address has served a client there.
+/* Marks a floating address's port as open; DELIVERED names the port, which has served a client.
  * Returns true if that changes the result of shared_ports_is_guess_unused(). */
 bool shared_ports_learn(const struct shared_ports *shared, struct address_ports *ports,
                         const struct service *service, bool has_dropped_clients,
                         const struct trace *delivered, uint64_t now_us);
 
-/* Call after an edit of the record. A port then counts as closed if only others serve clients. */
+/* Call after an edit of the record, which may have closed ports: see known_ports_note_edit(). */
 void shared_ports_note_edit(struct address_ports *ports);
 
 /* True if this node has a record whose ports are shared. */
 bool shared_ports_are_needed(const struct shared_ports *shared);
 
-/* Writes the open ports of some addresses as a JSON object. The next call continues with others. */
+/* Writes the open ports of up to 128 addresses as a JSON object. Each call takes the next ones. */
 void shared_ports_write(struct shared_ports *shared, struct json_writer *w);
 
 /* Merges TOLD, from another node's shared_ports_write(), or NULL. Skips malformed entries. */

@@ -53,9 +53,9 @@ static int read_set(struct mnl_socket *socket, struct reader *reader, int family
                         reader, error);
 }
 
-/* Appends one family's traces. Appends none if a set is half full: with its expired elements it may
- * be full, and lack stages. Reads the stages in the order in which a packet passes them, so that a
- * packet that is just passing doesn't seem to have stopped halfway. */
+/* Appends one family's traces. Appends none if a set lists half its capacity: expired elements take
+ * room unlisted, so the set may be full and miss packets. Reads the stages in the order in which a
+ * packet passes them, so that a packet on its way doesn't seem to have stopped halfway. */
 static int read_family(struct mnl_socket *socket, struct reader *reader, int family,
                        struct error *error)
 {

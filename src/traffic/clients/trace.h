@@ -11,7 +11,7 @@
 #include "base/error.h"
 #include "rules/ip.h"
 
-/* The kernel remembers a stage for this long. */
+/* The timeout of the elements in the kernel's sets of trace.nft. */
 #define TRACE_MEMORY_MS 8000
 
 #define TRACE_SET_SIZE 65536

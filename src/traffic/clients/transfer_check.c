@@ -20,7 +20,7 @@
 /* While the table of answered ports is full, a port is removed this long after it last served. */
 #define SHORT_HISTORY_US UINT64_C(300000000)
 
-/* No new connection is followed for this long after the NFLOG socket overflows, as it has gaps. */
+/* An overflow of the NFLOG socket loses segments. New connections are skipped for this long. */
 #define LOSS_PAUSE_US UINT64_C(1000000)
 
 struct connection {
@@ -31,7 +31,7 @@ struct connection {
     uint32_t target; /* Identifies BACKEND's target on all nodes (answered_target_find()). */
     int64_t version; /* The record's version when the connection began. */
     bool is_routed;
-    bool is_late; /* The port's history has already got it with the outcome waiting or silent. */
+    bool is_late; /* The connection is already in its port's history, as waiting or silent. */
 };
 
 static void end_connection(struct transfer_check *check, struct connection *connection)
@@ -182,9 +182,9 @@ static void add_result(struct transfer_check *check, const struct connection *co
     }
 }
 
-/* Adds CONNECTION's outcome to its port, and frees it. A waiting connection stays, as its end shows
- * whether the wait was a fault. No outcome is added if the rules no longer log the connection,
- * which would look like a loss, or if its target is no longer in the record. */
+/* Adds CONNECTION's outcome to its port's history, and frees CONNECTION once the outcome is final.
+ * Frees it without an outcome if its target has left the record, or if the rules have stopped
+ * logging it, as the missing segments would look lost. */
 static void judge_connection(struct transfer_check *check, struct connection *connection)
 {
     const struct catalog_record *record =
@@ -292,7 +292,8 @@ static void take_finding(struct transfer_check *check, struct answered_port *por
     port->has_finding = true;
 }
 
-/* Reports PORT's fault, unless its address has a finding already. An error replaces a warning. */
+/* Sets the address's finding to PORT's fault. If another port already has that finding, PORT
+ * replaces it only if PORT's fault is an error and the other is a warning. */
 static void publish(struct transfer_check *check, struct answered_port *port)
 {
     struct transfer_fault fault;

@@ -16,21 +16,21 @@
 /* A port that serves TRANSFER_CLIENTS_MAX new clients in this time is taken to be open to all. */
 #define PUBLIC_US UINT64_C(60000000)
 
-/* A group's counts of served and failed connections are halved at this sum, so old ones fade. */
 #define COUNTS_MAX 128
 
-/* Failures in a row add at most this to N_FAILED, or one outage would make the next seem usual. */
+/* One run of failures raises a group's usual failure count by at most this. Otherwise one outage
+ * would make the next seem usual. */
 #define USUAL_IN_A_ROW_MAX 3
 
-/* A fault needs this many silent connections in a row: an idle connection pool looks the same. */
+/* Connections without any data may just be an idle pool, so a fault needs this many in a row. */
 #define SILENT_FAILURES_MIN 12
 
 /* Another node's history replaces this node's only if it is this much newer. The time that the
  * message takes makes it look a little newer than it is. */
 #define TRANSIT_US UINT64_C(1000000)
 
-/* This node keeps its own history of a port unless another node has served the port this much
- * later. With BGP, several nodes serve a port at the same time. */
+/* Another node's history of a port replaces this node's only if that node has served the port this
+ * much later. With BGP, several nodes serve a port at once, and each must keep its own history. */
 #define IDLE_US UINT64_C(60000000)
 
 static_assert(TRANSFER_MANY_CLIENTS * WEIGHT_STRANGER >= WEIGHT_NEEDED, "Strangers can be enough");
@@ -66,9 +66,9 @@ static void add_client(struct transfer_history *history, const struct transfer_r
     history->clients[place].recent_until_us = result->begun_us + TRANSFER_HISTORY_US;
 }
 
-/* True if the port has served only one client, whose failure then suffices for a fault. For a
- * routed client's lost large reply, clients on the link aren't counted, as their path may have a
- * larger MTU. Always false for a silent connection, which may just be idle. */
+/* True if the port has served just one client, so that this client's failure suffices for a fault.
+ * If a routed client has lost a large reply, only routed clients are counted, as the link may have
+ * a larger MTU. False if RESULT's connection carried no data, since it may just be idle. */
 static bool is_only_client(const struct transfer_history *history,
                            const struct transfer_result *result)
 {
@@ -81,9 +81,9 @@ static bool is_only_client(const struct transfer_history *history,
     return n == 1 && result->outcome != TRANSFER_SILENT;
 }
 
-/* Returns the weight of RESULT's client towards WEIGHT_NEEDED; 0 means to ignore the failure. An
- * unknown client may be a scanner. So it counts only if the port is open to all (PUBLIC_US), or if
- * the failure is a lost large reply. */
+/* Returns how much RESULT's failing client counts: a fault needs a sum of WEIGHT_NEEDED. A client
+ * that was never served may be a scanner. It gets 0, unless the port has many new clients
+ * (PUBLIC_US) or the failure is a lost large reply. */
 static unsigned weigh(const struct transfer_history *history, const struct transfer_group *group,
                       const struct transfer_result *result)
 {
@@ -134,7 +134,7 @@ static bool are_current(const struct transfer_failures *failures, uint64_t now_u
     return now_us - failures->noted_us < TRANSFER_FAILURE_MEMORY_US;
 }
 
-/* Ends GROUP's run of failures. If it was no fault, it raises the group's usual failure rate. */
+/* Ends GROUP's run of failures. A run that was no fault is added to the group's usual failures. */
 static void end_failures(struct transfer_group *group, uint64_t now_us)
 {
     const struct transfer_failures *failures = &group->failures;
@@ -181,8 +181,8 @@ static unsigned count_needed(const struct transfer_group *group)
            (group->n_failed == 0 ? 0 : 64 * group->n_failed / (group->n_served + group->n_failed));
 }
 
-/* True if GROUP is expected to serve, so that its failures can be a fault: it has served enough, or
- * keeps losing large replies, or is a backend whose port serves other clients. */
+/* True if GROUP's failures can be a fault. That needs one of: GROUP has served enough connections
+ * before; it keeps losing large replies; it is a backend, and its port still serves clients. */
 static bool should_serve(const struct transfer_history *history, const struct transfer_group *group,
                          uint64_t now_us)
 {
@@ -337,8 +337,8 @@ static void forgive_backends(struct transfer_history *history, uint64_t now_us)
     }
 }
 
-/* Call when a port recovers from PORT_STATE. Ends its backends' failures, too, since a backend may
- * get no further client to show that it works. */
+/* Ends the backends' failures when their port works again, since a backend may get no further
+ * client to show that it works. PORT_STATE is the port's state before it recovered. */
 static void end_failures_of_backends(struct transfer_history *history,
                                      enum transfer_state port_state, uint64_t now_us)
 {

@@ -28,8 +28,8 @@
 #define TRANSFER_MANY_FAILURES 20
 #define TRANSFER_LONG_WAIT_US  UINT64_C(35000000)
 
-/* A single client may be a proxy, one of whose users the service rejects. So if only one client
- * fails, its closed or reset connections count only once TRANSFER_MANY_FAILURES span this time. */
+/* A single client may be a proxy, one of whose users the service rejects. So its closed or reset
+ * connections prove a fault only if there are TRANSFER_MANY_FAILURES, over at least this time. */
 #define TRANSFER_LONG_SPAN_US UINT64_C(60000000)
 
 /* A group of connections counts as working again this long after its last failure. */
@@ -60,7 +60,7 @@ enum transfer_state {
 /* A series of consecutive failed connections. All members are private. */
 struct transfer_failures {
     enum transfer_state state;
-    enum transfer_outcome outcome; /* The most frequent outcome, up to when the fault began. */
+    enum transfer_outcome outcome; /* The most frequent outcome. Fixed once the fault is certain. */
     uint16_t counts[TRANSFER_OUTCOMES];
     unsigned n;
     unsigned n_given_up; /* The TRANSFER_WAITING connections whose clients have left. */
@@ -84,20 +84,20 @@ enum transfer_group_id {
 /* The history of one group of connections, or of one backend. All members are private. */
 struct transfer_group {
     struct ip backend;
-    unsigned n_served; /* N_SERVED and N_FAILED count connections, except during faults. */
+    unsigned n_served; /* With N_FAILED, gives the share of connections that usually fail. */
     unsigned n_failed;
     uint64_t served_us;         /* When the newest served connection began. */
-    uint64_t expected_until_us; /* An hour after any node last served the group's clients. */
+    uint64_t expected_until_us; /* When the group stops being expected to serve clients. */
     uint64_t repaired_us;    /* When the failures were last reset. Older connections are ignored. */
-    uint64_t waits_until_us; /* Until then, long waits are normal for the group, and no failures. */
+    uint64_t waits_until_us; /* Until this time, a long wait for an answer isn't a failure. */
     struct transfer_failures failures;
 };
 
 struct served_address {
     struct ip address;
     bool is_routed;
-    uint64_t new_until_us;    /* The client counts as new for a minute after it was first served. */
-    uint64_t recent_until_us; /* The client counts as known for an hour after it was last served. */
+    uint64_t new_until_us;    /* When the client stops being new: a minute after first served. */
+    uint64_t recent_until_us; /* When the client stops being known: an hour after last served. */
 };
 
 /* The history of one port. Starts zeroed. All members are private. */
@@ -112,7 +112,7 @@ struct transfer_history {
 
 struct transfer_fault {
     enum transfer_outcome outcome;
-    struct ip client;  /* One of the failing clients. */
+    struct ip client;
     struct ip backend; /* Its family is 0 unless only this backend fails. */
     bool is_routed;    /* Only routed clients fail. */
     bool is_certain;   /* If false, the fault is only suspected. */
@@ -120,7 +120,7 @@ struct transfer_fault {
 
 /* The part of a port's history that nodes exchange, so that a new holder knows what is normal. */
 struct transfer_summary {
-    uint64_t expected_until_us; /* Up to N_FAILED: what is usual for all the port's connections. */
+    uint64_t expected_until_us;
     uint64_t waits_until_us;
     unsigned n_served;
     unsigned n_failed;
@@ -142,7 +142,7 @@ void transfer_history_forgive(struct transfer_history *history, uint64_t now_us)
 bool transfer_history_find_fault(const struct transfer_history *history, uint64_t now_us,
                                  struct transfer_fault *ret_fault);
 
-/* Returns the time since the newest served connection began, or else since the last failure. */
+/* Returns the time since the port last served a connection; if it never has, since one failed. */
 uint64_t transfer_history_get_age_us(const struct transfer_history *history, uint64_t now_us);
 
 /* These find and count served clients: only the last TRANSFER_CLIENTS_MAX, within an hour. */

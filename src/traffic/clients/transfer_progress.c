@@ -30,7 +30,7 @@ static bool has_stalled(const struct transfer_stream *stream, uint64_t for_us, u
     return is_pending(stream) && now_us - stream->progress_us >= for_us;
 }
 
-/* Notes data up to the sequence number END, unless a FIN came before. True if the data is new. */
+/* Extends STREAM's sent data to the sequence number END. False if END is old or follows a FIN. */
 static bool note_sent(struct transfer_stream *stream, uint32_t end, uint64_t now_us)
 {
     if (stream->has_ended || get_offset(stream, end) <= stream->n_sent) {
@@ -57,7 +57,8 @@ static void note_acknowledged(struct transfer_stream *stream,
     }
 }
 
-/* True if the client has acknowledged data. With direct return, one byte may be an unseen FIN. */
+/* True if the client has acknowledged data. With direct return this node can't see the server's
+ * FIN, which is acknowledged like one byte, so it takes two bytes. */
 static bool is_answered(const struct transfer_progress *transfer)
 {
     return transfer->sees_server ? transfer->reply.n_sent > 0 && transfer->reply.n_acknowledged > 0
@@ -223,7 +224,7 @@ enum transfer_outcome transfer_progress_judge(const struct transfer_progress *tr
     if (loss != TRANSFER_OPEN) {
         return loss;
     }
-    /* A download always has unacknowledged data, so only its progress shows that it works. */
+    /* A download always has unacknowledged data, so it counts as served if ACKs keep coming. */
     if (is_answered(transfer)) {
         bool is_moving = !is_pending(&transfer->reply) ||
                          transfer->reply.progress_us - transfer->begun_us >= SETTLED_US;

@@ -9,12 +9,12 @@
 /* Data counts as lost once it has been unacknowledged for this long. */
 #define TRANSFER_LOSS_US UINT64_C(3000000)
 
-/* A server may take this long to answer. */
+/* A connection without an answer for this long gets the outcome waiting or silent. */
 #define TRANSFER_WAIT_US UINT64_C(12000000)
 
 enum transfer_outcome {
     TRANSFER_OPEN,    /* It is too early to tell the outcome. */
-    TRANSFER_UNCLEAR, /* It says nothing about the server, as when a monitor only connects. */
+    TRANSFER_UNCLEAR, /* The connection shows nothing, as when a monitor only connects. */
     TRANSFER_SERVED,  /* The client has acknowledged data of the server. */
 
     TRANSFER_REPLY_LOST,       /* The server's data stays unacknowledged. */
@@ -37,10 +37,10 @@ struct transfer_stream {
     uint32_t start; /* The sequence number of the stream's first byte. */
     uint32_t n_sent;
     uint32_t n_seen;         /* The bytes in the logged segments, including retransmissions. */
-    uint32_t n_acknowledged; /* A FIN counts as a byte. */
+    uint32_t n_acknowledged; /* The bytes that the receiver has acknowledged, plus 1 for a FIN. */
     bool has_ended;
     bool is_paused;       /* The receiver's window is zero. */
-    uint64_t progress_us; /* When new data was last acknowledged, or the wait for that began. */
+    uint64_t progress_us; /* Since when the sender has been waiting for its next ACK. */
 };
 
 struct transfer_progress {
@@ -53,7 +53,7 @@ struct transfer_progress {
     bool has_sack; /* The client has reported a gap in the reply by SACK. */
     unsigned n_segments;
     enum transfer_outcome outcome; /* TRANSFER_OPEN until a segment decides the outcome. */
-    uint64_t asked_us;             /* When the client last sent new data, or BEGUN_US. */
+    uint64_t asked_us;             /* When the client last sent new data; at first BEGUN_US. */
     struct transfer_stream request;
     struct transfer_stream reply;
 };

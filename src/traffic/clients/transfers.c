@@ -112,7 +112,7 @@ static int find_in_map(struct mnl_socket *socket, const char *map, const struct 
                         sizeof flow, read_target_id, ret_id, error);
 }
 
-/* Looks in `flows` before `closing`, so that a flow which just moves that way is still found. */
+/* A closing flow moves from the map `flows` to `closing`. Looking in that order can't miss it. */
 int transfers_find_target_id(struct mnl_socket *socket, const struct transfer_key *key,
                              uint32_t *ret_id, struct error *error)
 {

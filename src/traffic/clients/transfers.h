@@ -23,7 +23,7 @@ struct nlmsghdr;
 #define TRANSFERS_LOGGED_MAX 50
 #define TRANSFERS_GROUP      27746 /* "lb" in ASCII. */
 
-/* A hash key, so it has no padding. */
+/* Hashed byte by byte, so it must have no padding. */
 struct transfer_key {
     struct ip address;
     struct ip client;
@@ -33,7 +33,7 @@ struct transfer_key {
 
 struct followed_segment {
     struct transfer_key key;
-    bool is_first;  /* The segment ends the handshake. */
+    bool is_first;  /* The first logged segment of a connection: the handshake's last ACK. */
     bool is_direct; /* The server's segments don't pass this node. */
     bool is_routed; /* A router has lowered the segment's TTL. */
     struct transfer_segment segment;

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* A hash key, so it has no padding. */
+/* Hashed byte by byte, so it must have no padding. */
 struct udp_port_key {
     struct ip address;
     uint32_t number;

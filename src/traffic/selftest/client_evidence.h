@@ -18,10 +18,10 @@ struct client_evidence_question {
     void (*done)(void *data, enum clients clients);
 
     /* Results, which DONE may read. */
-    bool is_answered;  /* The member has answered. */
+    bool is_answered;
     struct ip gateway; /* The member's default gateway. Its family is 0 if unknown. */
-    bool is_guarded;   /* Its firewall admits some clients to PORT, but no member. */
-    bool is_unused;    /* ADDRESS floats, and no client is known to use its checked port. */
+    bool is_guarded;   /* The member's firewall admits some clients to PORT, but no members. */
+    bool is_unused;    /* ADDRESS is floating, and no known client uses its health check's port. */
 
     struct queue link; /* Private. */
 };

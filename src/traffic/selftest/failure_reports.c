@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 
-/* A finding ends this long after its last report. A failing node repeats that within 5 s. */
+/* A finding ends this long after the last failure report. The sender repeats one within 5 s. */
 #define MEMORY_US UINT64_C(7000000)
 
 /* True if the reporting node TESTER has the current record. An old one may list a closed port. */

@@ -1,7 +1,7 @@
 /* failure_reports.h - lets the holder show the failed trials of a node that can't reach it through
  * lbstated. `lbctl status` on the holder lacks that node's findings, so the node reports its
- * failures in frames on the link. The holder then sets a finding of the topic `self_test`. It does
- * so for one address at a time, as one makes `lbctl status` fail. Runs on the loop. */
+ * failures in frames on the link. The holder then sets a finding of the topic `self_test`, for only
+ * one address at a time: one finding is enough to make `lbctl status` fail. Runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_FAILURE_REPORTS_H
 #define LBSTATE_TRAFFIC_FAILURE_REPORTS_H
 

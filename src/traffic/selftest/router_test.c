@@ -14,10 +14,10 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* The pause between trials. It's long, as each makes the router and a backend send ARP requests. */
+/* The pause between trials. It's long, as each trial causes ARP requests of router and backend. */
 #define PAUSE_MS 1000
 
-#define REPORT_MS 1000 /* The pause between router reports (router_reports.h), for any address. */
+#define REPORT_MS 1000 /* This node sends at most one router report in this time. */
 
 #define ADDRESSES_PER_TICK 256 /* The most addresses examined in one run of a timer. */
 
@@ -43,8 +43,8 @@ struct subject {
 
 static void on_tick(uv_timer_t *timer);
 
-/* Finds the way for trials to VIP through the default gateway; false if there is none. The holder
- * needn't be in traffic.allow, since its trial passes as soon as the router sends it back. */
+/* Finds the way for trials to VIP through the default gateway; false if there is none. On the
+ * holder traffic.allow is ignored, as its trial only has to come back from the router. */
 static bool find_way(const struct vip *vip, struct trial_way *ret_way)
 {
     const struct interface *front = host_path_get_front(vip);
@@ -61,8 +61,8 @@ static bool find_way(const struct vip *vip, struct trial_way *ret_way)
            trial_ways_find_other_way(vip, &way, ret_way);
 }
 
-/* Finds a TCP port without a health check, but only on the holder. The holder's trial passes as
- * soon as the router sends it back, so it needs no working backend. */
+/* Finds a TCP port without a health check. Returns false unless this node holds VIP: only the
+ * holder's trial needs no working backend, as it succeeds once the router has sent it back. */
 static bool find_unchecked_port(const struct vip *vip, const struct catalog_record *record,
                                 struct trial_port *ret_port)
 {
@@ -100,7 +100,7 @@ static void list_tcp_ports(struct subject *subject, const struct catalog_record 
     }
 }
 
-/* Fills RET_SUBJECT, except for WAY, which is slow to find. False: ADDRESS has no port to try. */
+/* Fills RET_SUBJECT with ADDRESS's VIP and ports, but not its WAY. False if there is no port. */
 static bool find_ports(const struct router_test *test, const struct ip *address,
                        struct subject *ret_subject)
 {
@@ -153,7 +153,6 @@ static bool is_served(struct router_test *test, const struct vip *vip, uint8_t p
     return is_found;
 }
 
-/* Counts the clients that PORT has served in the last hour. */
 static struct served_groups count_clients(struct router_test *test, const struct vip *vip,
                                           uint8_t protocol, uint16_t port)
 {
@@ -196,8 +195,8 @@ static bool had_routed_clients_at_any_port(struct router_test *test, const struc
     return false;
 }
 
-/* True if the tried port has served clients, but none from behind a router. A new holder doesn't
- * know the former holder's clients, so this is false until a trial has passed while it holds. */
+/* True if the tried port serves clients, but none from behind a router. False if no trial has
+ * passed since this node became holder: the fault itself may then have kept routed clients away. */
 static bool has_only_link_clients(struct router_test *test, const struct tried_address *tried,
                                   const struct subject *subject)
 {
@@ -210,7 +209,7 @@ static bool has_only_link_clients(struct router_test *test, const struct tried_a
             !had_routed_clients_at_any_port(test, subject));
 }
 
-/* Sets the finding. Returns true if it is an error, and false for a warning. */
+/* Reports that the router misses the address. Returns false if that finding is only a warning. */
 static bool report(struct router_test *test, const struct tried_address *tried,
                    const struct subject *subject)
 {
@@ -229,7 +228,7 @@ static bool report(struct router_test *test, const struct tried_address *tried,
     return !is_harmless;
 }
 
-/* Applies EVENT to the current address, which stays current only while its trials keep failing. */
+/* Applies EVENT to the address under test, and ends that test unless its trials are failing. */
 static void note(struct router_test *test, enum router_event event)
 {
     struct tried_address *tried = test->current;
@@ -250,9 +249,9 @@ static void note(struct router_test *test, enum router_event event)
     }
 }
 
-/* Returns the event for a failed trial. On a path that has worked, the failure is void if this node
- * isn't the holder, or if the router is dead. The first failure makes the kernel check the router
- * by ARP or ND, so that the second can tell. */
+/* Returns the event for a failed trial. If trials have passed before, a failure is ignored when
+ * this node isn't the holder or the router is dead. To find that out, the first failure makes the
+ * kernel check the router by ARP or ND, and the second reads the result. */
 static enum router_event judge_failure(const struct router_test *test,
                                        const struct subject *subject)
 {
@@ -272,8 +271,8 @@ static enum router_event judge_failure(const struct router_test *test,
     return ROUTER_TRIAL_FAILED;
 }
 
-/* True if routed clients are served although trials fail. If a trial has passed before, a new
- * filter may block just the tried port, so only its clients count. Else those of all ports do. */
+/* True if routed clients are served although trials fail. If a trial has passed before, only the
+ * tried port's clients count, as a new filter may block just that port. Else any port's count. */
 static bool contradicts_trials(struct router_test *test, const struct subject *subject)
 {
     if (test->current->has_passed) {
@@ -289,8 +288,8 @@ static void take_failure(struct router_test *test, const struct subject *subject
     const struct tried_address *tried = test->current;
 
     if (tried->way.state >= ROUTER_SUSPECT && contradicts_trials(test, subject)) {
-        /* Believe the served client only SERVED_MEMORY_MS after the first failed trial. Until then,
-         * the kernel may remember a client from before the fault. */
+        /* A served client excuses the failures only SERVED_MEMORY_MS after the first failed trial.
+         * Until then, the kernel's set may still hold a client from before the fault. */
         if (tried->way.state == ROUTER_FAILS ||
             uv_now(test->timer.loop) - tried->suspected_ms >= SERVED_MEMORY_MS) {
             note(test, ROUTER_CLIENT_SERVED);
@@ -364,7 +363,7 @@ static const struct ip *get_address(const struct router_test *test, size_t i)
     return (const struct ip *)(const void *)test->addresses.data + i;
 }
 
-/* Frees the state of all addresses, or only of those that are gone, or untested and not failing. */
+/* Frees all entries if FORGETS_ALL, else those of addresses that are gone or no longer tested. */
 static void forget_addresses(struct router_test *test, bool forgets_all)
 {
     HASH_TABLE_FOR_EACH_SAFE(struct tried_address, tried, &test->ways, entry) {
@@ -469,8 +468,8 @@ static void on_tick(uv_timer_t *timer)
     uv_timer_start(timer, on_tick, PAUSE_MS, 0);
 }
 
-/* Renews VIP's router report if VIP has routed clients; for UDP the rules can't tell, so any client
- * counts. Returns false, and does nothing, unless this node holds VIP and its trials pass. */
+/* Renews VIP's router report if VIP has routed clients. Any UDP client counts, as the rules record
+ * only TCP clients as routed. Returns false unless this node holds VIP and its trials pass. */
 static bool renew_report(struct router_test *test, const struct vip *vip)
 {
     const struct tried_address *tried = find_tried(test, &vip->address);

@@ -2,8 +2,8 @@
  * on their link. Runs on the loop.
  *
  * The router sends the holder's trial back to the holder, unless it has a wrong ARP entry or a
- * filter. Another node tries a checked port until one trial has passed, so that as holder it knows
- * that the path once worked. A router report (router_reports.h) tells a new holder the same. The
+ * filter. The other nodes send trials only until one has passed, so that after a failover they know
+ * that the path once worked. A router report (router_reports.h) also tells a new holder that. The
  * holder's finding has the topic `self_test`, and causes no failover. */
 #ifndef LBSTATE_TRAFFIC_ROUTER_TEST_H
 #define LBSTATE_TRAFFIC_ROUTER_TEST_H

@@ -19,7 +19,7 @@ enum router_event {
     ROUTER_TRIAL_PASSED,
     ROUTER_TRIAL_FAILED,
     ROUTER_CLIENT_SERVED, /* A routed client was served, so the router drops only the trials. */
-    /* Disregard the failed trials: the router itself is dead, or this node isn't the holder. */
+    /* Forget the failed trials, because the router is dead or this node isn't the holder. */
     ROUTER_TRIALS_VOID,
     ROUTER_REPORTED, /* A report (router_reports.h) tells the holder that trials have passed. */
 };
@@ -27,7 +27,7 @@ enum router_event {
 /* Starts zeroed, in the state ROUTER_UNPROVEN. */
 struct router_way {
     uint8_t state;     /* An enum router_state. */
-    uint8_t n_refuted; /* Failed trials while none passes, up to 8. Each doubles the pause. */
+    uint8_t n_refuted; /* Failed trials while none passes, up to 8. Each halves the trial rate. */
 };
 
 struct router_way router_way_advance(struct router_way way, enum router_event event);

@@ -18,41 +18,41 @@
 
 #define ROUND_US (2 * 1000 * 1000) /* The shortest time for one trial of each port. */
 
-/* Limits for one tick. Single trials and repeated series each get their own TRIALS_PER_TICK. */
+/* What one run of the timer may start. First trials and later series each have TRIALS_PER_TICK. */
 #define ADDRESSES_PER_TICK 5
 #define TRIALS_PER_TICK    20
 
-/* Backends learn the MAC address of at most PROBER_SOURCES_MAX listen addresses from probes. With
- * more, a trial may cost a backend an ARP request. So each address with traffic.source=listen then
- * counts as this many for ADDRESSES_PER_TICK, which leaves one such address a second. */
+/* With traffic.source=listen, a backend must resolve the listen address to answer a trial. Probes
+ * keep at most PROBER_SOURCES_MAX of them resolved. If there are more, each uses up this much of
+ * ADDRESSES_PER_TICK. So one a second is tested, which limits the backends' ARP requests. */
 #define NEIGHBOUR_COST 25
 
 #define SERIES_PAUSE_US   (1000 * 1000)
 #define FAILING_PORTS_MAX FINDINGS_SENT_MAX
 
-/* test_link() resolves one address after each pause, and repeats an unanswered lookup sooner. */
+/* The pause between ARP or ND requests for the tested addresses; shorter if one is unanswered. */
 #define LOOKUP_PAUSE_US    (2 * 1000 * 1000)
 #define LOOKUP_REPEAT_US   (800 * 1000)
 #define LOOKUPS_MISSED_MAX 6
 
-/* How often look_for_clients() runs, and how old a served client may be to show that BGP works. A
- * lost session is reported later than that, so its clients aren't mistaken for new evidence. */
+/* How often look_for_clients() runs, and how recently a client must have been served to show that
+ * BGP works. Noticing a lost session takes longer, so the clients of that session don't count. */
 #define CLIENTS_PAUSE_US (2 * 1000 * 1000)
 #define CLIENT_AGE_MS    3000
 
-/* Something bans this node if none of its trials has ever passed, while the holder has answered
+/* This node is taken to be banned if none of its trials has ever passed, while the holder has said
  * this many times that it serves real clients. The failed trials then give only a warning. */
 #define LASTING_EXCUSES 16
 
-/* If some trials through a router fail and others pass, the router has bad paths, which some real
- * clients take too. Served clients then don't excuse this many failed series, even those that fail
- * wholly, by chance. A route change during a series looks like bad paths, but only once. */
+/* If a router passes some trials and loses others, it loses some real clients, too. So this many
+ * failed series are then errors, even if other clients are served. That covers later series that
+ * lose all trials by chance, but ends soon if the cause was just a route change. */
 #define SPLIT_SERIES 3
 
 /* If the holder doesn't answer, as during a restart, its last answer is used for this long. */
 #define LAST_ANSWER_US (30 * 1000 * 1000)
 
-/* Tests stop once the holder's daemon is silent for this long. The status reports that anyway. */
+/* An address isn't tested once its holder's daemon hasn't answered pings for this long. */
 #define HEARD_MS 1000
 
 /* What a member has answered about its real clients (client_evidence.h). */
@@ -68,7 +68,7 @@ struct answer {
 struct fault {
     bool is_set;
     enum trial_excuse excuse; /* An excuse turns the finding into a warning. */
-    unsigned n_inexcusable;   /* How many more failed series are errors despite any excuse. */
+    unsigned n_inexcusable;   /* For this many more failed series, excuses are ignored. */
     bool has_other_way;       /* The trials fail, but one on another way was answered. */
     bool has_wrong_source;
     /* Behind BGP: the way whose source address gets no answers. Its interface is 0 if none. */
@@ -117,11 +117,11 @@ struct self_test {
     size_t next;
     unsigned n_rounds;
     uint64_t next_round_us;
-    /* Over PROBER_SOURCES_MAX addresses have traffic.source=listen, so they get fewer trials. */
+    /* Over PROBER_SOURCES_MAX addresses have traffic.source=listen, so NEIGHBOUR_COST applies. */
     bool lacks_neighbours;
 
-    /* How many addresses and trials this tick may still start. If it starts more, the next tick may
-     * start that many fewer. */
+    /* How many addresses, first trials and trials of series this run of the timer may still start.
+     * A negative credit is deducted from the next run's. */
     int address_credit;
     int round_credit;
     int series_credit;
@@ -142,8 +142,8 @@ struct subject {
     struct trial_plan plan;
 };
 
-/* True if the daemon that answers for VIP has loaded no records, and so runs no health checks. This
- * node then tests even ports without a usable backend. That daemon may not know its member id. */
+/* True if the daemon that answers for VIP has loaded no records, and so runs no health checks. The
+ * caller then also tests the ports whose backends all seem to be offline. */
 static bool is_served_without_records(const struct vip *vip)
 {
     struct silence silence;
@@ -153,8 +153,8 @@ static bool is_served_without_records(const struct vip *vip)
            silence.is_private && silence.speaker.revision == 0;
 }
 
-/* True if this node tests VIP. On a link, the first two nodes in line to take VIP over do, as one
- * may be unable to send trials. Behind BGP there is no such line, and all but the holder test. */
+/* True if this node tests VIP. On a link, the next two nodes that would take VIP over test it: two,
+ * in case one can't send trials. Behind BGP, all nodes but the holder do. */
 static bool is_tester(const struct vip *vip)
 {
     const struct liveness_group *group = vip->monitored.group;
@@ -212,7 +212,7 @@ static const struct fault *find_worst(const struct self_test *test, const struct
                                                                                  : NULL;
     const char *worst_port = "";
 
-    /* Ties go by the port's name, so that reordering the list can't change the finding. */
+    /* Prefer an error to a warning, then the lowest port name, so that the result is stable. */
     QUEUE_FOR_EACH(struct port_test, port, &test->ports, link) {
         if (port->fault.is_set && ip_compare(&port->address, address) == 0 &&
             (worst == NULL || (is_excused(worst) != is_excused(&port->fault)
@@ -261,8 +261,8 @@ static void end_fault(struct self_test *test, struct fault *fault, const struct 
     }
 }
 
-/* True if the extra trial on the other way was answered, so that routed clients get through. But
- * false behind BGP if the holder's default gateway is on the uplink whose trials get no answer. */
+/* True if routed clients get through, as the extra trial on the other way was answered. Behind BGP
+ * it's false if the holder's default gateway, which carries replies, is on the bad uplink. */
 static bool passes_routed_clients(const struct fault *fault, const struct vip *vip)
 {
     const struct ip *gateway = &fault->question.gateway;
@@ -360,8 +360,8 @@ static void on_port_testimony(void *data, enum clients clients)
     take_testimony(port->test, &port->fault, clients, port->protocol, port->number);
 }
 
-/* False if a backend may have banned this node's address. That is so if the backend fails this
- * node's probes, and with traffic.source=client sees the same address on the trials. */
+/* False if a backend may have banned this node, which would explain failed trials. That needs a
+ * backend that fails this node's probes, and traffic.source=client, so trials show their source. */
 static bool admits_this_node(const struct health *health)
 {
     const struct service *service = health->service;

@@ -1,5 +1,5 @@
-/* self_test.h - regularly sends trials to the checked addresses of other holders, as a client
- * would, and sets the findings of the topic `self_test` (doc/reference/self-test.md). These
+/* self_test.h - regularly sends trials to other holders' addresses that have health checks, as a
+ * client would, and sets the findings of the topic `self_test` (doc/reference/self-test.md). These
  * findings cause no failover. Runs on the loop.
  *
  * A *round* gives each port one trial. After a failure, a port gets series until one passes. */

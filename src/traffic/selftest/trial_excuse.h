@@ -20,7 +20,7 @@ struct trial_evidence {
     bool is_unused;        /* No client is known to use this port of a floating address. */
     bool has_wrong_source; /* Answers come from another address, which is never on purpose. */
     bool has_other_way;
-    bool was_singled_out; /* This node seems banned: it has never got through, while clients do. */
+    bool was_singled_out; /* No trial of this node has ever passed, while clients are served. */
     bool hits_clients; /* Other evidence shows that some real clients fail, so no excuse holds. */
 };
 

@@ -25,11 +25,11 @@ struct trial_ends {
 enum trial_outcome {
     TRIAL_SILENT, /* No packet for the trial has arrived. */
     TRIAL_ANSWERED,
-    /* The trial's own request has come back, from a router or on its way to a backend on this node.
-     * It gets no further, as the kernel drops a packet from its own address. That is no failure. */
+    /* The trial's own request has come back, from a router or on its way to a local backend. No
+     * answer follows, as the kernel drops packets from its own address. That is no failure. */
     TRIAL_RETURNED,
     TRIAL_REFUSED,      /* A reset or an ICMP "port unreachable" has arrived. */
-    TRIAL_UNREACHABLE,  /* Another ICMP error has arrived. */
+    TRIAL_UNREACHABLE,  /* An ICMP error other than "port unreachable" has arrived. */
     TRIAL_WRONG_SOURCE, /* The answer comes from another address, so a client would drop it. */
 };
 

@@ -18,7 +18,7 @@ static void add(struct trial_plan *plan, struct trial_port port)
     }
 }
 
-/* Returns a usable target of PORT; or with WITH_CLOSED, any target; or else NULL. */
+/* Returns a usable target of PORT. Without one: NULL, or PORT's first target if WITH_CLOSED. */
 static const struct target *find_target(const struct plan *plan, const struct service_port *port,
                                         bool with_closed)
 {

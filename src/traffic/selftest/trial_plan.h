@@ -16,10 +16,10 @@ struct vip;
 struct trial_port {
     uint8_t protocol;
     uint16_t number;
-    /* The port may be closed on purpose: it is the unchecked first port of a range, or the checked
-     * port of a floating address that doesn't name its clients' ports. */
+    /* A refusal is no failure, as the port may be closed on purpose. It is a range's first port
+     * that isn't probed, or the probed port of a floating address without traffic.ports. */
     bool may_refuse;
-    /* The health check whose UDP request is sent; zeroed for an empty one. Borrows its texts. */
+    /* For UDP: the health check whose request the trial sends. Its strings are borrowed. */
     struct check_settings check;
 };
 
@@ -28,10 +28,10 @@ struct trial_plan {
     size_t n_ports;
 };
 
-/* Lists the ports of RECORD that get trials: the first ones with a health check and a usable
- * target. WITH_CLOSED also lists those whose targets are all unusable. Of a range only the first
- * port is listed; of a floating address, those of own_service_list_ports(). A UDP port is listed
- * only if its check uses that very port, and expects an answer. PLAN is RECORD's, or NULL. */
+/* Lists the ports of RECORD that get trials: up to TRIAL_PLAN_PORTS_MAX with a health check and,
+ * unless WITH_CLOSED, a usable target. Of a range only the first port is listed; of a floating
+ * address, those of own_service_list_ports(). A UDP port is listed only if its check uses that very
+ * port, and expects an answer. PLAN says which targets are usable; with NULL, none is. */
 void trial_plan_make(const struct catalog_record *record, const struct plan *plan, bool with_closed,
                      struct trial_plan *ret_plan);
 

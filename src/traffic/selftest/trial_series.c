@@ -24,8 +24,8 @@ static bool loses_only_source(const struct trial_series *series)
     return true;
 }
 
-/* Completes the tally, and calls DONE. Doesn't wait for the extra trial on the other way. That one
- * matters only if the other trials have timed out, and then its time is up, too. */
+/* Completes the tally, and calls DONE. Cancels the extra trial on the other way if it is still
+ * open: it matters only if the regular trials have timed out, and then its time is up, too. */
 static void finish(struct trial_series *series)
 {
     struct trial_tally *tally = &series->tally;
@@ -49,7 +49,8 @@ static void on_result(void *data, const struct trial_result *result)
     struct trial_slot *slot = data;
     struct trial_series *series = slot->series;
     struct trial_tally *tally = &series->tally;
-    /* If a backend may answer this node directly, a wrong source or silence isn't a failure. */
+    /* A backend on this node's subnet may answer trials directly. A wrong source or silence then
+     * says nothing about real clients, and isn't a failure. */
     bool is_bypassed = series->has_shortcut &&
                        (result->outcome == TRIAL_WRONG_SOURCE || result->outcome == TRIAL_SILENT);
     bool fails = !is_bypassed && trial_outcome_fails(result->outcome, series->may_refuse);
@@ -94,7 +95,6 @@ static bool passes_on(const struct vip *vip)
     return vip->is_direct && vip->health != NULL && !vip->plan->node.has_own_target;
 }
 
-/* Returns a way of SERIES through ROUTER, or else the first way. */
 static const struct trial_way *find_way(const struct trial_series *series, const struct ip *router)
 {
     for (size_t i = 0; i < series->tally.n_trials; i++) {
@@ -124,8 +124,8 @@ int trial_series_start(struct trial_series *series, struct trials *trials, const
         .n_open = n,
         .may_refuse = port->may_refuse,
         .is_passed_on = passes_on(vip),
-        /* Not for UDP: the holder's NAT may change a trial's source port because of an old flow. A
-         * backend's direct answer then matches no trial, so silence proves nothing. */
+        /* Never for UDP: the holder's NAT may change a trial's source port. A backend's direct
+         * answer then goes to that port and matches no trial, so a timeout proves nothing. */
         .expects_answer = port->protocol == IPPROTO_TCP && vip->notes->was_heard,
         .other_way.series = series};
     for (unsigned i = 0; i < n && rv == ERROR_NONE; i++) {
@@ -137,7 +137,7 @@ int trial_series_start(struct trial_series *series, struct trials *trials, const
                  : error_set(error, ERROR_UNAVAILABLE, "The node can't be a client");
     }
     series->suspected_way = *find_way(series, &suspected_router);
-    /* Search even if no extra trial is wanted: that makes the kernel resolve the gateway's MAC. */
+    /* Find the other way even if it isn't wanted yet, so the kernel resolves the gateway's MAC. */
     series->has_other_way =
         rv == ERROR_NONE &&
         trial_ways_find_other_way(vip, &series->suspected_way, &series->other_way.way) &&

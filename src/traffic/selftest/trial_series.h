@@ -12,15 +12,15 @@ struct trial_tally {
     unsigned n_answered;
     unsigned n_silent;
     unsigned n_failed;
-    /* The result of one trial that wasn't answered. A failed trial is preferred, and among those
-     * one that got a packet, such as a reset. */
+    /* The result of one unanswered trial, as an example for the finding. If possible it is of a
+     * failed trial, and of one that got a packet such as a reset. */
     struct trial_result result;
     struct ip router; /* The router through which RESULT's trial went; zeroed if it used none. */
-    /* The default gateway, if no trial sent straight to the holder got an answer, but one through
-     * the gateway did, as with a stateful router. Routed clients then work. Else zeroed. */
+    /* Zeroed unless all trials sent straight to the holder timed out, while one through the default
+     * gateway was answered. Then it is that gateway's address, and routed clients work. */
     struct ip gateway;
-    /* Behind BGP: this node's source address whose trials all timed out, while the same router
-     * passed one from another source. The route back to this address is broken. Else zeroed. */
+    /* Behind BGP: a source address of this node to which the route back is broken, or zeroed. Its
+     * trials all timed out, while one from another source through the same router was answered. */
     struct ip lost_source;
 };
 
@@ -41,14 +41,15 @@ struct trial_series {
     bool is_bgp;       /* The address is behind BGP, so trials go to routers. */
     bool has_shortcut; /* A backend may answer trials directly, and not through the holder. */
     bool has_other_way;
-    struct trial_way suspected_way; /* Leads through the router that last failed a trial, if any. */
+    /* The way of a trial that failed in the previous series, or else the first trial's way. */
+    struct trial_way suspected_way;
     struct trial_tally tally;
     unsigned n_open;
 
     /* Private. */
     bool may_refuse;
-    bool is_passed_on; /* A trial that a router sends back goes on to a backend. */
-    /* A timeout of all trials fails, even if a backend may bypass the holder. */
+    bool is_passed_on; /* See struct trial_options. */
+    /* If all trials time out, they have failed, although HAS_SHORTCUT excuses single timeouts. */
     bool expects_answer;
     struct trial_slot {
         struct trial_series *series;

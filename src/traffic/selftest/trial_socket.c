@@ -19,8 +19,8 @@ enum { ERROR = 12, SEGMENT = 15, PORT = 17, MARK = 20, PASS = 22, DROP = 23, NEX
 
 #define LOAD_FACT(FACT) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + (FACT)))
 
-/* Writes the BPF code for one family. Of TCP only SYNs and resets pass, so that a real client on a
- * trial's port costs nothing. The register X has the offset of the transport header. */
+/* Writes the BPF code for one family. Of TCP it passes only SYNs and resets, so that the data of a
+ * real connection with a trial's port isn't copied. Register X: the transport header's offset. */
 static void write_part(struct sock_filter out[NEXT_PART], bool is_ipv4)
 {
     const struct sock_filter code[NEXT_PART] = {

@@ -8,7 +8,7 @@
 enum trial_obstacle {
     TRIAL_POSSIBLE,
     TRIAL_NO_LINK,   /* The node has no working interface, or lacks the holder's MAC address. */
-    TRIAL_NO_ROUTER, /* Behind BGP: the node has no session, or lacks the router's MAC address. */
+    TRIAL_NO_ROUTER, /* Behind BGP: the node has no BGP session, or lacks the router's MAC. */
     TRIAL_NO_SOURCE, /* The node has no address of the family on that interface. */
     TRIAL_DENIED,    /* traffic.allow excludes the node's address, which is the way's SOURCE. */
 };

@@ -17,7 +17,8 @@
 
 #define REPEAT_MS 1000
 
-/* The socket closes after this idle time: it slows all packets, but closing takes milliseconds. */
+/* The open socket slows all packets, so it is closed after this long without a trial. It isn't
+ * closed after each trial, because closing takes milliseconds. */
 #define IDLE_MS 30000
 
 struct trial {
@@ -66,9 +67,9 @@ static void end(struct trial *trial)
     free(trial);
 }
 
-/* Gives a received PACKET to its trial. A UDP datagram from an unexpected address may be unrelated,
- * so it doesn't end a trial. If it answers no trial properly, the open trials at its port get the
- * provisional result TRIAL_WRONG_SOURCE. */
+/* Stores in its trial the result that a received PACKET means. A UDP datagram from an unexpected
+ * address may be unrelated. It only sets TRIAL_WRONG_SOURCE in the trials at its port, which stay
+ * open for a proper answer. */
 static void take_packet(struct trials *trials, const struct ip_packet *packet)
 {
     QUEUE_FOR_EACH(struct trial, trial, &trials->open, link) {

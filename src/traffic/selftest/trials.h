@@ -24,7 +24,7 @@ struct trial_way {
     uint32_t interface; /* The interface's index. */
     struct mac receiver;
     struct ip source;
-    struct ip router; /* The router whose MAC address is RECEIVER; zeroed if that's the holder's. */
+    struct ip router; /* The router to which trials are sent; zeroed if they go to the holder. */
 };
 
 struct trial_options {
@@ -34,11 +34,11 @@ struct trial_options {
     /* For UDP: the check whose request is sent, after check_settings_resolve(), or NULL for an
      * empty datagram. Only trials_start() reads it. */
     const struct check_settings *check;
-    /* Chooses the source port. The caller increments TURN for each trial: conntrack sends a UDP
-     * flow whose port is reused within two minutes to the same backend as before. */
+    /* A counter that chooses the source port. The caller increments it for each trial, because
+     * conntrack sends a UDP flow from a port used within two minutes to the same backend again. */
     unsigned turn;
-    /* True: a request that a router sends back doesn't end the trial, as this node forwards it to a
-     * backend, whose answer follows. */
+    /* True if this node forwards the trial's request to a backend when a router sends it back. The
+     * trial then waits for the backend's answer, instead of ending as TRIAL_RETURNED. */
     bool is_passed_on;
 
     void *data;
