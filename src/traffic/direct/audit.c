@@ -11,14 +11,14 @@
 
 #define REPEAT_S 10
 
-/* The most notes in an audit's list CHECKED; enough to check a full table in AUDIT_CHECK_S. */
+/* The most connections that one audit looks up in MAP_KEPT; enough for all in AUDIT_CHECK_S. */
 #define CHECKS_MAX 16384
 
 /* How long a connection that this node has ended is remembered, so that no peer revives it. */
 #define CUT_S 60
 
-/* The delay of a SYN-ACK that probes a client after its backend has changed. It lets the other
- * nodes get the change, and lets the client's rate limit for ACKs expire. */
+/* A client is probed with a SYN-ACK this long after its backend began to drain or was cut off. By
+ * then all nodes have the change, and the client's rate limit allows another ACK. */
 #define PROVOKE_DELAY_S 3
 
 #define DRAIN_PROVOKE_S 60
@@ -171,13 +171,13 @@ static bool keeps(const struct plan *plan, const struct group *group, const stru
                               .target = target->address,
                               .target_port = ntohs(group->name.port),
                               .is_open = is_busy != NULL,
-                              .is_admitted = true /* The DSR rules enforce traffic.allow. */};
+                              .is_admitted = true /* The DSR rules check traffic.allow already. */};
 
     return nat_keeps_flow(plan, &flow, is_busy);
 }
 
-/* Decides whether GROUP's connections must end, or are draining. None ends while the kernel may
- * have a newer plan than the audit, because that plan may have allowed them. */
+/* Sets whether GROUP's connections must end, or are draining. An outdated plan ends none, because
+ * the kernel's newer plan may allow them. */
 static void judge_group(const struct pass *pass, struct group *group)
 {
     bool is_kept = false;
@@ -268,8 +268,8 @@ static void plan_provocation(const struct pass *pass, struct sync_table_entry *e
     }
 }
 
-/* Ends the connection on this node only, so that a node with old rules ends nothing elsewhere. The
- * client's next packet goes to another backend, which resets the connection. */
+/* Ends ENTRY's connection without telling the other nodes, as this node's rules may be outdated.
+ * The client's next packet goes to another backend, which resets the connection. */
 static void cut(const struct pass *pass, struct sync_table_entry *entry, bool tells_client)
 {
     drop(pass, entry);
@@ -293,7 +293,7 @@ static void keep(const struct pass *pass, struct sync_table_entry *entry, struct
         entry->check_s = pass->now_s + AUDIT_CHECK_S;
         notes_add(&pass->audit->checked, &entry->note);
     }
-    /* Probe a draining backend's clients, to tell silent connections from reset ones. */
+    /* Probe a draining backend's clients: one that has lost its connection answers with RST. */
     if (!is_open || !group->is_draining || !group->is_held) {
         entry->provoke_s = 0;
     } else if (entry->provoke_s == 0) {
@@ -404,8 +404,8 @@ int audit_run(struct sync_table *sync_table, struct audited *const *services, si
         memset(services[i]->is_busy, false, services[i]->n_backends);
         services[i]->n_open = 0;
     }
-    /* No drain may end if the table has refused connections of its service. Test that with the old
-     * N_ENTRIES, which caused the refusals, and with the new, as a new service has no old one. */
+    /* Keep a drain from ending if the sync table may have refused connections of its service. The
+     * refusals were based on N_ENTRIES before audit_count(); a new service has it only after. */
     hold_drains(services, n_services, peak);
     pass.has_excess = peak > AUDIT_TIGHT && audit_count(sync_table, services, n_services);
     hold_drains(services, n_services, peak);

@@ -18,13 +18,13 @@
 /* The connections of an unknown listen address stay this long, as its record may yet arrive. */
 #define AUDIT_RECORD_WAIT_S 10
 
-/* Anybody can forge connections. So once the sync table has AUDIT_OVER_LIMIT open entries, it
- * refuses new ones for a listen address with over AUDIT_QUOTA. Other addresses get the rest. */
+/* Once the sync table has AUDIT_OVER_LIMIT open entries, it refuses new ones for a listen address
+ * that has over AUDIT_QUOTA. So forged connections to one address leave room for the others. */
 #define AUDIT_OVER_LIMIT 262144
 #define AUDIT_QUOTA      16384
 
-/* Above this size, the sync table drops connections silent for AUDIT_OPEN_S, oldest first. While
- * some address exceeds AUDIT_QUOTA, the addresses within the quota lose none. */
+/* With more open entries than this, an audit drops those that were silent for AUDIT_OPEN_S, oldest
+ * first. If some addresses have over AUDIT_QUOTA entries, only those addresses lose any. */
 #define AUDIT_TIGHT (AUDIT_OVER_LIMIT / 8 * 7)
 
 /* A service with direct return as loaded into the kernel, and the audit's results for it. */

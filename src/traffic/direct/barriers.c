@@ -128,7 +128,8 @@ static int collect(const struct nlmsghdr *message, void *data)
     return MNL_CB_OK;
 }
 
-/* True: replies would inherit BARRIERS_MARK, and miss a rule such as `fwmark 1 lookup 100`. */
+/* True: a sysctl makes replies inherit the mark of the request, and so BARRIERS_MARK. The replies
+ * would then no longer match a routing rule such as `fwmark 1 lookup 100`. */
 static bool answers_inherit_marks(void)
 {
     return sysctl_read("ipv4/tcp_fwmark_accept") > 0 || sysctl_read("ipv4/fwmark_reflect") > 0 ||
@@ -203,22 +204,21 @@ static void update_kernel(struct barriers *barriers, bool has_rules, bool renews
     barriers->failure = errno_value;
 }
 
-/* Tests HAS_OWN_TARGET too: behind BGP a backend has the listen address only as a route, so
- * IS_LOCAL is false there. */
+/* IS_LOCAL alone would miss a backend behind BGP, which has the listen address only as a route. */
 bool barriers_are_needed(const struct service *service, const struct node_facts *node)
 {
     return service->is_direct && (node->has_own_target || node->is_local);
 }
 
-/* Adds or removes CHANGE's address in WANTED. If this node only ceases to be a target, the barrier
- * stays, because the listen address may still be on its loopback interface. */
+/* Updates whether CHANGE's address needs a barrier. The barrier stays when this node is removed
+ * from the targets, because the listen address may still be on its loopback interface. */
 static void take_change(struct barriers *barriers, const struct load_change *change)
 {
     const struct plan *plan = change->refusal == NULL ? change->new_plan : NULL;
     bool is_direct = plan != NULL && plan->service->is_direct;
     struct barrier *barrier = find(barriers, &change->address);
 
-    /* Look for a previous run's barriers only now, so that nodes without DSR never load XFRM. */
+    /* Only the first DSR service starts the search for old barriers, as that loads XFRM. */
     if (is_direct && !barriers->has_seen_direct) {
         barriers->has_seen_direct = barriers->has_strays = true;
     }
@@ -275,8 +275,8 @@ void barriers_follow(struct barriers *barriers, const struct load_change *change
 
 void barriers_prepare(struct barriers *barriers)
 {
-    /* NEEDS_PLAIN_MARKS removes the rules that set BARRIERS_MARK, and existing barriers would then
-     * drop all packets. So if any exist, review() sets the flag instead, and removes them too. */
+    /* Set the flag only while no barrier exists. It removes the rules that set BARRIERS_MARK, so a
+     * barrier would drop all packets. Otherwise review() sets it, and removes the barriers too. */
     if (barriers->n_chosen == 0 && answers_inherit_marks()) {
         barriers->needs_plain_marks = true;
     }

@@ -53,8 +53,8 @@ bool barriers_are_needed(const struct service *service, const struct node_facts 
 void barriers_follow(struct barriers *barriers, const struct load_change *changes, size_t n_changes,
                      const struct entrances *entrances, bool has_rules, bool renews);
 
-/* Reads the sysctls for barriers_need_plain_marks(); fast enough for the loop. Call it before the
- * rules are loaded, because a socket that inherits BARRIERS_MARK keeps it for life. */
+/* Reads the sysctls for barriers_need_plain_marks(); fast enough for the loop. Call it before
+ * loading the rules: with tcp_fwmark_accept, a socket keeps the mark of its SYN for life. */
 void barriers_prepare(struct barriers *barriers);
 
 /* True: BARRIERS_MARK would disturb this host's routing or IPsec. No barriers are installed then,

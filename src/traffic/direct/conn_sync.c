@@ -19,7 +19,8 @@
 #define PAUSE_MAX_MS 10000
 #define HURRY_FACTOR 10 /* Divides the pause while the last reading has left elements unread. */
 
-/* Failed rounds in a row before a warning. Restoring a deleted nftables table takes fewer. */
+/* A warning is logged after this many failed rounds in a row. A few failures are normal while a
+ * deleted nftables table is being restored. */
 #define QUIET_FAILURES 8
 
 struct version {
@@ -35,7 +36,7 @@ struct conn_sync {
     struct forwarding *forwarding;
     uv_timer_t timer;
     struct hash_table versions;
-    struct queue retired; /* Of struct version: replaced ones that a round may still use. */
+    struct queue retired; /* Of struct version: old services that a running round may still use. */
     bool has_new_services;
     bool must_read;
     bool is_restoring; /* The rules drop unknown segments until the maps are complete again. */
@@ -59,7 +60,8 @@ struct conn_sync {
     size_t n_taken; /* The received notes and targets that the running round has taken. */
     int64_t round_horizon;
     int64_t round_revision;
-    int64_t read_revision; /* All local connections from before this catalog revision are read. */
+    /* The sync table has all connections that this node balanced before this catalog revision. */
+    int64_t read_revision;
     bool is_current;
     struct error error;
 };
@@ -288,8 +290,8 @@ static void report_room(const struct conn_sync *conn_sync)
     }
 }
 
-/* Applies the tenants' quotas of DSR connections. They are shares of AUDIT_TIGHT, the size above
- * which the sync table drops silent connections. */
+/* Finds the tenants that are over their quota of open DSR connections. The quotas divide
+ * AUDIT_TIGHT entries, because a fuller sync table begins to drop silent connections. */
 static void judge_tenants(const struct conn_sync *conn_sync)
 {
     const struct round *round = &conn_sync->round;
@@ -405,7 +407,7 @@ static bool list_services(struct conn_sync *conn_sync)
     return true;
 }
 
-/* Replaces a round while no DSR service is loaded: forgets all, and gives peers empty answers. */
+/* Runs instead of a round without DSR services. Forgets all connections, so peers get none. */
 static void rest(struct conn_sync *conn_sync)
 {
     uv_timer_stop(&conn_sync->timer);
@@ -441,8 +443,8 @@ static void advance(struct conn_sync *conn_sync)
         conn_sync->must_read && (!conn_sync->has_new_services || list_services(conn_sync));
     conn_sync->must_read = false;
     if (round->reads && !round->has_more) {
-        /* This round finds all connections only up to the catalog revision of the previous reading.
-         * Newer rules may still be loading, or handshakes from before them be unfinished. */
+        /* This round is sure to find only the connections from before the previous round's
+         * revision. Newer rules may still be loading, or older handshakes be unfinished. */
         conn_sync->round_revision = conn_sync->last_revision;
         conn_sync->last_revision = conn_sync->vips->catalog.revision;
     }

@@ -28,8 +28,8 @@ struct conn_sync_question {
 MUST_CHECK int conn_sync_open(uv_loop_t *loop, struct vips *vips, struct conn_sync **ret_conn_sync,
                               struct error *error);
 
-/* Call it before vips_close(). CONN_SYNC may be NULL. Pending questions still get their DONE while
- * the loop runs to its end. */
+/* Call it before vips_close(). CONN_SYNC may be NULL. Each pending conn_sync_ask() still calls its
+ * DONE before the loop ends. */
 void conn_sync_close(struct conn_sync *conn_sync);
 
 /* True: a service with direct return is loaded in the kernel. */
@@ -45,12 +45,12 @@ MUST_CHECK int conn_sync_receive(struct conn_sync *conn_sync, const json_t *answ
 /* Returns how many received notes and removed targets aren't in the kernel yet. */
 size_t conn_sync_count_waiting(const struct conn_sync *conn_sync);
 
-/* Call it when this node has all connections that other nodes made before the catalog's REVISION.
- * No backend of a newer record is reported as drained, as it may have unknown connections. */
+/* Call it when this node has all connections that other nodes made before the catalog's REVISION. A
+ * drain that began after REVISION can't finish yet, as its backend may have unknown connections. */
 void conn_sync_set_horizon(struct conn_sync *conn_sync, int64_t revision);
 
-/* Sets the highest catalog REVISION of any other node. Once this node has it, no record can be
- * missing here, so the connections of addresses without a record are dropped. */
+/* Sets the highest catalog REVISION of any other node. Once this node's catalog has reached
+ * REVISION, it lacks no record, so it drops the connections of addresses that have no record. */
 void conn_sync_set_newest(struct conn_sync *conn_sync, int64_t revision);
 
 /* Adds the open connections of all nodes to COUNTS, for the addresses that this node holds. */

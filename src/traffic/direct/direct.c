@@ -16,8 +16,8 @@ struct host {
     const struct target *target;
 };
 
-/* The id's low 4 bits are 0. The id stays in the priority of a forwarded packet, and the outgoing
- * interface's queueing discipline chooses a queue by those bits. */
+/* The id's low 4 bits are 0, because the id stays in the priority of a forwarded packet. With other
+ * bits, the outgoing interface would put the packet into another queue than its default. */
 uint32_t direct_target_id(const struct ip *address)
 {
     size_t n_high = address->family == 4 ? 1 : 13;
@@ -119,8 +119,8 @@ static uint32_t add_slot_table(const struct spread *spread, enum level level, st
     return slot_table;
 }
 
-/* Adds PORT's slot table, and returns its number. The slots of unusable targets stay empty, and a
- * second table spreads their flows over the others. A port with affinity gets only one table. */
+/* Adds PORT's slot table, and returns its number. If several but not all targets are usable, and
+ * PORT has no affinity, also adds a spare table for the flows that hash to an unusable target. */
 static uint32_t add_slot_tables(const struct plan *plan, const struct service_port *port,
                                 struct elements *out)
 {

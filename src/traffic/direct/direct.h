@@ -15,9 +15,9 @@
 #define DIRECT_GUARDED    1U /* traffic.allow restricts the clients. */
 #define DIRECT_HAS_OWN    2U /* A target is this node. */
 #define DIRECT_HAS_PEERS  4U /* With DIRECT_HAS_OWN: other nodes balance the address, too. */
-#define DIRECT_OVER_LIMIT 8U /* The tenant is over its quota: new flows get no map entry. */
+#define DIRECT_OVER_LIMIT 8U /* The tenant is over its quota: new connections aren't tracked. */
 
-/* These bits are 0 only in a target's id, so the rules can tell it from a slot table's number. */
+/* A packet's priority is a target's id if these bits are 0, and else a slot table's number. */
 #define DIRECT_LEVEL_MASK 0xfU
 
 /* Returns the id, never 0, that stands for the target ADDRESS in the kernel's maps. Addresses that
@@ -37,8 +37,8 @@ void direct_add_hold_elements(const struct plan *plan, bool is_held, struct elem
 /* Returns the counter element of direct return that corresponds to NAT's element COUNTER. */
 struct element direct_counter(const struct element *counter);
 
-/* Appends expiring copies of removed targets' elements to OUT, so that their connections go on. A
- * target is removed if it is in DELETED, from the index FIRST on, and not in STAYING. */
+/* Appends to OUT expiring copies of the elements of removed targets, so that their connections go
+ * on. Those are the targets in DELETED (from the index FIRST on) that STAYING doesn't have. */
 void direct_add_former(const struct elements *deleted, size_t first, const struct elements *staying,
                        struct elements *out);
 

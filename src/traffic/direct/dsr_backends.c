@@ -57,12 +57,12 @@ void dsr_backends_update(struct vip *vip, const struct target_place *places)
 {
     struct health *health = vip->health;
     const struct service *service = health->service;
-    /* ARP answers for the listen address do no harm behind BGP, where nobody asks for it. */
+    /* Behind BGP, don't look for backends that answer ARP: nobody asks for the listen address. */
     bool has_acd = service->is_direct && !service->is_bgp && vip->conflict_check.has_acd;
     struct mac macs[ARP_BACKENDS_MAX];
     size_t n = has_acd ? link_get_arp_backends(vip->vips->link, &vip->address, macs) : 0;
 
-    /* On a new record version or holder, look at once for backends that answer ARP for VIP. */
+    /* For a new record version or holder, send an ARP probe soon, to find backends that answer. */
     if (has_acd && vip->probed_version != health->version) {
         link_probe_soon(vip->vips->link, &vip->address);
     }

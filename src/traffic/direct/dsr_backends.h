@@ -13,9 +13,9 @@
  * starts resolving unknown MAC addresses of backends, so a later call may know more. */
 bool dsr_backends_have_mac(const struct vip *vip, const struct mac *mac);
 
-/* Takes VIP's targets with one of the faults above out of service, and puts the others back. Call
- * it after updating the conflict check and the health of VIP. PLACES is from
- * target_places_find(). */
+/* Takes VIP's targets out of service that answer ARP for VIP or are on no link of this node, and
+ * puts the others back. Call it after updating the conflict check and the health of VIP. PLACES is
+ * from target_places_find(). */
 void dsr_backends_update(struct vip *vip, const struct target_place *places);
 
 #endif

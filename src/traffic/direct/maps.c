@@ -162,8 +162,8 @@ static int transact(const struct maps *maps, enum map map, enum raw_change chang
         const struct note *note = &part.notes[i];
         int64_t left_s = NOTE_LIFETIME_S - MAX(maps->now_s - note->seen_s, 0);
 
-        /* The element's timeout must outlast this transaction. It must also stay below the map's
-         * default timeout, even if the kernel rounds it up. */
+        /* Give the element at least 60 s, so that it doesn't expire during this transaction. Give
+         * it less than the map's timeout, with a second to spare, as the kernel rounds up. */
         left_s = MIN(MAX(left_s, 60), NOTE_LIFETIME_S - 1);
         elements[i] =
             (struct raw_element){.family = note->family,
@@ -191,9 +191,9 @@ int maps_keep(const struct maps *maps, const struct buffer *notes, bool renews, 
     return rv;
 }
 
-/* Deletes PART from MAP. A missing element would fail the transaction, so RAW_DELETE adds each one
- * first. That fails if the map is full, or has the key with another target. The elements are then
- * looked up, and only the existing ones are deleted. */
+/* Deletes PART from MAP. Deleting a missing element would fail the transaction, so RAW_DELETE adds
+ * each element first. Adding fails if the map is full, or has the key with another target. In that
+ * case this function looks the elements up, and deletes only those that exist. */
 static int delete_part(const struct maps *maps, enum map map, struct part part, struct error *error)
 {
     struct buffer present = {0};

@@ -7,12 +7,12 @@
 #include "traffic/kernel/loader.h"
 #include "traffic/kernel/nfnetlink.h"
 
-/* While this set has an element, as after a load of rules, TCP packets of unknown flows drop. */
+/* While this set has an element, the rules drop TCP segments of connections that no map has. */
 #define MAPS_RESTORING_SET "restoring"
 
 enum map {
     MAP_FLOWS,   /* New connections, which the rules add if MAP_KEPT lacks them. */
-    MAP_KEPT,    /* Connections that lbtrafficd has added. Each packet renews the element. */
+    MAP_KEPT,    /* Connections from the sync table. Each packet restarts the element's timeout. */
     MAP_ENDED,   /* Ended connections, which the rules have moved here from MAP_KEPT. */
     MAP_CLOSING, /* Connections whose client has just sent a FIN or a reset. */
 };

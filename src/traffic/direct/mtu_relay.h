@@ -20,8 +20,9 @@ static inline bool mtu_relay_is_needed(const struct vips *vips)
 MUST_CHECK int mtu_relay_write(struct mnl_socket **socket, struct json_writer *w,
                                struct error *error);
 
-/* Injects the ICMP errors in TOLD, from another node's mtu_relay_write(), or NULL. Skips malformed
- * items, and VIPs without NAT behind BGP here. ERROR_IO: no raw socket. ERROR_NO_MEMORY. */
+/* Passes the ICMP errors in TOLD to too_big_send(), if they are for a VIP with NAT behind BGP. TOLD
+ * is another node's mtu_relay_write(), or NULL. Skips malformed items. ERROR_IO: a raw socket can't
+ * be opened. ERROR_NO_MEMORY. */
 MUST_CHECK int mtu_relay_read(const struct vips *vips, const json_t *told, struct error *error);
 
 #endif

@@ -65,7 +65,6 @@ static bool add(struct removed_targets *removed_targets, const struct ip *addres
     return true;
 }
 
-/* The targets aren't marked as new, because the loader has already added their set elements. */
 bool removed_targets_note_change(struct removed_targets *removed_targets,
                                  const struct service *before, const struct service *after,
                                  int64_t now_s)

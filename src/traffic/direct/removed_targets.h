@@ -22,12 +22,14 @@ struct removed_targets {
 
 void removed_targets_close(struct removed_targets *removed_targets);
 
-/* Adds the targets of BEFORE that AFTER lacks. False: out of memory. */
+/* Adds the targets of BEFORE that AFTER lacks. The loader has already added their set elements, so
+ * they don't count in N_NEW. False: out of memory. */
 bool removed_targets_note_change(struct removed_targets *removed_targets,
                                  const struct service *before, const struct service *after,
                                  int64_t now_s);
 
-/* Marks ORPHANS (audit.h) as in use, and forgets targets without a connection for a minute. */
+/* ORPHANS (of struct orphan) lists the removed targets that still have connections. Forgets each
+ * target that no call has listed for a minute. */
 void removed_targets_note_use(struct removed_targets *removed_targets, const struct buffer *orphans,
                               int64_t now_s);
 

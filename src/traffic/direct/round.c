@@ -9,8 +9,8 @@
  * element in MAP_KEPT is rewritten, so that it doesn't expire. */
 #define RENEW_S (NOTE_LIFETIME_S / 5)
 
-/* With this many elements from single packets, MAP_FLOWS counts as possibly full. That is only half
- * its size, because expired elements also take room, and no dump shows them. */
+/* MAP_FLOWS may be full if it has this many elements that saw only one packet. The number is half
+ * the map's size, because expired elements also take room, and no dump shows them. */
 #define FLOODED 131072
 
 struct lists {
@@ -118,8 +118,8 @@ static int record_ends(struct round *round, const struct buffer *ended, struct e
     return rv != ERROR_NONE ? rv : maps_delete(&round->maps, MAP_KEPT, ended, error);
 }
 
-/* Adds the FRESH connections to the sync table, unless audit_refuses() them. write_changes()
- * deletes the refused ones from MAP_FLOWS too, because all addresses share that map's room. */
+/* Adds the FRESH connections to the sync table, unless audit_refuses() them. A refused one doesn't
+ * stay in MAP_FLOWS either: write_changes() deletes it, to leave room for other addresses. */
 static int record_fresh(struct round *round, const struct buffer *fresh, struct error *error)
 {
     int64_t wall_s = clock_wall_s();
@@ -134,8 +134,8 @@ static int record_fresh(struct round *round, const struct buffer *fresh, struct 
         struct sync_table_entry *entry = sync_table_find(&round->sync_table, note);
 
         if (entry != NULL) {
-            /* The rules add a connection to MAP_FLOWS only if MAP_KEPT lacks it. So if the entry
-             * says that MAP_KEPT has it with this target, clear IS_KEPT, to add it again. */
+            /* The connection is in MAP_FLOWS, so MAP_KEPT lacks it, whatever the entry says. Clear
+             * IS_KEPT so that it is added again; with a changed target, that happens anyway. */
             entry->is_kept &= entry->kept_target != note->target;
         }
         if ((entry == NULL || entry->note.is_closed) &&
@@ -207,9 +207,9 @@ static void subtract(struct buffer *notes, const struct buffer *present)
     notes->size = n * sizeof(struct note);
 }
 
-/* Writes the sync table's changes to MAP_KEPT. The rules report a connection's end only once it is
- * in that map. So this also records the connections that ended earlier: the new local ones that
- * have left MAP_FLOWS, and any added ones that are in MAP_CLOSING. */
+/* Writes the sync table's changes to MAP_KEPT. The rules report the end only of connections in that
+ * map, so they miss an end before this write. This function therefore marks as closed the new local
+ * connections that have left MAP_FLOWS, and the added ones that are in MAP_CLOSING. */
 static int write_changes(struct round *round, struct lists *lists, struct error *error)
 {
     const struct maps *maps = &round->maps;

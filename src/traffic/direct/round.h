@@ -15,7 +15,7 @@ struct round {
     bool ends_restoring; /* The sync table is complete: call maps_end_restoring() afterwards. */
     struct audited **services;
     size_t n_services;
-    bool is_complete;      /* No other node is known to have a record that SERVICES lack. */
+    bool is_complete;      /* SERVICES has all DSR records that any node is known to have. */
     bool has_new_services; /* Forces an audit, which clears the flag. */
 
     /* The results of round_run(). */
@@ -23,7 +23,7 @@ struct round {
     bool has_more; /* The last reading has left elements of the maps unread. */
     bool has_audited;
     struct audit audit; /* The results of the last audit. */
-    bool is_flooded;    /* At the last reading, stray segments may have filled MAP_FLOWS. */
+    bool is_flooded;    /* MAP_FLOWS may be full of connections that sent only one segment. */
     uint64_t search_us; /* The CPU time of reading MAP_FLOWS and of the audit. */
 
     /* Private. */

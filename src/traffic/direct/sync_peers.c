@@ -57,16 +57,16 @@ struct sync_peer {
     char path[PATH_SIZE];
     uint64_t due_us;
     int64_t cursor;
-    int64_t revision; /* All its connections from before this catalog revision have arrived. */
+    int64_t revision; /* The member has sent all its connections from before this revision. */
     int64_t newest_revision;   /* The catalog revision in its last answer, even a partial one. */
     uint64_t failing_since_us; /* 0: the last request was answered. */
     uint64_t relayed_us;       /* When the member last relayed its ICMP "too big" errors. */
     bool has_logged;
     bool has_relay_failed;
 
-    /* Both flags are cleared when this node begins to fetch missed connections. */
+    /* IS_DONE and IS_CURRENT are cleared when this node begins to fetch missed connections. */
     bool is_done;    /* The member has sent all its connections, or was given up on. */
-    bool is_current; /* The member has sent all its connections, which include all other nodes'. */
+    bool is_current; /* The member has sent all its connections, and itself lacks no node's. */
 };
 
 static bool is_silent(const struct sync_peer *peer)
@@ -114,8 +114,8 @@ static void take_too_big(struct sync_peer *peer, const json_t *metadata)
     }
 }
 
-/* True: some member hasn't relayed its ICMP "too big" errors for UNRELAYED_US, so this node may
- * miss errors about its own flows. */
+/* True: some member hasn't relayed its ICMP "too big" errors for UNRELAYED_US. A router may have
+ * sent that member errors about this node's flows, which this node then misses. */
 static bool lacks_errors(struct sync_peers *peers, uint64_t now_us)
 {
     bool lacks = false;
@@ -209,7 +209,7 @@ static void on_list(void *data, const json_t *metadata)
 {
     struct sync_peers *peers = data;
 
-    /* missing_backends.h needs a call every few seconds, even if there is no member to answer. */
+    /* This function must be called every few seconds, even if no member sends its list. */
     missing_backends_compare(peers->vips, NULL, clock_monotonic_us());
     peers->has_list = json_is_array(metadata);
     QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {

@@ -28,7 +28,7 @@ struct sync_peers {
     struct queue all;   /* Of struct sync_peer. */
     size_t n_asked;     /* The pending requests to members. */
     uint64_t resync_us; /* When the last resync (fetching all missed connections) began. */
-    unsigned n_resyncs; /* The last seen n_flow_resyncs of struct vips. */
+    unsigned n_resyncs; /* VIPS->n_flow_resyncs when the last resync began; a change starts one. */
 };
 
 /* All arguments are borrowed. Begins to fetch the other nodes' connections; VIPS->lacks_flows is

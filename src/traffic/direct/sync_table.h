@@ -10,8 +10,8 @@
 #define SYNC_TABLE_OPEN_MAX   294912
 #define SYNC_TABLE_CLOSED_MAX 131072 /* Beyond this, the oldest closed entries are dropped. */
 
-/* A note with the stored version replaces the stored note only if its SEEN_S is this much later.
- * Each transfer makes SEEN_S a little later, so nodes that echo a note could keep it alive. */
+/* Of two notes with equal versions, the received one wins only if its SEEN_S is this much later.
+ * Network delay adds to SEEN_S, so nodes that echo a note would otherwise keep it from expiring. */
 #define SYNC_TABLE_NEWS_S 60
 
 struct sync_table_entry {
@@ -21,7 +21,7 @@ struct sync_table_entry {
     uint32_t kept_target; /* The target in MAP_KEPT, if IS_KEPT. */
     bool is_kept;
     bool is_served; /* This node has had rules for the connection's address. */
-    bool is_cut;    /* This node has ended the connection; it isn't sent to other nodes. */
+    bool is_cut;    /* This node has ended the connection, and sends peers no note of it. */
     int64_t check_s;
     int64_t provoke_s;
 
@@ -63,13 +63,14 @@ void sync_table_clear(struct sync_table *sync_table);
 struct sync_table_entry *sync_table_find(const struct sync_table *sync_table,
                                          const struct note *note);
 
-/* Stores NOTE if it has a higher version, or a later packet. A higher version resets IS_CUT,
- * CHECK_S and PROVOKE_S. ERROR_TOO_LARGE: SYNC_TABLE_OPEN_MAX are open. ERROR_NO_MEMORY. */
+/* Stores NOTE, unless the stored note of its key has a higher version, or the same version and a
+ * recent enough SEEN_S (SYNC_TABLE_NEWS_S). A new version resets IS_CUT, CHECK_S and PROVOKE_S.
+ * ERROR_TOO_LARGE: SYNC_TABLE_OPEN_MAX are open. ERROR_NO_MEMORY. */
 MUST_CHECK int sync_table_merge(struct sync_table *sync_table, const struct note *note,
                                 struct error *error);
 
-/* As sync_table_merge(), for a start or end that this node has seen. NOTE gets a version above the
- * stored note's. WALL_S, the wall clock, orders notes of nodes that haven't seen each other's. */
+/* As sync_table_merge(), for a connection's start or end that this node has seen. NOTE's version is
+ * made from the wall clock WALL_S, so that later events win, and exceeds the stored version. */
 MUST_CHECK int sync_table_record(struct sync_table *sync_table, struct note note, int64_t wall_s,
                                  struct error *error);
 

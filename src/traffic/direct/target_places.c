@@ -9,8 +9,8 @@ static const struct interface *locate(const struct link *link, const struct targ
     return link_locate(link, &host, "");
 }
 
-/* Returns the place of TARGET. If the target is this node, also starts sending hello frames on its
- * link, because the rules recognise the other nodes by their answers. */
+/* Returns the place of TARGET. If TARGET is this node, also starts hello frames on its link. The
+ * other nodes answer those frames, from which the rules learn the nodes' MAC addresses. */
 static struct target_place place(const struct target *target, bool is_own, struct link *link,
                                  struct target_routes *target_routes, bool has_odd_links)
 {

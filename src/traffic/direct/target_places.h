@@ -22,7 +22,7 @@ bool target_places_have_new_bridge(const struct plan *before, const struct plan 
                                    const struct link *link, const struct bridges *known);
 
 /* Adds each bridge on which this node is a DSR target to ENTRANCES and BRIDGES, as other nodes send
- * packets there. Behind BGP, adds the other targets' bridges with bridges_add_crossing(). */
+ * packets there. Behind BGP, also adds the bridges to other targets to BRIDGES->crossings. */
 void target_places_find_bridges(const struct plan *plan, const struct link *link,
                                 struct entrances *entrances, struct bridges *bridges);
 

@@ -9,9 +9,9 @@
 #include "base/error.h"
 #include "rules/ip.h"
 
-#define TOO_BIG_MAX 512 /* The most errors in the set, for each IP family. */
+#define TOO_BIG_MAX 512 /* The most ICMP errors that the rules store, for each IP family. */
 
-/* For each protocol family in this set, SYNs to held addresses get an MSS for an MTU of 1,280. */
+/* While this set has an IP family, the rules lower the MSS of its SYNs to fit an MTU of 1,280. */
 #define TOO_BIG_CLAMP_SET "clamped"
 
 /* How many bytes of an ICMP error are stored: the MTU, the quoted IP header, and 8 more. */

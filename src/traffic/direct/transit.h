@@ -17,7 +17,7 @@ struct mnl_socket;
 struct lost_answer {
     struct ip address;
     uint32_t interface; /* The index of the interface on which the SYN-ACK arrived. */
-    uint32_t age_ms;    /* The time since the last SYN-ACK arrived. If 0, it may yet leave. */
+    uint32_t age_ms;    /* Since the last SYN-ACK arrived. 0: the kernel may still be routing it. */
 };
 
 /* Calls VISIT for each entry of the map transit_lost. Fails with the errors of nfnetlink.h. */

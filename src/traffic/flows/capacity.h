@@ -36,8 +36,8 @@ void capacity_add_sample(struct capacity *capacity, const struct capacity_sample
 uint64_t capacity_estimate_growth(uint64_t n_before, uint64_t n_after, uint64_t n_new,
                                   uint64_t rate);
 
-/* True: the flows should be counted again. The last count found N_USED of LIMIT, and the N_NEW
- * connections since then may have taken a quarter of the free part. */
+/* True: the source ports should be counted again, because the N_NEW connections since the last
+ * count may have taken a quarter of the ports that were free. That count found N_USED of LIMIT. */
 bool capacity_needs_count(uint64_t limit, uint64_t n_used, uint64_t n_new);
 
 #endif

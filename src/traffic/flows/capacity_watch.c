@@ -13,7 +13,8 @@
 /* With fewer flows than this, source ports can't run out. */
 #define FEW_FLOWS (SOURCE_PORTS / 16)
 
-/* The pause after a sample or a count is its CPU time times the factor, to limit CPU use. */
+/* After reading the counters (SAMPLE) or counting the source ports (COUNT), the next such reading
+ * waits for the CPU time that it took, times its factor. */
 #define SAMPLE_PAUSE_MS     1500 /* The shortest pause; the next tick rounds it up to 2 s. */
 #define SAMPLE_PAUSE_FACTOR 50
 #define COUNT_PAUSE_FACTOR  30
@@ -303,7 +304,7 @@ static void on_tick(uv_timer_t *timer)
     const long n_flows = sysctl_read("netfilter/nf_conntrack_count");
     const uint64_t now_ms = get_now_ms();
 
-    /* Read the counters only from FEW_FLOWS flows on, or if a small table is a quarter full. */
+    /* Skip reading the counters below FEW_FLOWS flows, unless the table is a quarter full. */
     if (n_flows >= 0 && n_flows < (size > 0 ? MIN(size / 4, FEW_FLOWS) : FEW_FLOWS)) {
         forget_counts(watch, now_ms);
     } else if (!watch->reads_totals && now_ms >= watch->next_sample_ms) {

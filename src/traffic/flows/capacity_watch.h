@@ -31,7 +31,7 @@ struct capacity_watch {
     struct hash_table targets;
     struct hash_table ports;
     uint64_t rate; /* New connections a second, to all targets together. */
-    bool has_rate; /* RATE was measured, or that has failed. A new warning waits for either. */
+    bool has_rate; /* Measuring RATE has succeeded or failed. No warning begins before that. */
     long table_size;
     struct capacity table;
     struct buffer warned; /* Of struct ip: the listen addresses that have a finding. */

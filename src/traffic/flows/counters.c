@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A reading is cached for KEEP_FACTOR times the CPU time that it took beyond QUICK_MS. */
+/* A reading that took over QUICK_MS of CPU time is cached, for KEEP_FACTOR times the excess. */
 #define QUICK_MS    50
 #define KEEP_FACTOR 9
 

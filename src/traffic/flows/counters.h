@@ -49,10 +49,10 @@ struct counters {
     /* Set by the owner; may be NULL. Adds the open DSR connections, which conntrack lacks. */
     void (*add_open)(void *data, struct counts *counts);
     void *data;
-    bool skips_flows;       /* Set by the owner. Readings dump no flows, and have only N_TOTAL. */
-    bool skips_half_closed; /* Set by the owner. A flow isn't open after its target's FIN. */
-    /* Set by the owner. Unless it is NULL, a reading has only the NAT targets' counters, counts
-     * open connections only in SCOPE, and counts no source ports. Constant during a reading. */
+    bool skips_flows;       /* Set by the owner. True: read only N_TOTAL, and dump no flows. */
+    bool skips_half_closed; /* Set by the owner. True: a target's FIN takes a flow off N_OPEN. */
+    /* Set by the owner between readings. NULL: read everything. Otherwise read only the NAT
+     * targets' counters, count only the open connections in SCOPE, and count no source ports. */
     const struct flows_scope *scope;
 
     /* Private. */

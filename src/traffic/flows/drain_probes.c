@@ -15,7 +15,7 @@ struct connection {
     uint16_t port;
     bool has_answered;
     unsigned n_probes;  /* The unanswered probes in a row that went to the client alone. */
-    uint64_t expiry_ms; /* The flow's expiry when N_PROBES became 1. An answer changes it. */
+    uint64_t expiry_ms; /* When the flow would expire, as seen at the first unanswered probe. */
     uint64_t due_ms;
 };
 
@@ -94,7 +94,7 @@ bool drain_probes_visit(struct drain_probes *probes, const struct service *servi
         connection.due_ms = now_ms + (uint64_t)period_s * 1000;
     }
     buffer_append(&probes->seen, &connection, sizeof connection);
-    /* N_PROBES includes the latest probe, which has had no time for an answer; hence not >=. */
+    /* Compare with >, as N_PROBES includes the latest probe, which may still get an answer. */
     return connection.n_probes > DRAIN_PROBES_UNANSWERED;
 }
 

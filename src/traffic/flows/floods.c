@@ -10,15 +10,16 @@
 
 #define TICK_MS 200
 
-/* Passes go on this long after the last drop, as the flood's last flows must age first. */
+/* Half-open flows are still deleted for this long after the kernel last dropped a new flow, because
+ * the flood's last flows are too young to delete at first. */
 #define AFTERMATH_MS 2000
 
-/* Drops have other causes than floods, too. So a pass that frees nothing is followed by a pause of
- * this many times its duration. That pause can last for seconds, so a new flood ends it. */
+/* A pass over the flows that deletes none is followed by a pause of this many times its duration,
+ * because the kernel also drops new flows for other reasons than a flood. */
 #define IDLE_PAUSE_FACTOR 9
 
-/* The pause after a fruitless pass is skipped if the pass saw this many half-open flows that were
- * too young to delete. It ends early once the table has grown by this many flows. */
+/* This many flows indicate a flood, which cancels the pause of IDLE_PAUSE_FACTOR. They are either
+ * half-open flows that the last pass found too young to delete, or the table's growth since. */
 #define FLOOD_FLOWS_MIN 10000
 
 #define LOG_PAUSE_MS 60000
@@ -40,7 +41,7 @@ struct floods {
     struct mnl_socket *socket;
     bool has_count;
     uint32_t n_drops;
-    uint64_t until_ms;  /* Passes over the flows repeat until one has started after this time. */
+    uint64_t until_ms;  /* Keep deleting half-open flows until a pass starts after this time. */
     uint64_t rested_ms; /* The end of the pause after a pass that has freed nothing. */
     long flood_flows;   /* A table with this many flows means a new flood, and ends the pause. */
     uint64_t quiet_ms;  /* Nothing is logged before this time. */

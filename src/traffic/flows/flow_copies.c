@@ -36,10 +36,10 @@
 
 /* A listen address, and the kinds of its flows for which this pass triggers a conntrack event. */
 struct due {
-    struct ip address; /* Must be first: compare() takes the struct for an address. */
+    struct ip address; /* Must be first, for ip_compare_leading(). */
     bool has_udp;
     bool has_tcp;
-    bool has_lasting_tcp; /* Include the TCP flows with over half of the host's timeout left. */
+    bool has_lasting_tcp; /* Report the TCP flows that have over half of the host's timeout left. */
     atomic_bool is_cancelled;
 };
 
@@ -52,7 +52,7 @@ static bool includes(const struct flow_copies *copies, const struct due *due,
                      const struct flow *flow)
 {
     if (flow->protocol != IPPROTO_TCP) {
-        /* Include UDP flows that aren't IS_OPEN: a real client on a self-test port looks so. */
+        /* Don't test IS_OPEN: it is false for a real UDP client that uses a self-test port. */
         return due->has_udp && flow->protocol == IPPROTO_UDP;
     }
     return flow->is_open &&
@@ -138,7 +138,8 @@ static uint32_t read_timeout(const char *name, uint32_t default_s)
     return timeout_s < 0 ? default_s : (uint32_t)timeout_s;
 }
 
-/* A flow keeps the idle timeout with which it began, so remember the shortest that VIP has had. */
+/* Stores the shortest idle timeout that VIP has ever had, which sets how often its flows are
+ * reported. The current timeout won't do, because a flow keeps the one with which it began. */
 static void note_idle_timeout(const struct vip *vip, const struct service *service)
 {
     if (service->idle_timeout_s != 0) {

@@ -24,7 +24,7 @@ struct flow_copies {
     bool has_failed;
     bool is_running;
 
-    /* A pass reads ADDRESSES and ESTABLISHED_S, so meanwhile only is_cancelled may change. */
+    /* The worker thread reads the next two members; meanwhile only set an item's is_cancelled. */
     struct buffer addresses; /* Of struct due: the VIPs whose flows to report, sorted. */
     uint32_t established_s;  /* The host's timeout of an open TCP connection. */
 

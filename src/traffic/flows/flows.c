@@ -70,7 +70,7 @@ static struct flow get_flow(const struct nf_conntrack *entry)
 static void put_liberal_flags(struct nlmsghdr *request)
 {
     const uint8_t flags[] = {IP_CT_TCP_FLAG_BE_LIBERAL,
-                             IP_CT_TCP_FLAG_BE_LIBERAL}; /* Value and mask. */
+                             IP_CT_TCP_FLAG_BE_LIBERAL}; /* struct nf_ct_tcp_flags: flags, mask. */
     struct nlattr *info = mnl_attr_nest_start(request, CTA_PROTOINFO);
     struct nlattr *tcp = mnl_attr_nest_start(request, CTA_PROTOINFO_TCP);
 

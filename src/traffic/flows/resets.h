@@ -8,9 +8,9 @@
 
 #include "traffic/kernel/nat.h"
 
-/* Sends a SYN-ACK to the client of each of FLOWS, and to its backend if is_translated. A flow that
- * still exists is merely probed (drain_probes.h). An unreachable side is skipped, and is reset when
- * it next sends. Blocks. ERROR_IO: a raw socket can't be opened. */
+/* Sends a SYN-ACK to the client of each of FLOWS, and to its backend if the flow is_translated. If
+ * the flow was deleted, that resets the connection; else it is a probe (drain_probes.h). Skips an
+ * unreachable side. Blocks. ERROR_IO: a raw socket can't be opened. */
 MUST_CHECK int resets_provoke(const struct flow *flows, size_t n_flows, struct error *error);
 
 #endif

@@ -6,9 +6,9 @@
 #include "traffic/sources/source_slots.h"
 
 /* Returns how soon SWEEPER_GENERAL must sweep. A sweep may dump all flows, so a change of only the
- * targets usually gets none. If a target is lost or diverted, a late sweep is enough: the other two
- * sweepers handle its flows at once, except SYNs that came just after it had accepted a client.
- * sweeper_resume() itself schedules the sweeps for drains. */
+ * targets usually gets none. A target that stops getting new connections needs only a late sweep:
+ * the other two sweepers delete its flows at once, and miss only SYNs that came just after it had
+ * accepted a client. sweeper_resume() itself schedules the sweeps for drains. */
 static enum sweep_need get_general(const struct address_state *loaded,
                                    const struct address_state *loading, bool is_rebuilt)
 {
@@ -43,8 +43,8 @@ static enum sweep_need get_general(const struct address_state *loaded,
     return diversion_is_active(after) || nat_loses_target(before, after) ? SWEEP_LATER : SWEEP_NONE;
 }
 
-/* Returns how soon SWEEPER_UNANSWERED must sweep. If a target is diverted, the flows of its waiting
- * clients must be deleted urgently, before those clients repeat their SYNs. */
+/* Returns how soon SWEEPER_UNANSWERED must sweep. If a failing target stops getting new clients,
+ * the flows of its unanswered SYNs are deleted at once, so that the repeats go elsewhere. */
 static enum sweep_need get_unanswered(const struct address_state *loaded,
                                       const struct address_state *loading)
 {
@@ -73,8 +73,8 @@ static size_t count_disabled(const struct service *service)
     return n;
 }
 
-/* True: each port has traffic.balance=single, and has had at most one target so far. With
- * IS_CLOSED, each port must also still be refusing clients. */
+/* True: each port has traffic.balance=single, and has never changed from one target to another.
+ * With IS_CLOSED, each port must also not have begun to accept clients. */
 static bool is_at_first_choice(const struct plan *plan, bool is_closed)
 {
     for (size_t i = 0; i < plan->service->n_ports; i++) {
@@ -88,16 +88,16 @@ static bool is_at_first_choice(const struct plan *plan, bool is_closed)
     return plan->service->n_ports > 0;
 }
 
-/* Returns how soon SWEEPER_CLOSING must sweep. It compares only the numbers of disabled targets, so
- * it misses a change that disables one and enables another; SWEEPER_GENERAL handles that. */
+/* Returns how soon SWEEPER_CLOSING must sweep. It only counts the targets with TARGET_OFF, so it
+ * misses a change that turns one off and another on. SWEEPER_GENERAL then ends the flows. */
 static enum sweep_need get_closing(const struct address_state *loaded,
                                    const struct address_state *loading)
 {
     const struct plan *before = address_state_get_translated(loaded);
     const struct plan *after = address_state_get_translated(loading);
 
-    /* The ports of a new record get their first targets. That sweep can wait, because it can only
-     * find flows that an earlier, deleted record has left. */
+    /* A new record with traffic.balance=single is choosing its first targets. It has no flows yet,
+     * so the sweep can wait: it can only find those of an earlier, deleted record. */
     if (before != NULL && after != NULL && is_at_first_choice(before, true) &&
         is_at_first_choice(after, false)) {
         return SWEEP_LATER;

@@ -36,7 +36,8 @@
  * announcement of a new address or its first connections. */
 #define START_DELAY_MS 8
 
-/* The timing of SWEEP_LATER. Clients repeat a SYN at most once a second, so that rate suffices. */
+/* The delay and the shortest period of SWEEP_LATER. Such a sweep serves clients that repeat their
+ * SYN, which they do at most once a second. */
 #define LATER_DELAY_MS  250
 #define LATER_PERIOD_MS 1000
 
@@ -51,7 +52,7 @@ struct task {
     bool is_held;
     bool is_due;
     bool repeats;   /* Sweep again and again: a target that answers no probes still gets clients. */
-    bool is_urgent; /* Set until the next sweep of the address has ended. */
+    bool is_urgent; /* Sweep after START_DELAY_MS, even if a later change needs only SWEEP_LATER. */
     bool is_taken_over;
     bool is_lost;
     bool is_paused;
@@ -69,7 +70,7 @@ struct item {
     bool is_held;
     bool is_taken_over;
     bool is_lost;
-    struct drain_probes *probes; /* Borrowed from the task. NULL: this sweeper follows no drains. */
+    struct drain_probes *probes; /* Borrowed from the task. NULL unless SWEEPER_GENERAL. */
     bool *is_busy;               /* For each backend: the sweep has found it still in use. */
     atomic_bool is_outdated;
 };
@@ -314,7 +315,7 @@ static bool is_own_address(const struct sweeper *sweeper, const struct ip *ip)
             return true;
         }
     }
-    return ip_compare(ip, &export_routes_source) == 0; /* All nodes have this source address. */
+    return ip_compare(ip, &export_routes_source) == 0; /* Local clients may use this source, too. */
 }
 
 static bool service_keeps_flow(struct sweeper *sweeper, const struct item *item, struct flow flow)
@@ -344,8 +345,8 @@ static bool is_from_other_node(const struct sweeper *sweeper, const struct item 
 {
     const struct plan *plan = item->plan;
 
-    /* With traffic.source=client, accept any source, as another program's SNAT may have set it. But
-     * if the record once had a source pool, the source may be from that pool, so check it. */
+    /* With traffic.source=client, keep the flow: another program's SNAT may have set its source.
+     * The exception is a record that once had a source pool, whose addresses old flows may have. */
     if (plan == NULL || !flow->is_translated ||
         (plan->service->source == SOURCE_CLIENT && !plan->node.source_pool.was_unset)) {
         return false;
@@ -380,8 +381,8 @@ static bool keeps_flow(void *data, const struct flow *flow)
                                 sizeof(*sweeper->items), ip_compare_leading);
 
     if (item == NULL && !flow->is_translated && is_taken_over(sweeper, &flow->client)) {
-        /* Delete a flow whose source is an address that this node has just taken over. It tracks
-         * the replies of a backend on this node, and its state is stale after the move. */
+        /* FLOW comes from a listen address, so it tracks the replies of a backend on this node.
+         * This node has just taken that address over, which makes FLOW stale, so delete it. */
         return false;
     }
     if (item == NULL || atomic_load(&item->is_outdated)) {
@@ -652,7 +653,8 @@ static bool make_items(struct sweeper *sweeper)
     return true;
 }
 
-/* Decides whether this sweep covers the affinity table. If so, all addresses in it become due. */
+/* Decides whether this sweep also cleans the affinity table. If so, the sweep must cover every
+ * listen address that has entries in that table. */
 static void plan_affinity(struct sweeper *sweeper)
 {
     sweeper->has_affinity = uv_now(sweeper->options.loop) >= sweeper->affinity_ms;

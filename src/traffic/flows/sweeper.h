@@ -67,8 +67,9 @@ MUST_CHECK int sweeper_resume(struct sweeper *sweeper, const struct ip *address,
                               const struct plan *plan, bool is_held, enum sweep_need need,
                               struct error *error);
 
-/* Call it if another node may have held ADDRESS until now: the next sweep repairs the flows' stale
- * state. This function and the next must follow a sweeper_resume() whose NEED wasn't SWEEP_NONE. */
+/* Call it if another node may have held ADDRESS until now. The next sweep turns off the check of
+ * sequence numbers for its open flows, and deletes the untranslated flows from ADDRESS. This
+ * function and the next must follow a sweeper_resume() whose NEED wasn't SWEEP_NONE. */
 void sweeper_note_takeover(struct sweeper *sweeper, const struct ip *address);
 
 /* Makes the next sweep end the flows of ADDRESS' remote clients, which now go to another node. */

@@ -99,11 +99,11 @@ static void shorten(struct policy *policy, enum state state, uint32_t max_s)
     policy->times_s[state] = MIN(policy->times_s[state], max_s);
 }
 
-/* Applies the idle timeout to POLICY. The state `unreplied` is never lengthened, so that a long
+/* Applies the idle timeout to POLICY. It only shortens UDP's state `unreplied`, so that a long
  * timeout that is meant for TCP doesn't make single UDP exchanges hold source ports.
  *
- * nft omits default times from a listing, and can't load an empty policy. So `replied` gets one
- * second more if it equals the default, which keeps a saved ruleset loadable. */
+ * UDP's state `replied` gets one second more if the timeout equals the default. nft omits default
+ * times from a listing, so the policy would be listed as empty, which nft can't load again. */
 static void apply_idle(struct policy *policy)
 {
     const uint32_t idle_s = policy->idle_s;

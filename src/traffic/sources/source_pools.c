@@ -10,7 +10,7 @@
 
 enum source_state {
     SOURCE_IDLE,
-    SOURCE_YIELDED,  /* Another daemon has won the address. The VIP's next announcement retries. */
+    SOURCE_YIELDED,  /* Lost to another daemon. Claimed again when the VIP is next announced. */
     SOURCE_CHECKING, /* Address conflict detection hasn't found the address free yet. */
     SOURCE_CLAIMED,  /* The node answers for the address on the link, and watches for conflicts. */
     SOURCE_OFFERED,  /* The node offers the address to its BGP daemon. */
@@ -116,8 +116,8 @@ static void drop_former(struct vip *vip, const struct service *service)
     }
 }
 
-/* Finds or adds ADDRESS in VIP's pool, or takes it from a former owner that isn't updated yet.
- * NULL: another record has ADDRESS, too, which only an administrator's SQL can cause. */
+/* Returns the entry of ADDRESS in VIP's pool, and adds it if needed, even if a VIP whose record no
+ * longer lists ADDRESS still has it. NULL: ADDRESS is a VIP, or is in another record's pool. */
 static struct pool_address *take(struct vip *vip, const struct ip *address)
 {
     struct pool_address *source = find(vip->vips, address);
@@ -153,8 +153,8 @@ static void note_ban(struct finding_text *finding, const struct ip *address, con
     note(finding, CODE_SOURCE_ADDRESS_UNUSABLE, address, (struct finding_fields){.reason = reason});
 }
 
-/* Claims SOURCE on the link once conflict detection finds it free. Unlike a VIP, a pool address is
- * checked at each move, because no client waits for it. */
+/* Claims SOURCE on the link once conflict detection finds it free. Unlike for a VIP, the detection
+ * runs whenever this node takes the address over, because its delay holds up no client. */
 static void claim(struct pool_address *source, const struct route *route,
                   struct finding_text *finding)
 {
@@ -202,8 +202,8 @@ static void update_on_link(struct pool_address *source, const struct route *rout
     }
 }
 
-/* Offers SOURCE to BGP with its VIP's rank. So if this node is cut off from the store, routers
- * prefer the next holder's offer. Until the node knows its member id, the old offers stay. */
+/* Offers SOURCE to BGP with the same rank as its VIP, so that routers send both to the same node.
+ * Changes no offer while this node doesn't know its member id yet. */
 static void update_bgp(struct pool_address *source, struct finding_text *finding)
 {
     const struct vip *vip = source->vip;

@@ -47,7 +47,7 @@ void source_pools_adopt(struct vip *vip, const struct ip *address);
 /* Keeps the previous run's BGP offer of ADDRESS. False: ADDRESS is in no pool of a BGP VIP. */
 bool source_pools_adopt_offer(struct vips *vips, const struct ip *address);
 
-/* Claims the addresses from source_pools_adopt() again, on the link of ROUTE. */
+/* After a restart, answers ARP again on ROUTE's link for the addresses of source_pools_adopt(). */
 void source_pools_resume(struct vip *vip, const struct route *route);
 
 /* Callbacks for link/. The first is called when another daemon has won a pool's ADDRESS, and the

@@ -5,8 +5,8 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 
-/* The failed probes after which a target counts as refusing a pool address. With two, the target's
- * own health check has time to notice a dead target, which is no fault of the address. */
+/* A target counts as refusing a pool address after this many failed probes. One would be too few:
+ * if the target has died, its health check needs time to notice, or the address gets the blame. */
 #define N_FAILURES 2
 
 static const struct check_settings only_connects = {.type = CHECK_TCP,
@@ -19,7 +19,7 @@ struct source_probe {
     struct probe_subscriber subscriber; /* Must be first: on_probes_change() casts the pointer. */
     enum check_status status;
     bool is_running;
-    bool lacks_source; /* Not started: the prober has reached its limit of source addresses. */
+    bool lacks_source; /* The probe couldn't start, as the prober takes no more source addresses. */
 };
 
 struct probed_target {
@@ -37,7 +37,8 @@ struct source_probes {
     size_t n_addresses;
     struct probed_target *targets;
     size_t n_targets;
-    struct service_check left_out; /* The first target that isn't probed, if GAP is set. */
+    /* The first target that isn't probed. GAP says why; NULL: none. */
+    struct service_check left_out;
     const char *gap;
 };
 
@@ -162,7 +163,7 @@ static void on_probes_change(struct probe_subscriber *subscriber, const char *re
     probes->on_changed(probes->data);
 }
 
-/* Starts PROBE from SOURCE (NULL: the node's address). The first result sets its status. */
+/* Starts PROBE of TARGET from SOURCE (NULL: the node's address), unless it is running. */
 static void start(struct source_probes *probes, const struct service *service,
                   const struct probed_target *target, struct source_probe *probe,
                   const struct ip *source)

@@ -22,10 +22,10 @@ enum source_verdict {
 
 struct source_judgement {
     enum source_verdict verdict;
-    /* The target that refuses the address. With SOURCE_ADMITTED: a target for which the probes
-     * prove nothing, or NULL. Valid until source_probes_free(). */
+    /* The target that refuses the pool address. With SOURCE_ADMITTED: a target that may refuse it
+     * unnoticed, or NULL. Valid until source_probes_free(). */
     const struct service_check *target;
-    const char *gap; /* Why it is unknown whether TARGET admits the address; text for a finding. */
+    const char *gap; /* Text for a finding: why no probe shows if TARGET answers the address. */
 };
 
 /* SERVICE must have a source pool. ON_CHANGED is called after each new result of a probe. */

@@ -11,7 +11,7 @@
 
 #define TICK_MS 200
 
-/* The pause after counting flows, as a multiple of its CPU time. It ends if the table fills up. */
+/* After counting flows, wait this many times the CPU time taken, unless the table fills fast. */
 #define REST_FACTOR 9
 
 #define TRIMMED_PART 8
@@ -24,7 +24,7 @@ enum trimming {
 };
 
 struct counted {
-    struct ip address; /* Must be first: compare() takes the struct for an address. */
+    struct ip address; /* Must be first, for ip_compare_leading(). */
     uint64_t tenant;
     size_t n_open; /* N_OPEN and N_CLOSED count the flows that the last pass has kept. */
     size_t n_closed;
@@ -127,7 +127,7 @@ static bool plan_trimming(struct tenant_watch *watch)
     needs_open = watch->n_assured - n_closed > n_usable && n_open > reserve;
     for (size_t i = 0; i < count_addresses(watch); i++) {
         if (all[i].tenant == tenant) {
-            /* Spare the open flows of an address that has under half of the tenant's mean. */
+            /* Spare the open flows of an address with under half the tenant's mean per address. */
             const bool is_quiet = 2 * all[i].n_open * n_in_use < n_open;
 
             all[i].trimming = needs_open && !is_quiet ? TRIM_OPEN : TRIM_CLOSED;

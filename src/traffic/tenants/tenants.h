@@ -27,8 +27,8 @@ struct tenants {
 
 void tenants_close(struct tenants *tenants);
 
-/* AT lists the tenants that are now over their quota of the resource BOUND. Moves that list into
- * TENANTS, and marks the VIPs of each tenant that has entered or left it. */
+/* Moves AT, the tenants that are now over their quota of the resource BOUND, into TENANTS.
+ * Schedules an update (vips_mark()) for the VIPs of each tenant that has crossed its quota. */
 void tenants_set(struct tenants *tenants, enum tenant_bound bound, struct usage_counts *at);
 
 /* Finds and sets the tenants over quota, by their COUNTS in a table with N_USED of SIZE entries. */

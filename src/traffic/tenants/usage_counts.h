@@ -36,7 +36,7 @@ void usage_counts_remove_one(struct usage_counts *usage_counts, uint64_t key);
 size_t usage_counts_get(const struct usage_counts *usage_counts, uint64_t key);
 
 /* Returns a tenant's quota in a table with N_USED of SIZE entries: the number of free entries, but
- * at least SIZE / USAGE_COUNTS_QUOTAS. So one tenant can fill a half, and two a third each. */
+ * at least SIZE / USAGE_COUNTS_QUOTAS. So one tenant can fill half the table, two a third each. */
 size_t usage_counts_bound(size_t size, size_t n_used);
 
 #endif
