@@ -1,7 +1,7 @@
-/* The kernel scales a client's hash to the number of slots, so doubling that number splits each
- * slot into two neighbours. Targets therefore compete for a fixed number of *cells*, by rendezvous
- * hashing, and a cell has one or more slots. Only the targets that win too many or too few slots
- * then give up or take single slots. */
+/* The range of client hashes is divided into a fixed number of *cells*, each with one or more
+ * slots. The targets compete for cells, by rendezvous hashing, so clients keep their targets when
+ * the number of slots doubles. Targets that win too many or too few slots then give up or take
+ * single slots. */
 #include "traffic/balance/affinity.h"
 
 #include <assert.h>
@@ -9,13 +9,13 @@
 
 #define CELLS 1024
 
-/* How far a target's share may be off, in percent. A tighter limit would move more clients. */
+/* How far a target's slots may differ from its weight, in percent. Less moves more clients. */
 #define TOLERANCE 17
 
 /* The slots wanted for each target. With fewer, one slot more or less moves too many clients. */
 #define SLOTS_PER_TARGET 32
 
-/* The slots wanted for the target with the least weight, so that one slot is within TOLERANCE. */
+/* The slots wanted for the lightest target, so that one slot more or less is within TOLERANCE. */
 #define SLOTS_OF_LIGHTEST 8
 
 #define NOBODY UINT32_MAX
@@ -209,8 +209,8 @@ static void top_up(struct table *table, uint32_t target)
     }
 }
 
-/* Reassigns the slots of unusable targets by the hash alone. If the limits on each target's slots
- * applied here, a second failure could move the clients that the first one has moved. */
+/* Reassigns the slots of unusable targets by the hash alone, ignoring each target's maximum of
+ * slots. Otherwise a second failure could again move the clients that the first one has moved. */
 static void replace_unusable(struct table *table)
 {
     uint32_t winner = NOBODY;

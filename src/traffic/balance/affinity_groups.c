@@ -167,7 +167,7 @@ bool affinity_groups_keep_clients(const struct affinity_groups *groups, const st
     }
     if (target->state == TARGET_DRAIN || has_error) {
         /* Remembered clients stay, unless the target is active in another port of the group. That
-         * port keeps adding entries for the target, so the drain here would never end. */
+         * port keeps adding entries for the target, so the drain on PORT would never end. */
         return !of_port[index].is_active;
     }
     return of_port[index].is_active || !plan->service->closes_offline;

@@ -2,8 +2,8 @@
  * which an entry names a target. Pure functions.
  *
  * Ports whose targets have the same addresses form a *group*. Targets at the same position in these
- * ports have the same id. The ids survive changes of states and weights, and also a target that all
- * ports of the group gain or lose. */
+ * ports have the same id. A target keeps its id when states or weights change, and when another
+ * target is added to or removed from all ports of the group. */
 #ifndef LBSTATE_TRAFFIC_AFFINITY_GROUPS_H
 #define LBSTATE_TRAFFIC_AFFINITY_GROUPS_H
 
@@ -12,14 +12,14 @@
 /* Ports beyond these limits of a service have no group, so only the hash chooses their targets. */
 #define AFFINITY_GROUPS_MAX 256
 #define AFFINITY_TRANSLATIONS_MAX                                                                  \
-    65536 /* A translation is an element that maps a listen port and an id to a target. */
+    65536 /* The most map elements from a listen port and a target id to a target. */
 
 /* The highest byte of a target's id is the number of its group. */
 #define AFFINITY_GROUP_SHIFT 24
 
 struct affinity_target {
     uint32_t id;
-    /* In some port of the group the target is active, has no error, and is no unused backup. */
+    /* In some port of the group the target is active, sends no errors, and is no unused backup. */
     bool is_active;
 };
 
@@ -27,7 +27,7 @@ struct affinity_target {
 struct affinity_groups {
     struct affinity_target *targets; /* The targets of all groups, group by group. */
     size_t n_targets;
-    /* For each port of the service: its group's part of TARGETS, or NULL if it has no group. */
+    /* For each port of the service: its group's first element in TARGETS. NULL: it has no group. */
     struct affinity_target **of_port;
 };
 
@@ -43,13 +43,14 @@ MUST_CHECK bool affinity_groups_init(struct affinity_groups *groups, const struc
 void affinity_groups_close(struct affinity_groups *groups);
 
 /* True: clients whose entry names the target with INDEX still go to it. PORT must have a group.
- *
- * That includes a drained target, an unused backup, and a target with error replies: a full FTP
- * server still needs its sessions' data connections. affinity_sweep.h ends such entries. */
+ * That includes a drained target, an unused backup, and a target that replies with errors: an FTP
+ * server that refuses new sessions still needs the data connections of its open ones.
+ * affinity_sweep.h ends such entries. */
 bool affinity_groups_keep_clients(const struct affinity_groups *groups, const struct plan *plan,
                                   const struct service_port *port, size_t index);
 
-/* Returns how many listen ports of PORT, from FIRST on, one element maps to TARGET: 1 or 256. */
+/* Returns how many listen ports of PORT, from FIRST on, fit into one nftables map element for
+ * TARGET: 256 for an aligned block of ports that keep their numbers, or else 1. */
 uint32_t affinity_translation_size(const struct service_port *port, const struct target *target,
                                    uint32_t first);
 

@@ -35,8 +35,8 @@ static void add_slot_table(const struct service *service, uint32_t protocol, uin
 }
 
 /* Appends PORT's slot table for new clients. The client's hash picks the slot, so that another
- * holder would mostly choose the same target; with adapted weights the pick is random. The table
- * for repeated SYNs is left empty, so such a SYN adds no affinity entry. */
+ * holder would mostly choose the same target; with adapted weights the pick is random. A repeated
+ * SYN gets a table without slots, so it takes the usual rules and adds no affinity entry. */
 static void add_slots(const struct plan *plan, const struct service_port *port,
                       const struct affinity_target *targets, struct elements *out)
 {

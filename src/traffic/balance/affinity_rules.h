@@ -19,7 +19,7 @@
 /* The least affinity timeout. With less, open connections' entries could expire between sweeps. */
 #define AFFINITY_TIMEOUT_MIN_S 5U
 
-/* The bit position of the picker (slots.h) in the number of a slot table for new clients. */
+/* A slot table for new clients has the number group << 24 | picker << 16 | the port's index. */
 #define AFFINITY_PICKER_SHIFT 16
 
 /* Appends the affinity elements of PLAN to OUT, unsorted. The caller checks elements_failed(). */

@@ -11,10 +11,10 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The longest time between two sweeps of the affinity table, which also enforce its quotas. */
+/* The longest time between two sweeps. Only a sweep enforces the affinity table's quotas. */
 #define PERIOD_MAX_MS 10000U
 
-/* A sweep renews an entry in the second half of its timeout; two sweeps fall into that half. */
+/* An entry is renewed once half of its timeout has passed. This leaves two sweeps to do that. */
 #define SWEEPS_PER_TIMEOUT 4
 
 struct entries {
@@ -223,7 +223,7 @@ static struct entries select_address(struct entries sorted, const struct address
     return (struct entries){high == low ? NULL : sorted.all + low, high - low};
 }
 
-/* Marks the entries that have an open flow. A client without an entry gets one, from one flow. */
+/* Marks the entries that have an open flow. Picks one flow to add each client's missing entry. */
 static void match_flows(const struct address *address)
 {
     const struct entries entries = address->entries;

@@ -54,14 +54,14 @@ uint32_t affinity_sweep_period_ms(const struct plan *plan);
 void affinity_sweep_add_address(struct affinity_sweep *sweep, const struct ip *address,
                                 const struct plan *plan, bool *busy_backends);
 
-/* Adds a FLOW that the sweep of flows keeps, and that belongs to the address with NUMBER. */
+/* Adds a FLOW of the address with NUMBER. The caller leaves out the flows that it deletes. */
 void affinity_sweep_add_flow(struct affinity_sweep *sweep, size_t number, const struct flow *flow);
 
 /* Leaves the entries of the address with NUMBER unchanged, because its plan is outdated. */
 void affinity_sweep_skip(struct affinity_sweep *sweep, size_t number);
 
-/* Sets the action of each entry, appends the missing entries, and fills FULL. ERROR_NO_MEMORY, also
- * if one of the functions above has lacked memory. */
+/* Sets the action of each entry, appends the missing entries, and lists the addresses at their
+ * quota in SWEEP's FULL. ERROR_NO_MEMORY, also if an earlier call for SWEEP has lacked memory. */
 MUST_CHECK int affinity_sweep_decide(struct affinity_sweep *sweep, struct error *error);
 
 #endif

@@ -18,8 +18,8 @@
 /* A target's count of open connections varies by about this many by chance alone. */
 #define NOISE 2.0
 
-/* A base share needs about LEARNING_TURNOVERS replacements of all open connections to adapt. One
- * reading closes at most the fraction LEARNING_MAX of its distance to the current share. */
+/* A base share adapts while all open connections are replaced about LEARNING_TURNOVERS times. One
+ * reading moves it at most the fraction LEARNING_MAX of the way to the current share. */
 #define LEARNING_TURNOVERS 12.0
 #define LEARNING_MAX       0.5
 
@@ -66,7 +66,7 @@ static void learn_speeds(struct port_shares *state, const struct turnover *seen)
 }
 
 /* Updates the rate of new connections, and the largest burst of them between two readings. A burst
- * counts as at most the connections open before it, as only those need to be evened out. */
+ * is capped at the number open before it, which bounds the imbalance that it has to correct. */
 static void learn_arrivals(struct port_load *load, const struct turnover *seen, double elapsed_ms)
 {
     const double rate = seen->n_opened / elapsed_ms;
@@ -84,7 +84,7 @@ static void follow_long_lived(struct port_load *load, const struct turnover *see
 
     load->n_missing = fmax(load->n_missing - n_gained, 0);
     load->is_long_lived = seen->n_open >= LONG_LIVED_MIN && seen->n_opened < BURST_ARRIVALS;
-    /* Allow for BURST_ARRIVALS short connections, each with two events: it opens and closes. */
+    /* The minimum keeps a few short connections, with two events each, from causing a reading. */
     load->n_events_left = fmax(BURST_PART * seen->n_open, 2 * BURST_ARRIVALS);
 }
 
@@ -133,9 +133,9 @@ void least_connections_observe(struct port_shares *state, uint64_t time_ms, uint
 }
 
 /* Returns the horizon: over how many new connections an imbalance is corrected. That is about the
- * number expected until the next reading; a long-lived port expects only as many as it has lost.
- * The upper bound is for short connections, which close before they add up. The lower bound keeps a
- * small imbalance from sending a whole burst to one target. */
+ * number expected until the next reading, or the number that a long-lived port has lost. It is
+ * capped, because short connections close before they change the counts much. It has a minimum, so
+ * that a small imbalance doesn't send a whole burst to one target. */
 static double get_horizon(const struct port_load *load, double n_open, double n_targets)
 {
     const double n_by_rate =
@@ -147,8 +147,9 @@ static double get_horizon(const struct port_load *load, double n_open, double n_
                         HORIZON_OPEN_MAX * n_open + HORIZON_MAX_PER_TARGET * n_targets);
 }
 
-/* Returns the one target that gets new connections but keeps none open, or NULL. Its server may be
- * failing clients. Two other targets must keep theirs: a single one might just be hanging. */
+/* Returns the only target that gets new connections but keeps none open, or NULL. Its server may be
+ * failing clients. Two other targets must keep theirs open to show that this is normal; if only one
+ * does, that one may be hanging. */
 static struct target_share *find_outlier(const struct port_shares *state)
 {
     struct target_share *outlier = NULL;
@@ -168,8 +169,8 @@ static struct target_share *find_outlier(const struct port_shares *state)
     return n_others >= 2 ? outlier : NULL;
 }
 
-/* Gives more share to targets with too few connections. A target that keeps none open would so
- * attract all clients. It gets only as much per weight as the best other target. */
+/* Gives more share to targets with too few connections. A failing target that keeps none open would
+ * thereby attract all clients, so it gets only as much per weight as the best other target. */
 static void correct_shares(struct port_shares *state)
 {
     struct target_share *const end = state->targets + state->n_targets;

@@ -18,11 +18,11 @@ struct target_share {
     uint64_t start_ms;            /* When PHASE_RISING began. */
     struct target_count count;    /* The connections at the last reading. */
     struct target_count previous; /* The connections at the reading before the last. */
-    double speed;                 /* The base share divided by FAIR: above 1 for a fast target. */
+    double speed; /* The base share divided by the share by weight: above 1 for a fast target. */
     double n_while_empty; /* The target's new connections since it last had more than a few open. */
 
-    /* The results of shares_set_weights(). Each sums to 1 over the port, and is 0 for a target that
-     * gets no new clients. */
+    /* Set by shares_set_weights(). FAIR and SHARE each sum to 1 over the port's targets, and are 0
+     * for a target that gets no new clients. */
     double fair; /* The share by weights and slow starts alone. */
     double share;
 };

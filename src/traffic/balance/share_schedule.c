@@ -43,8 +43,8 @@ uint64_t share_schedule_end_round(struct share_schedule *schedule, size_t n_slot
     return get_rest_ms(schedule, now_ms);
 }
 
-/* A burst may interrupt the pause that lets nft finish a listing (SHARE_PAUSE_MS). But no burst may
- * once the weights have kept changing for SHARE_BUSY_MS + SHARE_PAUSE_MS. */
+/* A burst may cut short the pause that lets nft finish a listing. That ends once the weights have
+ * kept changing for SHARE_BUSY_MS + SHARE_PAUSE_MS, so that the pause does come. */
 bool share_schedule_allows_burst(const struct share_schedule *schedule, uint64_t now_ms)
 {
     return schedule->load_rest_ms <= SHARE_PERIOD_MS &&

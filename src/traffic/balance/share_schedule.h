@@ -14,26 +14,26 @@
 
 #define SHARE_PERIOD_MS 250 /* The shortest time between two rounds, without a burst. */
 
-/* After SHARE_BUSY_MS of changing weights, the changes pause for SHARE_PAUSE_MS. nft and iptables
- * restart a listing after each change of any table, so a long listing would never end. */
+/* After SHARE_BUSY_MS of changing weights, the changes pause for SHARE_PAUSE_MS. Without a pause, a
+ * long `nft list` or `iptables -L` would never end, as each change of any table restarts it. */
 #define SHARE_BUSY_MS  30000
 #define SHARE_PAUSE_MS 3000
 
-/* The owner zeroes the struct at first. */
 struct share_schedule {
     uint64_t next_reading_ms; /* Read-only. Before this time, only a burst causes a reading. */
 
     /* Private. */
-    uint64_t load_rest_ms;  /* The least wait after the last load, to limit the CPU use. */
+    uint64_t load_rest_ms;  /* The least wait after loading new weights, to limit the CPU use. */
     uint64_t busy_since_ms; /* When the weights first changed after the last pause. */
     uint64_t idle_from_ms;  /* If no weight changes until this time, that counts as a pause. */
 };
 
-/* Notes that a reading took COST_MS of CPU time. Returns the expected ms until the next reading. */
+/* Delays the next reading in proportion to COST_MS, the CPU time that the last one took. Returns
+ * the expected ms until the next reading. */
 uint64_t share_schedule_note_reading(struct share_schedule *schedule, uint64_t cost_ms,
                                      uint64_t now_ms);
 
-/* Notes that a round has changed services with N_SLOTS in all. Returns the ms until the next. */
+/* Returns the ms until the next round. N_SLOTS: the slots of the services that this one changed. */
 uint64_t share_schedule_end_round(struct share_schedule *schedule, size_t n_slots, uint64_t now_ms);
 
 /* Call it after share_schedule_end_round(). True: a burst may begin the next round. */

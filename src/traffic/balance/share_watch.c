@@ -122,7 +122,7 @@ static void open_listener(struct share_watch *watch)
     watch->has_listened = true;
 }
 
-/* Starts counting the connections. LISTENER isn't read meanwhile, so its events wait. */
+/* Starts counting the connections. The kernel's connection events stay unread meanwhile. */
 static void begin_reading(struct share_watch *watch)
 {
     if (!watch->has_listened) {
@@ -158,7 +158,7 @@ static void on_events(uv_poll_t *poll, int status, int events)
     if (watch->has_burst && choose_scope(watch)) {
         begin_reading(watch);
     } else if (status < 0) {
-        await_burst(watch, true); /* Poll again: libuv stops after the socket's overflow. */
+        await_burst(watch, true); /* libuv stops polling after a socket error, so restart it. */
     }
 }
 

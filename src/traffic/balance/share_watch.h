@@ -17,7 +17,7 @@ struct share_watch {
     struct counters counters;
     struct counters_request request;
     bool has_listened;           /* The watch has tried to open LISTENER. */
-    struct mnl_socket *listener; /* For connection_events.h. NULL: POLL is unused, too. */
+    struct mnl_socket *listener; /* Receives the events of connection_events.h. May be NULL. */
     uv_poll_t poll;              /* Polls LISTENER while share_schedule_allows_burst(). */
     bool has_burst;
 };

@@ -100,8 +100,9 @@ static void inherit(struct shares *shares, const struct shares *before)
     }
 }
 
-/* True: TARGET needs a slow start when it returns. Refused quick probes suffice, as a server may
- * restart between two checks. An unknown status doesn't: a restart of lbtrafficd causes it. */
+/* True: TARGET is down, and gets a slow start when it returns. That includes refused quick probes,
+ * as a server may restart between two checks, but not the unknown status after lbtrafficd
+ * starts. */
 static bool is_down(const struct plan *plan, const bool *is_too_slow, const struct target *target)
 {
     const enum target_condition condition = plan_condition(plan, target);

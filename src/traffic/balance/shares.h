@@ -24,13 +24,11 @@ struct shares_reading {
 /* Returns the state of the slow starts and corrections for PLAN, or NULL if it needs none. Frees
  * the old state BEFORE. If that is NULL, the usable targets begin with their whole weights. Call it
  * for each new PLAN, and after each change of IS_HELD or IS_TOO_SLOW (struct health). The result
- * borrows the plan's service until the next call.
- *
- * Nodes that don't hold the address follow the slow starts, too, so that these survive a move. */
+ * borrows the plan's service until the next call. Nodes that don't hold the address call it, too,
+ * so that a slow start continues after the address has moved. */
 struct shares *shares_follow(struct shares *before, const struct plan *plan,
                              const bool *is_too_slow, bool is_held, uint64_t now_ms);
 
-/* SHARES may be NULL. */
 void shares_free(struct shares *shares);
 
 /* True: the address is held, and a port's method needs the open connections. */
@@ -42,8 +40,8 @@ bool shares_are_rising(const struct shares *shares);
 /* Passes a READING of the open connections to the ports' methods. The address must be held. */
 void shares_observe(struct shares *shares, const struct shares_reading *reading);
 
-/* A *long-lived port* had many open connections and hardly any new ones at the last reading. Notes
- * that a TCP connection of such a port has opened or closed. True: a new reading is due. */
+/* Counts an opened or closed TCP connection of a *long-lived port*, which had many open connections
+ * and hardly any new ones at the last reading. True: so many have changed that a reading is due. */
 bool shares_note_event(struct shares *shares, uint16_t listen_port);
 
 /* Sets the adapted weights and the long-lived ports in PLAN, which must have only one reference.

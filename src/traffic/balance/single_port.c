@@ -106,7 +106,7 @@ static const struct target *find_successor(const struct single_facts *facts,
                                                                                         : NULL;
 }
 
-/* True: no active target passes its probe, answers with another role, or may still pass. */
+/* True: each active target has failed or is offline, and none answers in another role (replica). */
 static bool have_all_failed(const struct single_facts *facts)
 {
     for (size_t i = 0; i < facts->port->n_targets; i++) {
@@ -147,7 +147,8 @@ static enum single_state judge(enum single_state state, const struct target *cho
         return SINGLE_WAITING;
     }
     /* After a network fault the targets return in any order, so probe the chosen one again before
-     * replacing it. With a role check, an ex-primary's single pass must not delay its successor. */
+     * replacing it. Do so, too, if its last probe has passed, unless the probe is a role check: one
+     * pass of a former primary must not delay the switch to the new one. */
     if (state == SINGLE_WAITING ||
         (probe == SINGLE_PROBE_PASSED && !asks_role(facts->service, facts->port))) {
         return SINGLE_VERIFYING;

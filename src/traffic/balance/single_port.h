@@ -24,9 +24,9 @@ enum single_state {
     SINGLE_CLOSING,   /* The port refuses clients until the flows of other targets have ended. */
 };
 
-/* The state of one single port. Zeroed at first, except for the protocol and the listen port. */
+/* The state of one single port. The owner zeroes it, and sets CHOICE's protocol and listen port. */
 struct single_port {
-    struct single_target choice; /* With generation 0, it only names the host to try first. */
+    struct single_target choice; /* Generation 0: none yet; its address is the host to try first. */
     enum single_state state;
 };
 
@@ -50,8 +50,8 @@ enum single_action {
      * node that has lost all backends would choose a target whose failure it hasn't noticed yet. */
     SINGLE_PROBE,
     SINGLE_TELL,   /* Send the choice to the other nodes. */
-    SINGLE_SAVE,   /* As SINGLE_TELL, and save the choice, which has a new generation. */
-    SINGLE_SWITCH, /* As SINGLE_SAVE, and end the flows of all other targets. */
+    SINGLE_SAVE,   /* Send the choice to the other nodes, and save it to the file. */
+    SINGLE_SWITCH, /* Send and save the choice, and end the flows of all other targets. */
 };
 
 /* The functions of struct method (methods.h) for traffic.balance=single. */
@@ -84,11 +84,11 @@ bool single_ports_belong_together(const struct service *service, const struct se
                                   const struct service_port *b);
 
 /* Merges OTHER, the port's choice on another node or in the store; the newer choice wins. But a
- * node that has been the holder for some seconds (IS_ESTABLISHED) keeps its own, if usable. */
+ * node that has been the holder for some seconds (IS_ESTABLISHED) keeps its target, if usable. */
 enum single_action single_port_learn(struct single_port *single, const struct single_target *other,
                                      bool is_established);
 
-/* Notes that the flows which the last SINGLE_SWITCH had to end are gone. */
+/* Ends SINGLE_CLOSING. Call it when the flows to the port's former targets have ended. */
 void single_port_note_closed(struct single_port *single);
 
 /* Returns the chosen target among those of PORT, or NULL. */

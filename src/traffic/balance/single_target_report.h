@@ -10,7 +10,7 @@
 void single_target_report_write(const struct plan *plan, const struct service_check *check,
                                 struct json_writer *w);
 
-/* True: the "choices" for CHECK differ from those of STORED, which is a target in HEALTH. */
+/* True: the ports that have chosen CHECK's target differ between PLAN and STORED, of HEALTH. */
 bool single_target_report_differs(const struct plan *plan, const struct service_check *check,
                                   const struct stored_health *health,
                                   const struct stored_target *stored);

@@ -10,7 +10,7 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 
-/* After this time, a new holder has heard the other nodes' choices, and its own choice prevails. */
+/* A new holder adopts newer choices of other nodes for this long; then it keeps its own. */
 #define ESTABLISHED_US UINT64_C(3000000)
 
 #define BURST_FRAMES 128
@@ -26,10 +26,10 @@ struct vip_single_ports {
     struct vip *vip;
     struct queue in_all;
     struct queue in_news;
-    int64_t version;             /* The version of the record. */
+    int64_t version;
     int interface;               /* The index of the interface for the frames. 0: none. */
     uint32_t switch_number;      /* The id of the change of target that is ending flows, or 0. */
-    uint64_t established_us;     /* When this holder's choice begins to prevail. */
+    uint64_t established_us;     /* From then on, this holder rejects newer choices. */
     struct port_choice *choices; /* One for each port of the service; stored behind PORTS. */
     size_t n_ports;
     struct chosen_port ports[];
@@ -219,8 +219,8 @@ static void act(struct vip_single_ports *own, const struct chosen_port *port,
     }
 }
 
-/* Merges OTHER, a choice from another node or the store. If OTHER is outdated and LEAST is
- * SINGLE_TELL, this node answers with its own choice. True: this node's choice has changed. */
+/* Merges OTHER, a choice from another node or the store, and carries out the resulting action
+ * unless it is below LEAST in enum single_action. True: this node's choice has changed. */
 static bool learn(struct vip_single_ports *own, const struct single_target *other,
                   enum single_action least)
 {
@@ -263,8 +263,8 @@ void single_target_sync_note_switched(struct vip *vip, uint32_t number)
     }
 }
 
-/* Returns TARGET's last probe result. So that no choice waits long, a slow target without a result
- * counts as failed, and a target that this node can't probe is judged by its condition. */
+/* Returns TARGET's last probe result. To avoid a long wait, a missing result counts as failed if
+ * TARGET is known to be slow. If this node can't probe TARGET, its condition gives the result. */
 static enum single_probe get_probe(const void *data, const struct target *target)
 {
     const struct health *health = data;
@@ -282,8 +282,8 @@ static enum single_probe get_probe(const void *data, const struct target *target
                                                                               : SINGLE_PROBE_FAILED;
 }
 
-/* Probes the chosen target again in SINGLE_VERIFYING, and otherwise its possible successors.
- * Offline targets are left out, because they must pass several probes in any case. */
+/* In SINGLE_VERIFYING, probes the chosen target again. In other states, probes the targets that
+ * could replace it. Offline ones are left out, as they must pass several probes in any case. */
 static void probe_anew(const struct single_port *single, const struct single_facts *facts)
 {
     const struct target *chosen = single_port_find_target(single, facts->service, facts->port);
@@ -368,7 +368,7 @@ static const struct ip *find_common_host(const struct vip_single_ports *own,
     return NULL;
 }
 
-/* If FIRST is the first of several ports that belong together, moves all of them to one host. */
+/* Moves the ports that have FIRST's hosts to one host, if FIRST is the first of those ports. */
 static void join_ports(struct vip_single_ports *own, const struct chosen_port *first)
 {
     const struct service *service = own->vip->health->service;
@@ -394,7 +394,7 @@ static void join_ports(struct vip_single_ports *own, const struct chosen_port *f
     }
 }
 
-/* Sets the plan's input for the port CHOSEN, and for the ports that continue its range. */
+/* Copies the choice of CHOSEN to OWN's CHOICES, for each part of its split port range. */
 static void note_choices(struct vip_single_ports *own, const struct chosen_port *chosen)
 {
     const struct service *service = own->vip->health->service;
@@ -415,8 +415,8 @@ static void note_choices(struct vip_single_ports *own, const struct chosen_port 
     } while (++port < service->ports + service->n_ports && port->continues);
 }
 
-/* Follows the VIP's interface and state. When the interface changes or this node becomes the
- * holder, it sends its choices, so that the other nodes can answer with newer ones. */
+/* Updates OWN's INTERFACE and ESTABLISHED_US. After a change of interface, or as a new holder, this
+ * node sends its choices, so that the other nodes can answer with newer ones. */
 static void follow_address(struct vip_single_ports *own, const char *parent)
 {
     const struct vip *vip = own->vip;

@@ -1,8 +1,8 @@
 /* single_target_sync.h - runs single_port.h for each port with traffic.balance=single, and
  * exchanges the chosen targets with the other nodes. A part of vips.h; it runs on the loop.
  *
- * A choice is passed on in three ways, because each way can fail: frames need no quorum, the stored
- * health needs no private frames, and a file (single_target_file.h) needs no other node. */
+ * A choice is passed on in three ways, as each can fail. Frames work without a quorum, the stored
+ * health works if frames are filtered, and a file (single_target_file.h) needs no other node. */
 #ifndef LBSTATE_TRAFFIC_SINGLE_TARGET_SYNC_H
 #define LBSTATE_TRAFFIC_SINGLE_TARGET_SYNC_H
 
@@ -22,7 +22,7 @@ struct saved_single_target {
 
 /* The state for the single ports of all VIPs. Embedded in struct vips. */
 struct single_target_sync {
-    bool must_save; /* The result of single_target_sync_list() has changed. The owner clears it. */
+    bool must_save; /* The choices have changed. single_target_file.c saves them and clears it. */
 
     /* Private. */
     struct buffer restored; /* Sorted struct saved_single_target, until the records are loaded. */
@@ -31,7 +31,7 @@ struct single_target_sync {
     uint32_t last_switch;
     uint64_t next_repeat_us;
     uint64_t next_burst_us;
-    size_t n_sent; /* The frames sent in the current burst. */
+    size_t n_sent; /* The frames sent since NEXT_BURST_US was set, to limit their rate. */
 };
 
 void single_target_sync_init(struct single_target_sync *choices);
@@ -53,7 +53,8 @@ void single_target_sync_forget(struct vip *vip);
 
 void single_target_sync_hear(struct vip *vip, const struct frame *frame);
 
-/* Lets the ports accept clients again: the change of target with NUMBER has ended the old flows. */
+/* Call it when the flows to the former targets have ended; the ports then accept clients again.
+ * Does nothing unless NUMBER is the switch_number of the latest change of target. */
 void single_target_sync_note_switched(struct vip *vip, uint32_t number);
 
 /* Sends the frames that are due. Call it after the updates of the VIPs, and ten times a second. */

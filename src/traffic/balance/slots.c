@@ -13,8 +13,8 @@ enum { EXACT_MAX = 32, FIRST_BY_CLIENT = 42 };
  * slot, which is 1/32 or about 3% for a target of average weight. */
 #define SLOTS_PER_TARGET 32
 
-/* The slots wanted per target with adapted weights. Fewer suffice, because least connections
- * corrects the rounding, and each change of weights loads the slots anew. */
+/* The slots wanted per target with adapted weights. There are few, because each change of weights
+ * loads them anew, and least connections corrects the rounding anyway. */
 #define SLOTS_PER_ADAPTED_TARGET 16
 
 /* The most slots of one service, without those for repeated SYNs. Weights get coarser to fit. */
@@ -109,7 +109,7 @@ unsigned slots_choose_picker(const struct spread *spread)
         n_wanted < (size_t)usable.n_targets * SLOTS_PER_TARGET) {
         n_wanted = (size_t)usable.n_targets * SLOTS_PER_TARGET;
     }
-    /* The number of slots ignores the adapted weights' values, so a change replaces few slots. */
+    /* The number of slots stays the same when adapted weights change, so few slots change. */
     if (spread->plan->adapted_weights[port->targets[0].index] != 0) {
         n_wanted = MAX(n_wanted, (size_t)usable.n_targets * SLOTS_PER_ADAPTED_TARGET);
     }

@@ -25,7 +25,7 @@ struct picker picker_get(unsigned number);
 /* Which targets of a port get slots in a slot table. */
 enum takers {
     TAKERS_PLANNED,    /* The targets for which plan_gets_clients() holds. */
-    TAKERS_NOT_SILENT, /* As TAKERS_PLANNED, without silent targets; for repeated SYNs. */
+    TAKERS_NOT_SILENT, /* As TAKERS_PLANNED, but only targets that answer; for repeated SYNs. */
     TAKERS_ALL,        /* All targets in use, whatever their states and conditions. */
 };
 

@@ -294,7 +294,7 @@ static uint16_t read_failover_ms(const char *text)
 
 static void read_network(struct network *network, const struct lbstate_network *record)
 {
-    /* The gateway and address keys count, too: a listen address may be in an uplink's subnet. */
+    /* The keys with subnets for listen addresses. These include the network's own subnet. */
     static const char *const keys[] = {"ipv4.routes",  "ipv6.routes",  "ipv4.gateway",
                                        "ipv6.gateway", "ipv4.address", "ipv6.address"};
     const char *parent = get(record, "parent");
@@ -414,7 +414,7 @@ static void update_entries(struct catalog *catalog, struct network *network)
     note_entries(catalog, network);
 }
 
-/* Notes whether the project NAME is restricted. RECORD is NULL if the project was deleted. */
+/* Updates the project's networks if its key `restricted` has changed. RECORD is NULL if deleted. */
 static void change_project(struct catalog *catalog, const char *name,
                            const struct lbstate_project *record)
 {

@@ -32,26 +32,28 @@ struct catalog_member {
 /* To make an empty catalog, zero the struct and set ON_CHANGED. */
 struct catalog {
     void *data;
-    /* Called when the result of catalog_find() for ADDRESS is about to change, or has changed. */
+    /* Called just before or after a change of the record or route that ADDRESS has. */
     void (*on_changed)(void *data, const struct ip *address);
 
-    bool is_loaded;         /* The watch has delivered all records at least once. */
-    bool routes_changed;    /* The networks' routes need a new check. vips.c clears the flag. */
-    int64_t revision;       /* The revision of the last event. */
-    int64_t whole_revision; /* The newest revision of any record on a bgp-routes network. */
-    uint64_t history;       /* A hash of the database's epoch. 0: the catalog isn't loaded. */
+    bool is_loaded;      /* The watch has delivered all records at least once. */
+    bool routes_changed; /* The networks' routes need a new check. vips.c clears the flag. */
+    int64_t revision;    /* The revision of the last event. */
+    /* The newest revision of any record on a bgp-routes network. Other nodes compare their revision
+     * with it, to learn that their records are outdated. */
+    int64_t whole_revision;
+    uint64_t history; /* A hash of the database's epoch. 0: the catalog isn't loaded. */
 
     size_t n_tenants; /* The number of networks that are tenants (tenants/usage_counts.h). */
 
     bool has_had_network; /* The database has had a network in its current epoch. */
     bool is_emptied;      /* A restore or a recovery has left the database without its networks. */
 
-    /* True until catalog_set_level() tells whether all members can store the switches (switches.h).
-     * If this release has switches, records can't be read yet, so events are dropped. */
+    /* True until the first catalog_set_level(). If this release has switches (switches.h), the
+     * level affects how records are read, so events are dropped until then. */
     bool awaits_level;
-    bool lacks_additions; /* Some member is too old to store the config keys of additions.h. */
-    /* The catalog needs all records again (LBSTATE_WATCH_ALL): it has dropped events, or
-     * LACKS_ADDITIONS has changed, and so how records are read. The caller clears the flag. */
+    bool lacks_additions; /* Some member is too old for this release's new config keys. */
+    /* The catalog needs all records again (LBSTATE_WATCH_ALL), because it has dropped events or
+     * LACKS_ADDITIONS has changed. The caller clears the flag. */
     bool must_reload;
 
     /* Private. */
@@ -77,8 +79,8 @@ void catalog_apply(struct catalog *catalog, const struct lbstate_watch_event *ev
 const struct catalog_record *catalog_find(const struct catalog *catalog, const struct ip *address,
                                           const struct route **ret_route);
 
-/* Returns the name of a member that has held an address, or NULL. The name is valid until the next
- * event. */
+/* Returns the name of the member with ID, valid until the next event. NULL: the catalog hasn't seen
+ * that member as a holder, or has forgotten it. */
 const char *catalog_find_member(const struct catalog *catalog, uint64_t id);
 
 /* Calls VISIT for the routes of all served networks, and then for the host routes with IS_STRAY. A

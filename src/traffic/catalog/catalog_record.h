@@ -17,7 +17,7 @@ struct stored_target {
     struct service_check check; /* The target. An invalid address has the family 0. */
     uint8_t status;             /* An enum check_status. */
     bool has_other_role;
-    bool is_too_slow;     /* The target is diverted as slow. STATUS is then CHECK_ONLINE. */
+    bool is_too_slow;     /* The target is too slow to get new clients. STATUS is CHECK_ONLINE. */
     uint8_t cause;        /* An enum probe_cause. */
     uint8_t first_choice; /* The index of the target's first element in stored_health.choices. */
     uint8_t n_choices;

@@ -71,7 +71,7 @@ static void *append(char **next, const void *data, size_t size)
     return copy;
 }
 
-/* Returns the index of the first settings whose texts[TEXT] is the same pointer as at INDEX. */
+/* Several settings may share a text. Returns the index of the first that shares INDEX's TEXT. */
 static size_t find_first_user(const struct service *service, size_t index, size_t text)
 {
     size_t i = 0;

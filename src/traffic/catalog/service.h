@@ -77,13 +77,13 @@ struct service {
     unsigned *n_references;
     struct ip address;
     enum service_source source;     /* The source that targets see, by record and network. */
-    struct source_keys source_keys; /* The record's own setting, without the network's default. */
+    struct source_keys source_keys; /* The record's own keys that choose SOURCE. */
     bool is_floating;               /* The service comes from service_from_floating(). */
     bool is_guessed;                /* A floating address' client port is guessed from its check. */
     bool is_direct; /* Direct return. It implies only TCP ports, no NAT, and SOURCE_CLIENT. */
     bool is_bgp;    /* The network announces the address by BGP. The catalog sets the flag. */
-    /* A client on this node that connects to the listen address can have that same address as its
-     * source (export_routes.h). True with bgp-routes, and for an IPv6 address with bgp. */
+    /* The listen address is put on a bridge for BGP (export_routes.h), so a client on this node can
+     * have it as its source. True with bgp-routes, and for an IPv6 address with bgp. */
     bool lends_address;
     bool has_affinity;   /* A client's address alone chooses the target. */
     bool closes_offline; /* The flows to offline targets and to unused backups are ended. */
@@ -106,8 +106,8 @@ struct service {
 };
 
 /* Returns a service, with one reference, for the PORTS of a floating ADDRESS. The only target is
- * ADDRESS itself. It serves only to observe clients; no rule may translate its packets. IS_GUESSED:
- * PORTS has just the port of the health check, which clients might not use. */
+ * ADDRESS itself. The service is only for observing clients; no rule may translate its packets.
+ * IS_GUESSED: PORTS has just the port of the health check, which clients might not use. */
 const struct service *service_from_floating(const struct ip *address,
                                             const struct client_ports *ports, bool is_guessed);
 

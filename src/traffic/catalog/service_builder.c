@@ -24,7 +24,7 @@ struct port_list {
 struct destination {
     struct target target; /* add_target() fills in the port and the check. */
     struct port_list ports;
-    size_t range;    /* The index of the range in PORTS for the next listen port. */
+    size_t range;    /* The index of the range in PORTS that has the next target port. */
     unsigned offset; /* The position of the next target port within that range. */
 };
 
@@ -33,9 +33,9 @@ struct builder {
     struct source_pool source_pool;
     struct service service;
     struct check_settings *settings; /* The writable view of service.settings. */
-    /* The template for the checks of the current port specification; NULL: no check. */
+    /* The template for the checks of the record's port that is being added. NULL: no check. */
     const struct service_check *check;
-    enum balance balance; /* The method of the current port specification. */
+    enum balance balance; /* The balancing method of the record's port that is being added. */
     struct arena arena;
     struct buffer ports;   /* An array of struct service_port. */
     struct buffer targets; /* An array of struct target, port by port. */
@@ -140,8 +140,8 @@ static unsigned measure_run(const struct destination *destinations, size_t n_des
     return n;
 }
 
-/* Adds the backend D as a target for the listen ports of RUN, a part of the record's range LISTEN.
- * Then moves D on to the target port for the next listen port. */
+/* Adds the backend D as a target of RUN, which has some or all ports of the record's listen range
+ * LISTEN. Then advances D's cursor past the target ports that RUN has used. */
 static void add_target(struct builder *b, struct destination *d, const struct service_port *run,
                        const struct port_range *listen)
 {
@@ -397,8 +397,8 @@ static void read_config(struct builder *b, const struct lbstate_load_balancer *r
     }
 }
 
-/* Reads the health check of PORT into the builder's settings: index 0 for the general keys, or else
- * the port's own index. Fills and returns CHECK, which each target copies. NULL: PORT has none. */
+/* Stores the health check settings of PORT in the builder; ports without keys of their own share
+ * index 0. Fills and returns CHECK, which each target copies. NULL: PORT has no health check. */
 static const struct service_check *read_check(struct builder *b, const struct check_config *config,
                                               const struct lbstate_load_balancer_port *port,
                                               struct service_check *check)

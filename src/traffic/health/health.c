@@ -22,8 +22,8 @@ struct health_target {
     uint8_t cause;            /* The enum probe_cause of REASON. */
     uint8_t bar;              /* The enum probe_cause that forces the target offline, if any. */
     uint8_t verdict; /* The enum target_condition from failed quick probes, else unknown. */
-    /* The results of probe_is_slow() and probe_is_late() for the target. Until its first probe
-     * ends, they are copied from the store or from the record's previous version. */
+    /* IS_SLOW: the target has become slower than the default timeout. IS_LATE: it is slower, maybe
+     * always was. Until the first probe ends, both come from the store or the previous health. */
     bool is_slow : 1;
     bool is_late : 1;
     bool was_quick : 1;  /* The stored health says that the target answers in time. */
@@ -101,8 +101,8 @@ static void inherit_check(struct health *health, size_t index, const struct heal
     }
 }
 
-/* Copies the state from BEFORE for checks whose listen_port has changed, so that the usual lookup
- * has missed them. That happens when a port gets or loses health check settings of its own. */
+/* Copies the state from BEFORE for the checks that inherit() has missed because their listen_port
+ * has changed. That happens when a port gets or loses health check settings of its own. */
 static void inherit_by_ports(struct health *health, const struct health *before)
 {
     const struct service *service = health->service;
@@ -164,7 +164,7 @@ struct health *health_new(const struct catalog_record *record, const struct heal
     health->is_swept = health->is_drained + record->n_backends;
     health->n_backends = record->n_backends;
 
-    /* Only a backend that no port leads to begins as drained, as it has no connections. */
+    /* A backend that no port uses has no connections, so its drain is over from the start. */
     memset(health->is_drained, true, health->n_backends);
     for (size_t i = 0; i < health->service->n_ports && health->n_backends > 0; i++) {
         const struct service_port *port = &health->service->ports[i];
@@ -446,7 +446,7 @@ void health_start_probes(struct health *health, struct prober *prober)
             .rechecks_status = health->trust == HEALTH_RECHECK_ALL ||
                                (health->trust == HEALTH_RECHECK_OFFLINE && is_offline),
             .was_quick = health->targets[i].was_quick,
-            /* Silence passes a UDP probe, but must not bring a dead host back online. */
+            /* A UDP probe usually passes without an answer, but a dead host must answer. */
             .expects_answer = is_offline && cause == CAUSE_DEAD_HOST,
             .on_change = on_probes_change,
         };
@@ -520,8 +520,8 @@ static uint64_t find_answering_ms(const struct health *health, const struct serv
     return since_ms;
 }
 
-/* Takes offline PORT's unresponsive targets that have failed a probe since another target began to
- * answer. Earlier failures may be from an overload, after which targets return one by one. */
+/* Takes offline PORT's targets that have stopped answering, if they have failed a probe while
+ * another target was answering. While no target answers, the cause may be a passing overload. */
 static void give_up_in_port(struct health *health, const struct service_port *port)
 {
     const uint64_t answering_ms = find_answering_ms(health, port);
@@ -553,7 +553,7 @@ void health_give_up_unresponsive(struct health *health)
     }
 }
 
-/* A target after prober_give_up() is about to go offline, so it isn't first reported as slow. */
+/* A target in PROBE_GIVEN_UP is about to go offline, so it isn't marked as too slow before that. */
 bool health_follow_plan(struct health *health, const struct plan *plan)
 {
     const struct service *service = health->service;

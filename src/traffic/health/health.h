@@ -19,21 +19,21 @@ struct health {
     /* Read-only. */
     const struct service *service; /* The health holds a reference to the service. */
     uint8_t *conditions;           /* The enum target_condition of each check. */
-    /* For each check: the target is diverted as slow, so operators see it as offline. */
+    /* For each check: the target is too slow to get new connections, and is shown as offline. */
     bool *is_too_slow;
     int64_t version;
     struct prober *prober; /* NULL: this node doesn't probe the targets. */
-    /* The probes should come from the listen address, but prober_takes_source() has refused it. */
+    /* The probes can't use the listen address as their source: too many addresses already do. */
     bool lacks_listen_source;
 
     /* Private. */
-    struct health_target *targets; /* One for each check. */
-    bool *is_drained;              /* For each backend of the record: the drain has ended. */
+    struct health_target *targets;
+    bool *is_drained; /* For each backend of the record: the drain has ended. */
     /* For each backend: a scan of conntrack has found no flow to it. With NAT that ends the drain.
      * With direct return, direct/conn_sync.c must also know of no connection to it. */
     bool *is_swept;
     size_t n_backends;
-    /* Whether the first probe overrides a known status, once the probes start. */
+    /* Which targets take their status from the first probe alone: none, the offline ones or all. */
     enum { HEALTH_TRUSTED, HEALTH_RECHECK_OFFLINE, HEALTH_RECHECK_ALL } trust;
 };
 
@@ -53,13 +53,13 @@ void health_follow_store(struct health *health, const struct catalog_record *rec
 void health_note_stored(const struct health *health, const struct catalog_record *record);
 bool health_is_stored_offline(const struct health *health, size_t check);
 
-/* When the probes start, the first result sets the status of each offline target. */
+/* When the probes start, a single passed probe will bring an offline target online. */
 void health_recheck_offline(struct health *health);
 
 /* Probes at once each target whose last probe has failed. Does nothing unless HEALTH is probing. */
 void health_repeat_failed(struct health *health);
 
-/* Stops the probes. When they start again, the first result sets the status of each target. */
+/* Stops the probes. When they start again, each target's first probe alone sets its status. */
 void health_recheck_all(struct health *health);
 
 /* Returns a check that has STATUS on this node while the store says the opposite, or NULL. A check
@@ -99,7 +99,7 @@ enum probe_cause health_get_cause(const struct health *health, size_t check);
 /* Returns when the target got its status, in seconds on the wall clock. */
 int64_t health_get_since_s(const struct health *health, size_t check);
 
-/* Forces the target offline with the cause BAR, CAUSE_ARP or CAUSE_LINK, whatever its probes say.
+/* Forces the target offline, whatever its probes say. BAR is the cause: CAUSE_ARP or CAUSE_LINK.
  * CAUSE_NONE ends that, and so does stopping the probes. HEALTH must be probing. */
 void health_bar(struct health *health, size_t check, enum probe_cause bar);
 
@@ -108,15 +108,15 @@ void health_bar(struct health *health, size_t check, enum probe_cause bar);
 void health_set_verdict(struct health *health, size_t check, enum quick_probe_state verdict,
                         bool blames_listen);
 
-/* Stores whether the target fails only the probes from the source pool's address with INDEX. */
+/* Stores whether the target passes its usual probes, but fails those from pool address INDEX. */
 void health_set_source_refused(struct health *health, size_t check, size_t index, bool is_refused);
 bool health_is_source_refused(const struct health *health, size_t check, size_t index);
 
-/* Takes an unresponsive target offline early, if it has failed a probe while another target of its
- * port was answering. Call this after each ON_CHANGED. */
+/* Takes a target that has stopped answering offline before its probe's full timeout, provided that
+ * another target of its port answers. Call this after each ON_CHANGED. */
 void health_give_up_unresponsive(struct health *health);
 
-/* Marks the slow targets that PLAN diverts in HEALTH's IS_TOO_SLOW. True: a mark has changed. */
+/* Sets IS_TOO_SLOW for the slow targets that get no new connections in PLAN. True: it changed. */
 bool health_follow_plan(struct health *health, const struct plan *plan);
 
 /* HEALTH must be probing. The first function probes an online target now (prober_hurry_one()). The
@@ -127,7 +127,8 @@ uint32_t health_get_connect_ms(const struct health *health, size_t check);
 /* Returns prober_get_history() for a target, or all zeros unless HEALTH is probing. */
 struct probe_history health_get_history(const struct health *health, size_t check);
 
-/* Counts a waiting client that was sent elsewhere. Does nothing for SERVICE_NO_CHECK. */
+/* Adds 1 to the target's count of clients that it left unanswered and that were sent to another
+ * target. Does nothing for SERVICE_NO_CHECK. */
 void health_count_diverted(struct health *health, uint32_t check);
 uint32_t health_get_n_diverted(const struct health *health, size_t check);
 

@@ -5,16 +5,16 @@
 /* How much a target's condition affects clients, from least to most. */
 enum impact { IMPACT_NONE, IMPACT_SLOW, IMPACT_DIVERTED, IMPACT_DELAYING, IMPACT_FAILING };
 
-/* Returns how much TARGET harms clients. IMPACT_NONE also if the target is shown as offline, or if
- * its failed probes don't prove that clients fail (service_trusts_checks()). IS_SPARED: a client's
- * repeated SYN avoids the silent targets, so they only delay the client. */
+/* Returns how much TARGET harms clients. IMPACT_NONE: it needs no finding, as it works, is shown as
+ * offline, or may fail only its probes (service_trusts_checks()). IS_SPARED: a client's repeated
+ * SYN avoids the targets that don't answer, so they only delay the client. */
 static enum impact get_impact(const struct plan *plan, const bool *is_too_slow,
                               const struct target *target, bool is_spared)
 {
     const enum target_condition condition = plan_condition(plan, target);
     const bool is_diverted = plan_is_diverted(plan, target);
 
-    /* A slow target that is diverted is shown as offline, or is given up and soon will be. */
+    /* No finding for a slow target without new clients: users see it as offline, now or soon. */
     if (condition < CONDITION_SLOW || !target_is_usable(plan->conditions, target) ||
         (is_diverted && (condition == CONDITION_SLOW || is_too_slow[target->check]))) {
         return IMPACT_NONE;

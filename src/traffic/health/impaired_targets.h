@@ -5,8 +5,8 @@
 
 #include "traffic/host/obstacles.h"
 
-/* Describes the worst impaired target in use. False: there is none. A target with IS_TOO_SLOW
- * (struct health) is stored as offline, so it needs no finding. */
+/* Describes the slow or failing target that harms clients most. False: there is none. A target
+ * marked in IS_TOO_SLOW (struct health) is skipped, because users already see it as offline. */
 bool impaired_targets_name_worst(const struct plan *plan, const bool *is_too_slow,
                                  struct obstacle *ret_obstacle);
 

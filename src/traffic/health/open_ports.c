@@ -45,15 +45,15 @@ static void report_closed(struct findings *findings, const struct plan *plan, si
                           ip_protocol_name(port->protocol), port->first);
         }
     }
-    /* The rest isn't counted, because each further closed port would then change the finding. */
+    /* Say "and more" without a number, or each further closed port would change the finding. */
     buffer_append_string(&cause, n_others > OTHER_PORTS_MAX ? " and more" : "");
     snprintf(text.cause, sizeof text.cause, "%s", xalloc_string(&cause));
     buffer_close(&cause);
     findings_put(findings, OWNER_OPEN_PORTS, &text);
 }
 
-/* True: only the backups of PORT are usable, and some other target is unusable for another reason
- * than its role. PORT must have a usable target. */
+/* True: only the backups of PORT are usable, and some other target is out for a reason other than
+ * having the wrong role, such as replica. PORT must have a usable target. */
 static bool has_fallen_back(const struct plan *plan, const struct service_port *port)
 {
     bool has_fault = false;
@@ -119,7 +119,7 @@ static const struct ip *find_single_host(const struct plan *plan, const struct s
     return chosen != NULL && target_is_usable(plan->conditions, chosen) ? &chosen->address : NULL;
 }
 
-/* Sets a warning if two single ports should lead to the same host, but don't. True: it was set. */
+/* Warns if two single ports with the same hosts have chosen different ones. True: it warned. */
 static bool warn_of_hosts(struct findings *findings, const struct plan *plan)
 {
     const struct service_port *const end = plan->service->ports + plan->service->n_ports;

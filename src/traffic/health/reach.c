@@ -24,13 +24,14 @@
 struct port_state {
     const struct service_port *port; /* NULL: the default target of a forward. */
     size_t n_active;
-    size_t n_cut;         /* Targets to which the kernel has no working route. */
-    size_t n_down;        /* Targets offline on this node, except for lack of a way back. */
-    size_t n_holder_down; /* Offline at another holder, except for lack of a way back. */
+    size_t n_cut; /* Targets to which the kernel has no working route. */
+    /* Targets that are offline on this node, not counting those that only lack a way back. */
+    size_t n_down;
+    size_t n_holder_down; /* The same count by the stored health. 0 if this node is the holder. */
     size_t n_stored_down; /* Targets that are offline in the store, and not online here. */
     size_t n_stored_up;   /* Targets that aren't offline in the store. */
     size_t n_failing;     /* Targets without a route, or offline with a failed last probe. */
-    size_t n_answering;   /* Offline targets that answer with an error or another role. */
+    size_t n_answering;   /* Offline targets that still answer, with an error or the wrong role. */
     size_t n_usable;      /* Targets that aren't offline. */
     size_t n_passing;     /* Usable targets whose last probe from this node has passed. */
     size_t n_reached;     /* Targets that pass the standby probe. */
@@ -46,17 +47,17 @@ struct summary {
     /* A port with no route to any target. Without a health check, one target with no route
      * suffices. */
     struct port_state cut;
-    struct port_state down;        /* All its targets are offline, here or at the holder. */
-    struct port_state failing;     /* All its targets lack a route, or fail this node's probes. */
+    struct port_state down;    /* A port whose targets are all offline, here or at the holder. */
+    struct port_state failing; /* A port whose targets all lack a route or fail probes here. */
     struct port_state stored_down; /* A port whose targets are all down in the store. */
-    /* A port that has a usable target, although the standby probe reaches none of its targets. */
+    /* A port with a target that isn't offline, but with none that passes the standby probe. */
     struct port_state missed;
     size_t n_down_ports;
     bool has_way;            /* The kernel has a working route to some target. */
     bool is_better;          /* The standby probe reaches a port that is down at the holder. */
-    bool has_unpassed_port;  /* A checked port has no passing target. */
+    bool has_unpassed_port;  /* On some port with a health check, no target passes its probes. */
     bool has_unreached_port; /* The standby probe reaches no target of a checked port. */
-    bool has_hope; /* A port is down, but a target of it hasn't failed its last probe here. */
+    bool has_hope; /* A port is down, but one of its targets hasn't failed its last probe here. */
     struct port_state without_way_back;
     struct port_state unproven;
 };
@@ -117,8 +118,8 @@ static void note(struct port_state *first, const struct port_state *state, bool 
 
 static void add_port(struct summary *summary, const struct port_state *state, bool is_checked)
 {
-    /* A port isn't down if all its targets answer, though with another role or an error: moving the
-     * address to another node wouldn't help. */
+    /* A port isn't down if all its targets answer, though with an error or in the wrong role, such
+     * as replica. Moving the address to another node wouldn't help. */
     bool has_fault = state->n_answering < state->n_active;
     bool is_down = has_fault && MAX(state->n_down, state->n_holder_down) == state->n_active;
 
@@ -242,7 +243,7 @@ static void say_setup(struct finding_text *finding, const struct port_state *sta
     }
 }
 
-/* True: a further port has gone down, and the store already has this node's health report on it. */
+/* True: more ports are down than before, and the store already has this node's report of that. */
 static bool has_stored_news(const struct reach *reach, const struct reach_facts *facts,
                             const struct summary *summary)
 {
@@ -255,8 +256,8 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
                          const struct summary *summary, struct finding_text *finding)
 {
     bool is_cut = summary->cut.n_active > 0;
-    /* The node isn't failing while a port that is down has a target whose last probe hasn't failed.
-     * That target may be recovering, and a node that saw this first would seem better. */
+    /* Don't give up the address while a target of a down port hasn't failed its last probe. It may
+     * be recovering, and another node that noticed this first would wrongly seem better. */
     bool is_failing = summary->failing.n_active > 0 && !summary->has_hope;
     bool is_unfit;
 
@@ -267,23 +268,23 @@ static void judge_holder(struct reach *reach, const struct reach_facts *facts,
     } else if (is_cut ? reach->unfit_us == 0 : has_stored_news(reach, facts, summary)) {
         reach->unfit_us = facts->now_us + NOTICE_US;
         reach->n_down_ports = summary->n_down_ports;
-        /* Probe again now: the other nodes start standby probes, and if they saw a target's
-         * recovery before the holder does, the address would move needlessly. */
+        /* Probe the failed targets again now, because the other nodes now start to probe them. If
+         * only those nodes saw a target's recovery, the address would move needlessly. */
         health_repeat_failed(facts->health);
     }
     reach->n_down_ports = MIN(reach->n_down_ports, summary->n_down_ports);
     is_unfit = reach->unfit_us != 0 && facts->now_us >= reach->unfit_us;
     reach->is_waiting = reach->unfit_us != 0 && !is_unfit;
-    /* If a further port goes down, the node again waits before it reports itself as unfit. It still
-     * counts as failed meanwhile, as its earlier finding may be moving the address. */
+    /* If a further port goes down, the node again waits before it reports itself as unfit.
+     * HAS_FAILED stays set meanwhile, as the earlier finding may already be moving the address. */
     reach->has_failed = !is_cut && (is_unfit || (reach->has_failed && reach->is_waiting));
     if (is_cut) {
         say_cut(finding, &summary->cut, is_unfit ? FINDING_UNFIT : FINDING_UNSERVED);
     } else if (is_unfit) {
         say_unreached(finding, &summary->failing);
     } else if (facts->stands_in && summary->stored_down.n_active > 0) {
-        /* The holder has stored that a port is down. Report that port as unreached from here, too,
-         * or the leader would move the address to this stand-in, which may have the same fault. */
+        /* The holder has stored that a port is down. This stand-in may have the same fault, so it
+         * reports the port as unreached, too. Otherwise the leader would make it the holder. */
         say_unreached(finding, &summary->stored_down);
     } else if (facts->health->service->source == SOURCE_LISTEN) {
         say_way_back(finding, summary);
@@ -350,7 +351,7 @@ static enum standby_occasion find_occasion(const struct reach *reach,
 }
 
 /* Starts or replaces the standby probe, and fills SUMMARY. IS_OUTDATED: the record has changed. The
- * old standby probe is then freed last, so that common targets keep their results. */
+ * new probe then starts before the old one ends, so unchanged targets keep their results. */
 static void update_standby_probe(struct reach *reach, const struct reach_facts *facts,
                                  bool is_outdated, struct summary *summary)
 {
@@ -358,8 +359,8 @@ static void update_standby_probe(struct reach *reach, const struct reach_facts *
     enum standby_occasion occasion = find_occasion(reach, facts);
     struct standby_probe *before;
 
-    /* Discard the standby probe's results if the holder has just asked for a hand-over, or has
-     * stored a passed target as offline. The passes may be older than the fault. */
+    /* Discard the standby probe's results if the holder has just asked for a hand-over, or reports
+     * a target as offline that has passed here. Those results may be older than the fault. */
     if (occasion == STANDBY_ASKED ||
         (reach->standby_probe != NULL && !is_outdated &&
          !standby_probe_follow_store(reach->standby_probe, facts->health))) {
@@ -411,8 +412,8 @@ void reach_update(struct reach *reach, const struct reach_facts *facts, struct f
     reach->lacks_port = false;
     reach->reaches_all = reach->was_asked && !reach->is_cut && !summary.has_unreached_port;
     if (is_taken && summary.down.n_active > 0) {
-        /* This node has just taken the address, and the fault may have been the last holder's. So
-         * one passed probe suffices to bring an offline target online. */
+        /* This node has just taken the address, and perhaps only the last holder couldn't reach the
+         * offline targets. So let a single passed probe bring such a target online. */
         health_recheck_offline(facts->health);
     }
     (facts->is_held ? judge_holder : judge_other)(reach, facts, &summary, &finding);

@@ -11,7 +11,7 @@
 #include "traffic/health/target_routes.h"
 
 /* Whether this node reaches the backends of one address. The owner zeroes it, and sets
- * SERVICE_ROUTES.ON_CHANGED to have reach_update() called after a new route or probe result. */
+ * SERVICE_ROUTES.ON_CHANGED. After that callback, the owner must call reach_update(). */
 struct reach {
     struct service_routes service_routes;
 
@@ -25,7 +25,7 @@ struct reach {
     /* The node has the address, and reaches no backend of some port. The flag is set at once,
      * before the node reports itself as unfit. */
     bool lacks_port;
-    bool reaches_all; /* The holder asks for a hand-over, and this node reaches each port. */
+    bool reaches_all; /* This node reaches a backend of each port, and is asked to take over. */
     /* Failed probes have made this node unfit or cost it the address, and haven't passed since. */
     bool has_failed;
 
@@ -36,8 +36,8 @@ struct reach {
     int64_t version;    /* The record's version at the last reach_update(). 0: stopped. */
     struct standby_probe *standby_probe;
     uint64_t unfit_us;   /* When a port that is down makes this holder unfit. 0: no port is down. */
-    size_t n_down_ports; /* How many ports were down when the wait began, and still are. */
-    /* How often failed probes have cost the node the address since it last served all ports. */
+    size_t n_down_ports; /* How many ports were down when UNFIT_US was set, and still are. */
+    /* How often the node has lost the address by failed probes since it last served all ports. */
     unsigned n_losses;
     uint64_t barred_us; /* Until then the node is unfit, as it lost the address repeatedly. */
 };

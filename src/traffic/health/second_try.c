@@ -27,20 +27,20 @@
 #define RUNNING_MAX       160
 
 /* A tenant, or an address without a tenant, may have this many targets with quick probes. Its
- * further targets are probed last, and must leave this many of the RUNNING_MAX places free. */
+ * further targets are probed last, and only while fewer than RUNNING_MAX - SHARE probes run. */
 #define SHARE 16
 
 /* When a target fails its quick probes, up to this many other targets of the port are probed, too,
  * although no client waits for them. So the client's next SYN avoids those that are also dead. */
 #define SIBLINGS_MAX 8
 
-/* A control (probe_attempt.h) shows whether the listen address causes a failure, but delays the
- * result. So only a target with a verdict gets controls: with one in this many quick probes, or
- * with each while its controls pass. */
+/* A control is a second probe without the listen address, and shows whether that address causes a
+ * failure. It delays the result, so only a target with a verdict gets controls: with one in this
+ * many quick probes, or with each while its controls pass. */
 #define PROBES_PER_CONTROL 8
 
-/* The listen address counts as the cause after this many failed probes in a row whose controls have
- * passed. One isn't enough: the target may have recovered between probe and control. */
+/* A failure is blamed on the listen address after this many probes in a row have failed with it and
+ * passed without it. Once isn't enough: the target may have recovered between the two. */
 #define BLAMING_CONTROLS 2
 
 /* The targets that wait for a quick probe, either all with a verdict or all without one. */
@@ -53,7 +53,7 @@ struct lane {
 
 struct suspected_target {
     struct vip *vip;
-    struct suspected_target *next; /* The next suspected target of the same VIP. */
+    struct suspected_target *next;
     struct service_check key;
     size_t check;         /* The target's index in the service's checks. */
     uint16_t listen_port; /* The port at which clients wait. */
@@ -61,7 +61,7 @@ struct suspected_target {
     struct ip source;     /* The pool address that the probes come from. Zeros: the usual one. */
     uint64_t tenant;
     bool is_surplus;
-    bool was_spared; /* As its port's last working target, it was excused one failure. */
+    bool was_spared; /* Its first verdict was ignored, as it was its port's last working target. */
 
     unsigned n_judged_probes;    /* The probes that have ended since the verdict. */
     unsigned n_blaming_controls; /* Probes in a row that failed only with the listen address. */
@@ -78,8 +78,8 @@ struct second_try {
     uv_timer_t timer;
     bool has_failed;
 
-    struct lane asked;           /* The targets without a verdict. */
-    struct lane judged;          /* The targets with a verdict. */
+    struct lane asked;           /* The targets that haven't failed their quick probes. */
+    struct lane judged;          /* The targets that have failed their quick probes. */
     struct queue resting;        /* Targets that pause between two probes, the next due first. */
     struct usage_counts tenants; /* For each tenant: how many targets get quick probes. */
 };
@@ -327,8 +327,8 @@ static void judge_target(struct suspected_target *suspected, enum probe_outcome 
     const enum target_condition before = quick_probe_condition(suspected->state);
     const enum target_condition after = quick_probe_condition(next);
 
-    /* Ignore the first verdict on a port's last working target, and probe the others again: in a
-     * rolling restart one may be back. Once all targets have a verdict, clients see the resets. */
+    /* If a port's last working target fails, ignore that once, and probe the failed targets again:
+     * in a rolling restart one may be back. With a verdict on all, clients would get resets. */
     if (before == CONDITION_UNKNOWN && after != CONDITION_UNKNOWN && !suspected->was_spared &&
         is_last(suspected)) {
         suspected->was_spared = true;
@@ -417,7 +417,7 @@ static void start_probe(struct lane *lane, struct suspected_target *suspected)
     if (probe_once_start(health->prober, &options, &suspected->probe, &error) == ERROR_NONE) {
         lane->n_running++;
     } else {
-        /* Out of memory. That isn't logged here, because the regular probes log it. */
+        /* Out of memory: go on without a result. The regular probes log that fault. */
         take_result(suspected, PROBE_UNKNOWN, CAUSE_NONE);
     }
 }

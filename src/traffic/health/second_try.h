@@ -28,8 +28,8 @@ MUST_CHECK int second_try_open(struct vips *vips, struct second_try **ret_second
  * afterwards, to free the memory. */
 void second_try_close(struct second_try *second_try);
 
-/* Copies the verdicts into VIP's health, which must not be NULL. Call it after each update of VIP.
- * A verdict outlives an edit of the record; it ends when the target is offline or probes stop. */
+/* Copies the verdicts into VIP's health, which must not be NULL; an edit of the record keeps them.
+ * Drops them if the target is offline or the probes have stopped. Call it after each VIP update. */
 void second_try_follow(struct vip *vip);
 
 /* Ends the quick probes of VIP. Call it before the health of VIP is freed for good. */

@@ -10,11 +10,11 @@
  * target that has just recovered, and this node would wrongly seem better than the holder. */
 #define CONNECT_MS 1000
 
-/* The timeout to connect while the holder asks for a hand-over. Addresses with the same target
- * share its probes, so this probe must end before the holder's request for the next address. */
+/* The timeout to connect while the holder asks for a hand-over. It ends before the holder asks for
+ * its next address, which may share this target's probes and needs a new result. */
 #define ASKED_CONNECT_MS (FAILOVER_HANDOVER_GAP_MS * 4 / 5)
 
-/* The holder notices a recovery within this time, the longest gap between its probe's SYNs. */
+/* The holder notices a target's recovery within this time, as its probe repeats the SYN by then. */
 #define HOLDER_DELAY_MS 4000
 
 struct standby_target {
@@ -38,8 +38,8 @@ static void on_probes_change(struct probe_subscriber *subscriber, const char *re
     standby_probe->on_changed(standby_probe->data);
 }
 
-/* Returns CHECK's settings for a standby probe. They require so many passes that the holder sees a
- * target's recovery before this node does, even if the holder has the longest default interval. */
+/* Returns CHECK's settings for a standby probe. A target must pass so often that the holder notices
+ * its recovery first, even with the longest default interval. Otherwise the address would move. */
 static struct check_settings settings_of(const struct service *service,
                                          const struct service_check *check, bool is_asked)
 {
@@ -51,7 +51,7 @@ static struct check_settings settings_of(const struct service *service,
     }
     settings.n_successes = 3 + (MIN(connect_ms, HOLDER_DELAY_MS) - 1) / settings.interval_ms;
     settings.n_failures = 1;
-    settings.prompt_ms = 0; /* Turns off side probes, which would see a recovery too early. */
+    settings.prompt_ms = 0; /* No extra probes while one waits: they'd see a recovery too early. */
     settings.connect_ms = MIN(connect_ms, is_asked ? ASKED_CONNECT_MS : CONNECT_MS);
     return settings;
 }

@@ -7,9 +7,9 @@
 
 struct standby_probe;
 
-/* Why the standby probe begins. If the holder probes at the same time and fails, one pass here
- * shows that this node does better. Otherwise the target may just have recovered, so it must pass
- * several times. */
+/* Why the standby probe begins. If the holder is probing at the same time, one pass here shows that
+ * this node does better. Otherwise a pass may only mean that the target has recovered since the
+ * holder's last probe, so several passes are required. */
 enum standby_occasion {
     STANDBY_STORED,      /* The store has had the holder's failures for a while. */
     STANDBY_REPORTED,    /* The holder has just reported failures, and probes again now. */
@@ -26,12 +26,12 @@ struct standby_probe *standby_probe_new(struct prober *prober, const struct heal
 /* Stops the probes, and frees STANDBY_PROBE, which may be NULL. */
 void standby_probe_free(struct standby_probe *standby_probe);
 
-/* Call it after each change of the stored health. False: a target that has passed is newly offline
- * in the store. The passes may predate the failure, so the caller needs a new standby probe. */
+/* Call it after each change of the stored health. False: a target that passes the standby probe has
+ * just gone offline in the store. Its passes may be outdated, so start a new standby probe. */
 bool standby_probe_follow_store(struct standby_probe *standby_probe, const struct health *health);
 
-/* True: the target with the index CHECK passes the standby probe. After a target's recovery this
- * becomes true only once the holder has had time to see it, so that the address doesn't move. */
+/* True: the target with the index CHECK passes the standby probe. For a target that has recovered,
+ * this stays false until the holder has had time to notice that, too, so the address stays put. */
 bool standby_probe_reaches(const struct standby_probe *standby_probe, size_t check);
 
 #endif

@@ -23,9 +23,9 @@ struct memo {
     struct ip address;  /* The family is 0 in an empty entry. */
     uint32_t front;     /* The packets' incoming interface. 0: they are this node's own. */
     struct ip next_hop; /* ADDRESS itself, or the router that leads to it. */
-    enum way way;       /* Never WAY_OTHER_LINK: that depends on the listen address. */
+    enum way way;
     uint32_t interface; /* The outgoing interface. 0: unknown, or the address is local. */
-    bool is_checked;    /* The interface's link was tested; the result is IS_CUT_OFF. */
+    bool is_checked;    /* link/ was asked whether INTERFACE is cut off; see IS_CUT_OFF. */
     bool is_cut_off;
     struct ip lent_source; /* The route's IPv6 source, if the interface has no global one. */
 };
@@ -40,10 +40,10 @@ struct target_routes {
 
     struct queue due;
     struct queue done;
-    bool is_outdated; /* Routes have changed: look all services up again after this pass. */
+    bool is_outdated; /* Routes have changed: look up all services again once DUE is empty. */
 
     struct memo memos[MEMO_SIZE]; /* A cache: many ports and services have the same targets. */
-    unsigned n_lookups;           /* The lookups in the current run of the timer. */
+    unsigned n_lookups;           /* The lookups in this call of on_slice(), for SLICE_LOOKUPS. */
 };
 
 /* True: the interface of HOP has no global IPv6 address, so interfaces_find_own() returns ::1. */
@@ -109,9 +109,9 @@ void target_routes_expect_gateway(struct target_routes *target_routes, int famil
     }
 }
 
-/* Sets *RET_WAY to the enum way to TARGET. False: out of memory. If TARGET has a health check
- * (IS_CHECKED), this looks up the route of the probes, which notice a dead link themselves.
- * Otherwise it looks up the route of forwarded packets, and has link/ test the outgoing link. */
+/* Classifies the route to TARGET as an enum way in *RET_WAY. False: out of memory. If TARGET has a
+ * health check (IS_CHECKED), this looks up the route of the probes, which notice a dead link
+ * themselves. Otherwise it looks up the route of forwarded packets, and has link/ test the link. */
 static bool find_way(struct target_routes *target_routes, const struct service *service,
                      const struct ip *target, bool is_checked, uint32_t listen_interface,
                      uint8_t *ret_way)
@@ -169,7 +169,7 @@ static struct ip find_lent_source(struct target_routes *target_routes,
     return source;
 }
 
-/* Looks up LENT_SOURCE of SERVICE_ROUTES anew. True: it has changed. */
+/* Updates service_routes.lent_source from the kernel's routes. True: it has changed. */
 static bool note_lent_source(struct target_routes *target_routes,
                              struct service_routes *service_routes)
 {
@@ -228,7 +228,7 @@ static bool find_ways(struct target_routes *target_routes, struct service_routes
         has_memory &= find_way(target_routes, service, &service->default_target, false, interface,
                                &ways[n - 1]);
     }
-    /* Add the gateway last: link/ tests a link by asking only the last few added neighbours. */
+    /* Add the gateway last: link/ keeps only the last four neighbours added for a link's test. */
     target_routes_expect_gateway(target_routes, service->address.family, interface);
     if (!has_memory) {
         free(ways);
@@ -328,8 +328,8 @@ void target_routes_set(struct target_routes *target_routes, struct service_route
         want_slice(target_routes);
         return;
     }
-    /* The earlier service had an unusual route, which may have caused a finding. Look the routes up
-     * now instead of from the timer, or that finding would vanish for a moment. */
+    /* The record's previous version had a route other than WAY_USUAL, which may have caused a
+     * finding. Look the routes up now, not from the timer, or that finding would vanish briefly. */
     queue_push(&target_routes->done, &service_routes->link);
     if (!find_ways(target_routes, service_routes, &has_changed)) {
         xalloc_die();

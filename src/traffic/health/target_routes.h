@@ -16,7 +16,7 @@ enum way {
     WAY_ROUTED, /* Direct return only: the target is behind a router, or in no local subnet. */
     WAY_NO_ROUTE,
     WAY_NO_CARRIER,
-    WAY_CUT_OFF, /* Through another interface, whose link is dead. Only without a health check. */
+    WAY_CUT_OFF, /* Through another interface, whose link is dead. Only for unchecked targets. */
 };
 
 struct link;
@@ -33,16 +33,16 @@ struct service_routes {
     /* Read-only. An enum way for each target, port by port, and then one for the default target.
      * NULL: all ways are WAY_USUAL. */
     uint8_t *ways;
-    char parent[ROUTE_PARENT_SIZE]; /* Read-only. The interface of the service's route. */
+    char parent[ROUTE_PARENT_SIZE]; /* Read-only. The interface of the listen address. */
 
-    /* Read-only; for direct return. A hash of the targets that the kernel reaches without a router,
-     * although they are in no subnet of that interface. 0: there are none, so the subnets suffice
-     * to find each target's interface. */
+    /* Read-only; for direct return. A hash, to notice changes, of the targets that the kernel
+     * reaches directly on an interface whose subnets don't contain them. 0: there are none, so each
+     * target's interface can be found by its subnet. */
     uint64_t odd_links;
 
-    /* Read-only; for IPv6 with SOURCE_NODE. If a target is behind an interface without a global
-     * address: the source address of the route to it. The rules must set that source themselves, as
-     * masquerading would take any interface's address. Otherwise the family is 0. */
+    /* Read-only; for IPv6 with SOURCE_NODE. The source address for a target behind an interface
+     * without a global address, taken from the route. The rules must set this source themselves, as
+     * masquerading would take any interface's address. Family 0: there is no such target. */
     struct ip lent_source;
 
     /* Private. */
@@ -58,9 +58,9 @@ MUST_CHECK int target_routes_open(uv_loop_t *loop, struct link *link, struct pro
 /* Frees TARGET_ROUTES, which may be NULL, through the loop. All services must have been removed. */
 void target_routes_close(struct target_routes *target_routes);
 
-/* Makes SERVICE_ROUTES follow the routes to the targets of SERVICE, which is borrowed. PARENT is
- * the interface of the listen address. The call sets the member LENT_SOURCE, as clients need it at
- * once. A timer sets WAYS soon; if an earlier service had an unusual way, the call does. */
+/* Keeps SERVICE_ROUTES up to date with the routes to the targets of SERVICE, which is borrowed.
+ * PARENT is the interface of the listen address. The call sets LENT_SOURCE at once, as clients need
+ * it. It also sets WAYS at once if that wasn't NULL; otherwise a timer does so soon. */
 void target_routes_set(struct target_routes *target_routes, struct service_routes *service_routes,
                        const struct service *service, const char *parent);
 
@@ -68,7 +68,7 @@ void target_routes_set(struct target_routes *target_routes, struct service_route
  * works. Does nothing if the gateway is elsewhere. target_routes_set() includes this. */
 void target_routes_expect_gateway(struct target_routes *target_routes, int family, uint32_t index);
 
-/* Schedules a new lookup of all ways. Call it when interfaces or their faults have changed. */
+/* Schedules a new lookup of all routes. Call it after a change of an interface or its link. */
 void target_routes_repeat(struct target_routes *target_routes);
 
 /* Returns the index of the interface on which TARGET is reached without a router, or 0. */

@@ -23,22 +23,22 @@ struct waiting_target {
     struct ip address; /* The listen address, or the pool address that was the SYNs' source. */
     uint16_t port;
     bool is_direct;
-    uint32_t target_id; /* With IS_DIRECT, names the target (direct_target_id()). */
+    uint32_t target_id; /* With IS_DIRECT: the result of direct_target_id() for the target. */
     struct ip target;
     uint16_t target_port;
     uint32_t waited_ms; /* The time since the first unanswered SYN; at most 2 s. */
 };
 
-/* Calls VISIT for each waiting target of NAT, or with IS_DIRECT of direct return. The call waits
- * for no transaction, and takes a few milliseconds at worst, so it may run on the loop. It has the
- * errors of nfnetlink.h. */
+/* Calls VISIT for each target whose clients wait for a SYN-ACK. IS_DIRECT selects the services with
+ * direct return instead of those with NAT. The call takes a few milliseconds at worst, so it may
+ * run on the loop. It has the errors of nfnetlink.h. */
 MUST_CHECK int waiting_targets_read(struct mnl_socket *socket, bool is_direct,
                                     void (*visit)(void *data, const struct waiting_target *waiting),
                                     void *data, struct error *error);
 
-/* Appends a struct flow to OUT for each SYN of the last 5 s whose target wasn't proven. A flow has
- * only the protocol, the client and the destination, and may have been answered since. The call
- * blocks, and has the errors of nfnetlink.h. */
+/* Appends a struct flow to OUT for each SYN in the kernel's set of unanswered SYNs, which spans 5
+ * s. A flow has only the protocol, the client and the destination, and may have been answered
+ * since. The call blocks, and has the errors of nfnetlink.h. */
 MUST_CHECK int waiting_targets_list_unanswered(struct buffer *out, struct error *error);
 
 #endif
