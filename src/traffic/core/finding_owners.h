@@ -9,8 +9,8 @@
  * - HOST_ONLY: the host has the finding, and shows it beside other findings of the same topic.
  *
  * Evidence is what the owner has seen: a CAUSE itself, or only LOST_REPLIES, FAILED_TRANSFERS or
- * FAILED_TRIALS. A finding that is more severe than a warning accounts for the failures that come
- * later in this list, so their owners don't report them (findings_explain()). */
+ * FAILED_TRIALS. Each of these four can cause the later ones. So a finding worse than a warning
+ * keeps the owners with later evidence from reporting their failures (findings_explain()). */
 
 ROW(LINK_REPORT, LINK, ONE_ADDRESS, CAUSE)
 ROW(GATEWAY_REACH, ROUTER, ONE_ADDRESS, CAUSE)

@@ -369,8 +369,8 @@ static void select_finding(struct selection *selection, const struct finding *fi
     finding->of->counted_in = selection->lease;
 }
 
-/* The findings from LINK to the end of QUEUE don't fit into the lease. Counts each one's address in
- * N_MORE of a sent finding with the same cause, if there is one from SENT[FIRST] on. */
+/* The findings from LINK to the end of QUEUE don't fit into the lease. If a sent finding from
+ * SENT[FIRST] on has the same cause, its N_MORE (count of further addresses) grows by one. */
 static void count_rest(struct selection *selection, size_t first, const struct queue *queue,
                        const struct queue *link)
 {

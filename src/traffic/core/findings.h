@@ -42,7 +42,7 @@ struct findings;
 /* This node's role for an address, which decides how the address' findings are reported. */
 struct findings_role {
     bool is_assigned; /* This node should serve the address, so findings are logged as warnings. */
-    bool is_yielded;  /* Another machine serves the address, so only its self-test is reported. */
+    bool is_yielded;  /* Another machine has the address: send only self-test findings. */
     bool stands_in;   /* This node serves the address in place of its holder. */
 };
 
@@ -85,7 +85,7 @@ bool findings_are_unfit_except(const struct findings *of, enum finding_topic ign
 bool findings_explain(const struct findings *of, enum finding_owner owner);
 
 /* True: the HOST, or an address that this node should serve, has a finding worse than a warning.
- * Self-test findings don't count: this node makes them as a client, not as the holder. */
+ * Self-test findings are left out, because they are about addresses that other nodes hold. */
 bool findings_fail_clients(const struct findings *host);
 
 /* True: some address has a finding of TOPIC with the severity "unserved". The time is linear in the

@@ -9,7 +9,7 @@
 
 struct record_facts {
     const struct service
-        *service; /* NULL unless this node holds the address and has rules for it. */
+        *service; /* The record's service; NULL unless this node holds and balances it. */
     const struct service_check *own_check; /* The check of a floating address, or NULL. */
     bool is_stray;                         /* The address is outside its network's routes. */
     const uint8_t *ways;                   /* Each target's kind of route (enum way), or NULL. */

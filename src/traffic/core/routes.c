@@ -72,8 +72,9 @@ static const char *get_uplink(const struct uplinks *uplinks, const struct route 
 }
 
 /* Checks that a BGP ROUTE has an uplink, and that each uplink that may get clients forwards them.
- * Sets RESOLVED's parent to the interface that findings will name: the first failing uplink; if
- * none fails, the route's parent or the default route's interface; or else the first uplink. */
+ * Sets RESOLVED's parent, the interface that findings name, to the first failing uplink. If none
+ * fails, it prefers the route's parent (if unset, the default route's interface) to other
+ * uplinks. */
 static int check_bgp_route(const struct check *check, const struct route *route,
                            struct route *resolved, struct error *error)
 {
@@ -96,8 +97,8 @@ static int check_bgp_route(const struct check *check, const struct route *route,
         if (interface == NULL) {
             continue;
         }
-        /* Send hello frames on this uplink. From them, a node that is cut off from the store learns
-         * that other nodes have newer records. */
+        /* Exchange hello frames with the other daemons on this uplink. From them, a node that is
+         * cut off from the store learns that other nodes have newer records. */
         if (route->is_whole || check->after.needs_hellos) {
             segments_add_address(link_get_segments(check->link), interface);
         }

@@ -15,7 +15,7 @@
 
 /* A zeroed struct has no routes. */
 struct routes {
-    bool needs_hellos;   /* The daemon should announce itself to the others on all BGP uplinks. */
+    bool needs_hellos;   /* Send hello frames to the other daemons on all BGP uplinks. */
     bool hellos_changed; /* NEEDS_HELLOS has changed since the last routes_check(). */
 
     /* Private. */

@@ -16,11 +16,11 @@ enum vip_state {
     VIP_BACKUP,  /* The store names another holder. This node watches for that holder's silence. */
     VIP_YIELDED, /* The store names this node, but another machine has the address. */
 
-    /* From here on, the node should have the address, as its holder or as a stand-in. */
+    /* In the states below, the node should have the address, as its holder or as a stand-in. */
     VIP_FAULT,   /* The node is the holder, and can't serve the address. */
     VIP_PROBING, /* The node waits for conflict detection, its rules, or a first health check. */
 
-    /* From here on, the node answers pings for the address. */
+    /* In the states below, the node also answers pings for the address. */
     VIP_UNVERIFIED, /* The node checks for another holder, and doesn't answer ARP or NDP yet. */
     VIP_HOLDER,
     VIP_STAND_IN,
@@ -44,8 +44,8 @@ struct vip_cause {
 struct vip_states {
     size_t counts[VIP_STATES]; /* Read-only. The number of VIPs in each state but VIP_IDLE. */
 
-    /* Optional. Called after each change of state with whether this node HAS the address, even if
-     * that is unchanged. Entering VIP_UNVERIFIED causes no call. */
+    /* Optional. Called after each change of state, except to VIP_UNVERIFIED. HAS is true if the new
+     * state is VIP_HOLDER or VIP_STAND_IN; it may be the same as in the last call. */
     void (*on_has)(void *data, const struct ip *address, bool has);
     void *data;
 

@@ -29,8 +29,8 @@ const char *vip_facts_find_owner(const struct vips *vips, const struct ip *addre
                : NULL;
 }
 
-/* Returns why a record under traffic.targets is refused, or NULL: a target is a broadcast or
- * anycast address. The API can't check that, because only a node on that subnet can tell. */
+/* Returns a reason to refuse RECORD if its network has traffic.targets and a target is a broadcast
+ * or anycast address; else NULL. Only a node on the subnet can tell that, so the API can't. */
 static const char *find_trespass(const struct vips *vips, const struct catalog_record *record)
 {
     const struct interfaces *interfaces = link_get_interfaces(vips->link);

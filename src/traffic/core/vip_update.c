@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* How long a former holder goes on balancing; the next one loads and announces in less time. */
+/* How long a former holder goes on balancing. The new holder takes the clients over sooner. */
 #define BALANCE_AFTER_MOVE_US UINT64_C(3000000)
 
 /* Puts LINK into QUEUE if IS_WANTED, and otherwise takes it out. A queued LINK keeps its place. */
@@ -140,7 +140,7 @@ void vip_follow_link(struct vip *vip, bool is_unverified)
         enter_answering(vip, is_unverified);
     }
     if (vip->single_ports != NULL) {
-        vips_mark(vip); /* Ports with traffic.balance=single wait until no other holder is found. */
+        vips_mark(vip); /* Only a verified holder's choice for traffic.balance=single prevails. */
     }
 }
 
@@ -268,15 +268,16 @@ static void update_conflict_check(struct vip *vip, const struct vip_facts *facts
                           is_wanted ? facts->route : NULL, vip->findings);
 }
 
-/* True: an address behind BGP may belong to another machine on a working link of this node. */
+/* True: the conflict check keeps this node from using the BGP address of VIP, and the address lies
+ * on a working link of this node. So a neighbour on that link possibly has the address. */
 static bool may_be_neighbour(const struct vip *vip)
 {
     return vip->conflict_check.usage == USAGE_BLOCKED &&
            link_find_place(vip->vips->link, &vip->address, "") != NULL;
 }
 
-/* True: admit the nodes' own clients, because traffic.allow overlaps ROUTE (IPv4, with bgp-routes).
- * In release 0.3.0 those clients had source addresses in ROUTE, and records rely on that. */
+/* True: traffic.allow overlaps ROUTE (IPv4, with bgp-routes), which admits clients on the nodes
+ * too. Records written for release 0.3.0 rely on that: there such clients had a source in ROUTE. */
 static bool allows_route(const struct service *service, const struct route *route)
 {
     bool is_allowed = false;
@@ -288,9 +289,9 @@ static bool allows_route(const struct service *service, const struct route *rout
     return is_allowed;
 }
 
-/* True: this node has just given VIP up, but still balances it. Clients come here until the next
- * holder announces the address, and a node that is also a backend of direct return would reset the
- * other backends' connections meanwhile. So only such a node goes on. */
+/* True: this node has just given VIP up, but still balances it. Only a node that is a backend of
+ * direct return does so. Clients come here until the next holder announces the address, and without
+ * the rules this node would reset their connections to the other backends. */
 static bool update_after_move(struct vip *vip, const struct vip_facts *facts,
                               const struct node_facts *node, bool is_held)
 {
@@ -409,7 +410,8 @@ static void update_rules(struct vip *vip, const struct vip_facts *facts)
 }
 
 /* Adds or removes the elements by which the kernel watches a floating address' clients. Call it
- * between remove_rules() and update_rules(), as a record of either kind may replace the other. */
+ * between remove_rules() and update_rules(): an address may change between floating and
+ * balanced. */
 static void update_traced(struct vip *vip, const struct vip_facts *facts)
 {
     const struct catalog_record *record = facts->record;
@@ -646,7 +648,7 @@ void vip_update(struct vip *vip)
     } else {
         host_path_forget(vip);
     }
-    /* Queue VIP anew for a health report: a batch being sent may have its outdated health. */
+    /* Move VIP to the end of the report queue: a report now under way may have its old health. */
     queue_remove(&vip->in_reports);
     enqueue(&vips->reports, &vip->in_reports,
             vips->member_id != 0 && facts.is_assigned && vip->health != NULL &&

@@ -13,8 +13,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* How long the first commit waits for the first health probes (vips_recheck_health()). This exceeds
- * the timeouts in doc/how-to/recipes.md, so a hung database is found before it gets clients. */
+/* How long the first commit waits for the first health probes (vips_recheck_health()). A usual
+ * healthcheck.timeout of 2 s ends sooner, so a hung backend is found before it gets clients. */
 #define HESITATION_US UINT64_C(3500000)
 
 static void mark_all(struct vips *vips)
@@ -86,8 +86,8 @@ static void adopt_rank(struct vip *vip, enum offer_rank rank)
     vip->advertisement.rank = rank;
 }
 
-/* The previous daemon offered a whole subnet to BGP (SHOWN). Gives that offer's rank to all VIPs in
- * the subnet. ANCHOR, the VIP with the offer's address, is updated first, to keep the offer. */
+/* Adopts the previous daemon's BGP offer of a whole subnet (SHOWN): its VIPs get the offer's rank.
+ * ANCHOR, whose address stands for the subnet, is updated first, so that the offer is kept. */
 static void adopt_route(struct vips *vips, struct vip *anchor, const struct exported_address *shown)
 {
     HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
@@ -100,8 +100,8 @@ static void adopt_route(struct vips *vips, struct vip *anchor, const struct expo
     queue_push(vips->marked.next, &anchor->in_marked);
 }
 
-/* Returns true to keep the previous daemon's BGP offer SHOWN: its address is an adopted BGP VIP, or
- * in the source pool of one. If the rules were flushed, no VIP was adopted, and the offer ends. */
+/* True: keep SHOWN, a BGP offer that the previous daemon left, because its address is an adopted
+ * BGP VIP or in the source pool of one. Without that daemon's rules, no VIP was adopted. */
 static bool adopts_offer(void *data, const struct exported_address *shown)
 {
     struct vips *vips = data;
@@ -407,8 +407,8 @@ static void update_speaker(const struct vips *vips)
 {
     const size_t *counts = vips->states.counts;
     const struct speaker speaker = {
-        /* HISTORY identifies the database to other daemons. Send 0 if it never had a network, or
-         * they would take it for a restored database from which their addresses were deleted. */
+        /* HISTORY is the database's id. Send 0 if the database never had a network. Other daemons
+         * would otherwise take it for a restored one, and believe their addresses deleted. */
         .history = vips->catalog.has_had_network ? vips->catalog.history : 0,
         .member_id = vips->member_id,
         .revision = (uint64_t)vips->catalog.revision,
@@ -480,7 +480,7 @@ int vips_settle(struct vips *vips, struct error *error)
     floats_settle(vips);
     update_marked(vips);
     handovers_settle(vips);
-    /* The updates above may need rules on further interfaces. Find those before the commit. */
+    /* If the updated VIPs need rules on further interfaces, find those before the commit. */
     if ((vips->catalog.routes_changed || vips->routes.hellos_changed) &&
         check_routes(vips, error) != ERROR_NONE) {
         return (int)error->code;
@@ -582,7 +582,7 @@ int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error)
                                       .is_listen_address = is_listen_address};
     int rv;
 
-    /* Commit even if there are no records, so that the previous daemon's rules are removed. */
+    /* NEEDS_COMMIT starts true, so the previous daemon's rules go even if there are no records. */
     *vips = (struct vips){.catalog = {.data = vips, .on_changed = on_record_changed},
                           .gateways = {.data = vips,
                                        .find_route = gateway_reach_find_route,

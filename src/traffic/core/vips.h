@@ -34,7 +34,7 @@
 #include "traffic/failover/vip_failover.h"
 #include "traffic/kernel/forwarding.h"
 
-/* Says that a recent self-test reached PORT through the router (selftest/router_reports.h). */
+/* A port of the VIP that a self-test has reached through the router (selftest/router_reports.h). */
 struct router_report {
     uint32_t until_s; /* When this router report expires, on the monotonic clock. 0: no report. */
     uint16_t port;
@@ -43,7 +43,7 @@ struct router_report {
 
 /* What the modules that only watch, such as the self-test, remember of a VIP until it is freed. */
 struct vip_notes {
-    struct host_path_vip *host_path; /* Owned by host_path.c. */
+    struct host_path_vip *host_path; /* host_path.c's diagnosis: does the host pass the packets? */
     struct router_report router_report;
     uint32_t shortest_idle_s; /* The shortest idle timeout of any version of the record, or 0. */
     bool was_reached;         /* This node's self-test has reached the VIP. */
@@ -57,12 +57,11 @@ struct vip {
     struct ip address;
     enum vip_state state; /* Only vip_enter() changes the state. */
 
-    /* What the node knows about the address, besides the catalog's record. */
-    bool is_adopted;       /* The previous daemon held it, so it stays until member_id is known. */
-    bool is_assigned;      /* The store names this node as the holder. */
-    bool was_cut_off;      /* The VIP has direct return, and had no interface at the last update. */
-    bool awaits_flows;     /* Direct return waits for other nodes' flows (vips_resync_flows()). */
-    bool had_source_pool;  /* Some version of the record has had a source pool. */
+    bool is_adopted;      /* The previous daemon held it: act as holder until member_id is known. */
+    bool is_assigned;     /* The store names this node as the holder. */
+    bool was_cut_off;     /* A DSR VIP lacked its interface, so it may have missed new flows. */
+    bool awaits_flows;    /* Direct return waits for other nodes' flows (vips_resync_flows()). */
+    bool had_source_pool; /* Some version of the record has had a source pool. */
     struct health *health; /* NULL: the kernel has no balancing rules for the address. */
     struct shares *shares; /* NULL: the service has no adapted weights. */
     struct vip_failover failover;
@@ -72,10 +71,10 @@ struct vip {
     char *kernel_refusal;
     struct floating *floating; /* NULL unless the address is floating. HEALTH is NULL then. */
 
-    /* What the node has done for the address. */
     /* The last plan given to the kernel. NULL: the address has no rules and isn't floating. */
     const struct plan *plan;
-    /* The commit that takes IS_HELD to the kernel. 0: it is loaded. UINT64_MAX: the next one. */
+    /* The number of the commit that must be loaded before the node announces the held address.
+     * 0: none is awaited. UINT64_MAX: the next commit. */
     uint64_t commit;
     bool is_held;     /* This node should translate the packets for the address. */
     bool is_balanced; /* The kernel was told to balance: while IS_HELD, or just after a move. */
@@ -92,11 +91,11 @@ struct vip {
     struct liveness_address monitored;
     struct reach reach;
     struct gateway *gateway;    /* The gateway of the VIP's link. NULL: no link works. */
-    bool was_wanted_with_route; /* The node was to hold the VIP when it last had a default route. */
-    int64_t probed_version; /* The record version last tested for backends that answer its ARP. */
-    struct suspected_target *suspected_targets; /* Owned by second_try.c. */
-    struct vip_source_pool *source_pool;        /* Owned by source_pools.c. */
-    struct vip_single_ports *single_ports;      /* Owned by single_target_sync.c, or NULL. */
+    bool was_wanted_with_route; /* vip_is_wanted(), as of when a default route last existed. */
+    int64_t probed_version; /* The record version for which ARP probes looked for DSR backends. */
+    struct suspected_target *suspected_targets; /* Targets that second_try.c is probing. */
+    struct vip_source_pool *source_pool;        /* Its SNAT addresses; source_pools.c owns it. */
+    struct vip_single_ports *single_ports;      /* traffic.balance=single's choices, or NULL. */
     uint64_t n_diverted; /* The unanswered flows that were deleted, to try another target. */
 
     /* Modules that only watch have a constant VIP, but may change its findings and notes. */
@@ -150,15 +149,14 @@ struct vips {
 
     /* Set by the caller of vips_open(). */
     bool is_stopping;        /* The daemon is stopping, and expects to be back soon. */
-    bool has_notify;         /* There is a --notify program, which may add routes after a move. */
+    bool has_notify;         /* --notify is set; its program may add a default route. */
     bool has_own_forwarding; /* --forwarding=own; see host/own_forwarding.h. */
 
     /* Read-only. */
     bool is_evacuated;
     bool is_leaving;
 
-    /* The exchange of direct-return flows with the other nodes (sync_peers.h). */
-    bool syncs_flows; /* This node fetches other nodes' DSR connections, so it can wait for them. */
+    bool syncs_flows; /* sync_peers.h is running, and fetches the other nodes' DSR connections. */
     bool lacks_flows;
     unsigned n_flow_resyncs;
 
@@ -167,7 +165,7 @@ struct vips {
     void (*on_report)(void *data, const struct vip *vip, const struct frame *frame);
     void *report_data;
 
-    /* A netlink socket for gateway_reach.c. NULL until a gateway has left requests unanswered. */
+    /* For gateway_reach.c to read whether routed clients are served. NULL until first used. */
     struct mnl_socket *clients_socket;
 
     struct queue adapted; /* The VIPs that have SHARES; balance/share_watch.c reads the queue. */
@@ -185,13 +183,13 @@ struct vips {
     struct queue marked;
     struct queue uncommitted; /* Held VIPs whose rules wait for the next commit. */
     struct queue committed;  /* Held VIPs whose commit the kernel hasn't confirmed; oldest first. */
-    struct queue waiting;    /* VIPs whose finding awaits a deadline; vips_confirm() marks them. */
+    struct queue waiting;    /* VIPs with reach.is_waiting; each vips_confirm() updates them. */
     struct queue after_move; /* VIPs that moved away, but are balanced 3 s more; oldest first. */
-    /* The number of the commit that stops balancing the last VIP of AFTER_MOVE. 0: the kernel has
-     * that commit. UINT64_MAX: the next commit. */
+    /* The number of the commit that ends the balancing of the VIP that left AFTER_MOVE last. 0: the
+     * kernel has that commit. UINT64_MAX: the next commit. */
     uint64_t after_move_commit;
     bool needs_commit;
-    bool rechecks_health;  /* Stored health may be stale, so each target's first probe decides. */
+    bool rechecks_health;  /* Each target's first probe overrides its stored health. */
     uint64_t hesitates_us; /* The first commit waits for health probes until then. 0: no wait. */
 };
 

@@ -25,19 +25,19 @@ enum set_id {
     SET_DENIED,           /* Counts the denied clients of each service with traffic.allow. */
     SET_VISITORS, /* Addresses that another node holds, and that have a target on this node. */
     SET_NODE_SOURCE,
-    SET_LENT_SOURCES,     /* A listen address -> its IPv6 SNAT address (lent_source in plan.h). */
-    SET_SOURCE_POOLS,     /* The services that use a source pool (source_slots.h). */
+    SET_LENT_SOURCES,     /* A listen address -> SNAT address for links without a global address. */
+    SET_SOURCE_POOLS,     /* The listen addresses that have a pool of SNAT addresses. */
     SET_SOURCE_SLOTS,     /* A slot of a source pool -> a source address. */
     SET_SOURCE_ADDRESSES, /* The source pools' addresses that this node holds. */
     SET_KEEPS_SOURCE,
     SET_HAIRPINS,   /* Clients that are their own target, and so can't keep their source address. */
     SET_SENT_PORTS, /* Counts the connections to each target address and port (nat_counter()). */
     SET_SENT_HOSTS,
-    SET_UNCHECKED, /* Held addresses whose health checks may miss a failing target (trace.h). */
+    SET_UNCHECKED, /* Held addresses traced per target, as their checks may miss a failure. */
     SET_RETRIED,   /* Single TCP listen ports whose clients get a second try at another target. */
     SET_RETRIED_RANGES, /* The addresses whose port ranges give clients a second try. */
-    SET_SECOND_TRIES,   /* For each address, counts targets' resets that were kept from clients. */
-    SET_RESET_PORTS,    /* Counts the resets kept from clients, for each target address and port. */
+    SET_SECOND_TRIES,   /* For each address, counts targets' resets dropped for a second try. */
+    SET_RESET_PORTS,    /* Counts the dropped resets of each target address and port. */
     SET_RESET_HOSTS,
     SET_SPARES,   /* A slot table -> one without its silent targets, for a client's repeated SYN. */
     SET_SPARED,   /* The addresses with a slot table for repeated SYNs; others skip that lookup. */
@@ -46,20 +46,20 @@ enum set_id {
     SET_TRIAL_PORTS, /* UDP ports that the self-test may test; screen.nft drops the answers. */
     SET_PASSED, /* The addresses with direct return, whose packets the netdev table balances. */
     SET_IDLE_TIMEOUTS, /* An address -> its rounded idle timeout in seconds (timeouts.h). */
-    SET_LONG_LIVED,    /* Listen ports whose connections' starts and ends the rules log at once. */
-    SET_USABLE_PORTS,  /* Usable TCP targets, with the listen port in SLOT (reconnects.h). */
-    SET_USABLE_HOSTS,  /* The usable hosts of port ranges and default targets (reconnects.h). */
+    SET_LONG_LIVED,    /* Listen ports whose opens and closes go to connection_events.h. */
+    SET_USABLE_PORTS,  /* TCP targets that get new connections; the listen port is in SLOT. */
+    SET_USABLE_HOSTS,  /* Hosts of port ranges and default targets that get new connections. */
 
     /* The sets of affinity_rules.h. */
     SET_AFFINITY_SLOT_TABLES, /* A protocol and listen port -> the slot table for new clients. */
     SET_AFFINITY_SLOTS,       /* A slot of an affinity slot table -> a target's id. */
-    SET_AFFINITY_TCP,         /* A listen port (SLOT) and a target's id (CLASSID) -> the target. */
+    SET_AFFINITY_TCP,         /* A listen port (in SLOT) and a target's id -> address and port. */
     SET_AFFINITY_UDP,
     SET_AFFINITY_INTERVALS, /* 256 listen ports and a target's id -> the target's address. */
     SET_AFFINITY_TIMEOUTS,  /* A listen address, with its affinity timeout in seconds in SLOT. */
 
-    /* The next sets are in the table for direct return, and work like their namesakes above.
-     * CLASSID has the id of a target. */
+    /* The next sets are in the table for direct return. SET_DIRECT_X without a comment works like
+     * SET_X in the inet table. A target's id is stored in CLASSID. */
     SET_DIRECT_HELD, /* A held address -> the flags of direct.h. */
     SET_DIRECT_CONNECTIONS,
     SET_DIRECT_REFUSED,
@@ -70,7 +70,7 @@ enum set_id {
     SET_DIRECT_PORTS,
     SET_DIRECT_INTERVALS,
     SET_DIRECT_SLOTS,   /* A slot of a slot table -> a target's id. */
-    SET_DIRECT_SPARES,  /* A slot table -> the one to use if the hash picks an empty slot. */
+    SET_DIRECT_SPARES,  /* A slot table -> the one for flows that hash to an unusable target. */
     SET_DIRECT_HOSTS,   /* A target's id -> its address. */
     SET_DIRECT_DEVICES, /* A target's id -> the index of its interface, in SLOT. */
     SET_DIRECT_RETRIED, /* Ports whose clients get a second try; a range has only its first port. */
@@ -83,8 +83,9 @@ enum set_id {
     SET_FORMER_DEVICES,
     SET_FORMER_OWN,
 
-    /* Listen addresses that have just diverted a target; in the table inet, and expiring. The rules
-     * drop a target's first reset so that the client tries again; for these, the second too. */
+    /* Listen addresses that have just diverted a target; in the table inet, and expiring. For
+     * these, the rules drop targets' resets to a client for longer, so its next SYN gets another
+     * target. */
     SET_EXCUSED,
     SET_ID_MAX
 };
@@ -126,7 +127,7 @@ extern const struct set_layout set_layouts[SET_ID_MAX];
 struct element {
     struct ip address;
     struct ip target;
-    uint32_t classid; /* A number that the rules keep in the packet's `meta priority`. */
+    uint32_t classid; /* A slot table's number or a target's id; `meta priority` in the rules. */
     uint32_t slot;
     uint16_t port;
     uint8_t protocol;

@@ -1,7 +1,7 @@
 #include "traffic/kernel/foreign_changes.h"
 
 /* are_frequent is set when other programs have changed the rules in LOSING_BEGINS of the last
- * LOSING_TICKS seconds, and cleared at LOSING_ENDS. An operator's reloads are rarer. */
+ * LOSING_TICKS seconds, more than manual reloads cause. It is cleared at LOSING_ENDS or fewer. */
 #define LOSING_TICKS  15
 #define LOSING_BEGINS 6
 #define LOSING_ENDS   2

@@ -26,8 +26,8 @@
 /* The ticks between renewals of RULESET_ALIVE_SET, and between retries of refused services. */
 #define ALIVE_TICKS (RULESET_ALIVE_S / 3)
 
-/* The rate limit is one rebuild a second, plus this many. A firewall's restart deletes the rules
- * twice, and the second rebuild shouldn't have to wait. */
+/* How many rebuilds may run in a second besides the regular one. A firewall's restart deletes the
+ * rules twice, and the second rebuild shouldn't have to wait. */
 #define SPARE_REBUILDS 3
 
 struct forwarding {
@@ -109,8 +109,8 @@ static void on_handle_closed(uv_handle_t *handle)
     release(handle->data);
 }
 
-/* Adds the rules for bridges once the module br_netfilter is loaded. Only that module needs them,
- * and older kernels refuse a saved ruleset at boot if its hooks name missing interfaces. */
+/* Adds the rules for bridges once the module br_netfilter is loaded; without it they are needless.
+ * They aren't added earlier, as older kernels refuse saved rules that hook a missing interface. */
 static void follow_br_netfilter(struct forwarding *forwarding)
 {
     if (!forwarding->has_br_netfilter && sysctl_read("bridge/bridge-nf-call-iptables") >= 0) {
@@ -198,8 +198,8 @@ static void on_events(uv_poll_t *handle, int status, int events)
     }
 }
 
-/* Reads the addresses that the previous daemon held into HELD. Each gets an entry in the queue, so that its
- * flows are deleted if its record is gone. */
+/* Reads the addresses that the previous daemon held into HELD. Each gets an entry in the queue, so
+ * that its flows are deleted if its record is gone. */
 static int adopt(struct forwarding *forwarding, struct elements *held, struct error *error)
 {
     int code = loader_read_held(forwarding->loader, held, error);
@@ -482,8 +482,8 @@ void forwarding_expect_floating(struct forwarding *forwarding)
     }
 }
 
-/* Lets ADDRESS send ARP and ND even if this daemon hasn't loaded the rules that drop them
- * (has_mute), because the previous daemon's rules may still be in the kernel. */
+/* Calls mute_vouch() even if this daemon hasn't loaded the rules of mute.h. The previous daemon's
+ * rules may still be in the kernel, and would drop ARP and ND from ADDRESS. */
 bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, unsigned vouch_s)
 {
     return mute_vouch(&forwarding->mute, address, vouch_s) && forwarding->has_mute;
@@ -517,7 +517,7 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
     }
     entry->is_refused = change->refusal != NULL;
     if (entry->is_refused) {
-        /* Count a refused service as not held, so its flows stay for another node to take over. */
+        /* Tell the sweepers that it isn't held, so they leave its flows for the next holder. */
         entry->loading.is_held = false;
     }
     for (enum sweeper_job job = 0; job < N_SWEEPER_JOBS && code == ERROR_NONE; job++) {
@@ -588,8 +588,8 @@ static void finish_job(uv_work_t *work, int status)
 
         forwarding->lacks_bridges = left_out->bridges.code != ERROR_NONE;
         forwarding->n_flushes += was_flushed;
-        /* Count the missing table as a change by another program, whose event may be lost. But
-         * after a failed rebuild, the table may be missing because it was never created. */
+        /* Another program has deleted the table; record that here, as the nftables event may be
+         * lost. After a failed rebuild, though, the table may never have been created. */
         if (was_flushed && forwarding->n_failed_rebuilds == 0) {
             foreign_changes_note_missing_table(&forwarding->foreign_changes);
         }
@@ -611,8 +611,9 @@ static void finish_job(uv_work_t *work, int status)
         forwarding->observer.on_direct_rules(forwarding->observer.data);
     }
 
-    /* Report to on_committed() a new commit, a recovery, or a failed rebuild. Skip failures that
-     * the next rebuild should repair: a failed change of elements, or a table deleted meanwhile. */
+    /* Call on_committed() for a new commit, the first success after a failure, or a failed rebuild.
+     * Don't if the next rebuild should succeed: only elements failed, or the table just
+     * vanished. */
     is_news = has_failed ? job->rebuilds && !(job->error.code == ERROR_NOT_FOUND &&
                                               forwarding->n_failed_rebuilds <= SPARE_REBUILDS &&
                                               use_spare_rebuild(forwarding))
@@ -705,8 +706,8 @@ static void start_job(struct forwarding *forwarding)
         queue_work(forwarding, run_filter_check, finish_filter_check);
         return;
     }
-    /* Rebuild if the rate limit allows it. Until then, other changes wait if the table is known to
-     * need the rebuild, but are loaded if another program only may have changed the table. */
+    /* A rebuild may have to wait for the rate limit. If it is certainly needed, changes of elements
+     * wait with it. If it is only a precaution (transactions_are_uncertain()), they go ahead. */
     rebuilds = forwarding->last_number != 0 && forwarding->may_rebuild &&
                (forwarding->needs_rebuild ||
                 transactions_are_uncertain(loader_get_transactions(forwarding->loader)));

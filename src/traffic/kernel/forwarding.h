@@ -71,8 +71,8 @@ void forwarding_set(struct forwarding *forwarding, const struct plan *plan);
 void forwarding_hold(struct forwarding *forwarding, const struct ip *address, bool is_held);
 void forwarding_remove(struct forwarding *forwarding, const struct ip *address);
 
-/* As forwarding_set(), for a PLAN that differs from the last one only in its adapted weights. The
- * change neither causes nor interrupts a sweep of flows. */
+/* As forwarding_set(), for a PLAN that differs from the last one only in its adapted weights. No
+ * flow ends for that, so the scan of conntrack (sweeper.h) is neither started nor interrupted. */
 void forwarding_set_weights(struct forwarding *forwarding, const struct plan *plan);
 
 /* Call it when the clients of ADDRESS go to another node, although this node still holds it. Soon
@@ -106,8 +106,9 @@ bool forwarding_keeps_losing_rules(const struct forwarding *forwarding);
 /* Returns why some address lacks its protecting IPsec policy (barriers.h), as of the last load. */
 enum barriers_gap forwarding_get_barriers_gap(const struct forwarding *forwarding);
 
-/* Call it when a floating address is known. Within a second, and for good, this loads the rules
- * that drop ARP and ND from floating addresses once the daemon is dead (mute.h). */
+/* Call it when a record has a floating address. From at most a second later until the daemon ends,
+ * the tables have the rules that drop floating addresses' ARP and ND if the daemon dies
+ * (mute.h). */
 void forwarding_expect_floating(struct forwarding *forwarding);
 
 /* Lets the kernel send ARP or ND from the floating ADDRESS for VOUCH_S more seconds (mute.h).
@@ -126,8 +127,8 @@ struct forwarding_observer {
     /* PLAN is NULL if ADDRESS has no rules any more. The callback may return ERROR_NO_MEMORY. */
     int (*on_loaded)(void *data, const struct ip *address, const struct plan *plan, bool is_held,
                      struct error *error);
-    /* Called after ON_LOADED if the table for direct return may be new. Its rules drop segments of
-     * unknown flows until the observer has restored the flows (MAPS_RESTORING_SET). */
+    /* Called after ON_LOADED if the table for direct return was loaded, and may have lost its
+     * flows. It drops TCP packets of unknown flows until the observer has put the flows back. */
     void (*on_direct_rules)(void *data);
 };
 

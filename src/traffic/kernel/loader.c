@@ -17,11 +17,11 @@
  * largest send buffer that a process in a user namespace gets. */
 #define PART_ELEMENTS 4096
 
-/* With more changed services, the targets' counters are added later: they take 20% of the time. */
+/* A load of more changes than this postpones the targets' counters, which take 20% of its time. */
 #define POSTPONING_CHANGES 1000
 
-/* A loaded plan of which some elements are still to be added (loader_has_postponed()). They are
- * computed again then, because keeping those of 10,000 services would take 9 MB. */
+/* A loaded plan of which some elements are still to be added (loader_has_postponed()). Only the
+ * plan is stored, because the elements of 10,000 services would take 9 MB. */
 struct postponed {
     const struct plan *plan; /* NULL: the kernel has since refused the service. */
     bool is_new_direct;
@@ -33,7 +33,7 @@ struct loader {
     struct transactions *transactions;
 
     size_t n_keeping_source; /* The loaded services that keep the client's source address. */
-    bool screens_targets; /* The sets direct_* (sources.nft) may list targets, and need a flush. */
+    bool screens_targets;    /* The sets direct_* may have elements; see finish_screening(). */
     struct buffer postponed; /* An array of struct postponed. */
     struct left_out_rules left_out;
     bool has_found_table; /* The table existed when the last rebuild began. */
@@ -46,13 +46,13 @@ struct loader {
 
 struct load {
     struct loader *loader;
-    const struct elements *found; /* The kernel's elements, as read. NULL: trust the old plans. */
+    const struct elements *found; /* The kernel's elements during a rebuild; otherwise NULL. */
     struct elements old;
     struct elements new;
     struct elements deleted;
     struct elements added;
     bool postpones;
-    struct buffer postponed; /* Of struct postponed: the services left incomplete in ADDED. */
+    struct buffer postponed; /* Of struct postponed: plans with elements left out of ADDED. */
     struct elements former;  /* Expiring elements to add: those of SET_FORMER_* and SET_EXCUSED. */
 };
 
@@ -149,7 +149,6 @@ static size_t count_pending(const struct load *load)
     return elements_count(&load->deleted) + elements_count(&load->added);
 }
 
-/* A failure is only logged: it breaks just the connections of removed targets. */
 void loader_keep_former(struct loader *loader, struct mnl_socket *socket,
                         const struct elements *former)
 {
@@ -254,8 +253,8 @@ static void forget_postponed(struct loader *loader, const struct plan *plan)
     }
 }
 
-/* Adds all postponed elements, or only one transaction of them, so that no takeover waits long. An
- * element that the kernel already has keeps its counter. */
+/* Loads the postponed elements: all if ADDS_ALL, or else one transaction's worth, so that a
+ * takeover needn't wait long. An element that the kernel already has keeps its counter. */
 static int add_postponed(struct load *load, bool adds_all, struct error *error)
 {
     struct buffer *postponed = &load->loader->postponed;
@@ -353,8 +352,8 @@ static int refuse(struct load *load, struct load_change *change, struct error *e
     return apply_alone(load, change, NULL, error);
 }
 
-/* Loads CHANGES. A failed transaction takes milliseconds, so to find a service that the kernel
- * refuses, this halves the services in a transaction, and doubles them again after a success. */
+/* Loads CHANGES. To find a service that the kernel refuses, this halves the number of services in a
+ * transaction after each failure, and doubles it after each success. Failures are quick. */
 static int apply(struct load *load, struct load_change *changes, size_t n_changes,
                  struct error *error)
 {
@@ -485,9 +484,9 @@ static int finish_direct(struct loader *loader, const struct load_change *change
                                                  ruleset_delete_direct(loader->socket, error));
 }
 
-/* Empties the sets direct_* once no service has traffic.source=client. They list such services'
- * targets, whose invalid segments the rules drop. If keepalived took those targets over, the rules
- * would drop all their replies, because conntrack sees replies to IPVS as invalid. */
+/* Empties the sets direct_* once no service has traffic.source=client. The rules drop invalid
+ * segments from the targets in those sets. Left there, a target that later serves an IPVS balancer
+ * on this host would lose all its replies, because conntrack sees replies to IPVS as invalid. */
 static int finish_screening(struct loader *loader, const struct load_change *changes,
                             size_t n_changes, struct error *error)
 {

@@ -69,9 +69,9 @@ MUST_CHECK int loader_clamp(struct loader *loader, bool clamps, struct error *er
 
 /* True: some elements are still to be added. A load of over a thousand changes postpones new
  * counters of targets, the elements of reconnects.h, and NAT for new DSR services. The next
- * loader_change() adds them first: all, or one transaction's worth if it has no changes, or none if
- * it only holds or releases addresses. The loader borrows the plans of these elements until they
- * are added, the kernel refuses them, or the next rebuild. */
+ * loader_change() first adds them all. Without changes it adds only one transaction's worth; if it
+ * only holds or releases addresses, it adds none. The loader borrows the plans of these elements
+ * until they are added, the kernel refuses them, or the next rebuild. */
 bool loader_has_postponed(const struct loader *loader);
 
 /* False: the table of the family inet was missing when the last rebuild began. */

@@ -259,8 +259,9 @@ struct element nat_reset_counter(const struct service *service, const struct ser
                             .port = has_one_port ? check->first : 0};
 }
 
-/* Adds the elements that give a failing target's clients a second try at another one. All port
- * ranges of an address share one element, which needs two usable targets on every TCP port. */
+/* Adds the elements that give a failing target's clients a second try at another target. One
+ * element switches that on for all port ranges, so it is added only if every TCP port has another
+ * target. */
 static void add_second_try(const struct plan *plan, struct elements *out)
 {
     const struct service *service = plan->service;
@@ -391,8 +392,8 @@ bool nat_flow_goes_to(const struct flow *flow, const struct target *target)
            ip_compare(&flow->target, &target->address) == 0;
 }
 
-/* True: FLOW is TCP, and its SYN was answered. Such a flow stays when its target is removed. An
- * unanswered one is deleted, or a client that reuses its port would reach that target again. */
+/* True: FLOW is TCP, and its SYN was answered. Only such flows outlast the removal of their target;
+ * a client that repeats an unanswered SYN must get another target. */
 static bool is_established(const struct flow *flow)
 {
     return flow->protocol == IPPROTO_TCP && !flow->is_opening;
@@ -411,7 +412,7 @@ static bool is_superseded(const struct port_choice *choice, const struct flow *f
     return choice->target != NULL ? !nat_flow_goes_to(flow, choice->target) : choice->is_switching;
 }
 
-/* FLOW's listen port is no longer in the record. True: FLOW must end, because some port with
+/* True: FLOW, whose listen port the record no longer has, must end. That is so if some port with
  * traffic.balance=single is switching to a host that isn't FLOW's target. */
 static bool is_superseded_without_port(const struct plan *plan, const struct flow *flow)
 {
@@ -473,9 +474,9 @@ static bool port_keeps_flow(const struct plan *plan, const struct service_port *
     return is_known ? is_draining : is_connection;
 }
 
-/* True: under PLAN, a new flow would get another source than FLOW has. The holder's own clients
- * keep their address under SOURCE_NODE too, but not their UDP port. So a UDP flow that has kept
- * both began under SOURCE_CLIENT. */
+/* True: under PLAN, a new flow would get another source address than FLOW has. Under SOURCE_NODE, a
+ * client on this node keeps its address, but gets another UDP port. So a UDP flow with the client's
+ * own address and port dates from SOURCE_CLIENT. */
 static bool has_former_source(const struct plan *plan, const struct flow *flow)
 {
     bool is_listen = ip_compare(&flow->source, &flow->address) == 0;
@@ -542,16 +543,16 @@ bool nat_keeps_flow(const struct plan *plan, const struct flow *flow, bool *busy
         return flow->is_translated && plan != NULL;
     }
     if (!flow->is_translated) {
-        /* Delete the flow: it began before this node held the address, and would never be
-         * translated. With direct return it stays, because it belongs to a backend on this node. */
+        /* The flow began before this node held the address. Delete it, or it would never be
+         * translated. With direct return keep it: it is a connection to a backend on this node. */
         return plan == NULL || plan->service->is_direct;
     }
     if (plan != NULL && !flow->is_admitted && !allow_has(&plan->service->allowed, &flow->client)) {
         return false;
     }
     if (plan != NULL && flow->is_unanswered && has_former_source(plan, flow)) {
-        /* Delete the flow, so that it gets the new source. The old one may be why the target
-         * doesn't answer, and a client that keeps sending would keep the flow from expiring. */
+        /* Delete the flow, so that the next packet gets the current SNAT address. The target may be
+         * unable to answer the old address, and the flow never expires while the client sends. */
         return false;
     }
     port = plan == NULL ? NULL : service_find_port(plan->service, flow->protocol, flow->port);
@@ -598,7 +599,7 @@ size_t nat_count_backends(const struct service *service)
     return n;
 }
 
-/* As nat_loses_target(), for one port. Both ports have only targets in use, in sorted order. */
+/* As nat_loses_target(), for one port. OLD_PORT and NEW_PORT list the targets in use, sorted. */
 static bool port_loses_target(const struct plan *before, const struct service_port *old_port,
                               const struct plan *after, const struct service_port *new_port)
 {
@@ -623,8 +624,8 @@ static bool port_loses_target(const struct plan *before, const struct service_po
     return false;
 }
 
-/* True: a target answered its checks with errors in BEFORE, and is offline for another reason in
- * AFTER. Errors alone close no connections, so its connections may have to end only now. */
+/* True: a target goes from CONDITION_ERROR in BEFORE to another offline condition in AFTER. It kept
+ * its connections under CONDITION_ERROR, so this change may be the one that ends them. */
 static bool fails_after_error(const struct plan *before, const struct plan *after)
 {
     for (size_t i = 0; i < before->service->n_checks; i++) {

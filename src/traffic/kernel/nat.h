@@ -40,11 +40,11 @@ void nat_add_range(const struct service *service, const struct service_port *por
                    uint32_t slot_table, bool is_direct, struct elements *out);
 void nat_add_allowed(const struct service *service, enum set_id set, struct elements *out);
 
-/* True: PLAN has allowed subnets, and admits the node's own clients from any source address. */
+/* True: PLAN has traffic.allow, but exempts the clients that run on this node. */
 bool nat_admits_own_clients(const struct plan *plan);
 
-/* Returns the element that counts the resets from the TCP target with CHECK that the rules have
- * dropped, so that the client tries another target. All port ranges of a host share one element. */
+/* Returns the element that counts the dropped resets of CHECK's TCP target. The rules drop a reset
+ * so that the client repeats its SYN. All port ranges of a host share one element. */
 struct element nat_reset_counter(const struct service *service, const struct service_check *check);
 
 /* Returns the element that counts the connections to TARGET of PORT. The element depends on nothing
@@ -70,8 +70,8 @@ struct flow {
     bool awaits_client; /* A TCP connection whose client hasn't completed the handshake. */
     bool is_unanswered;
     bool is_assured; /* The kernel won't evict the flow when its table is full. */
-    bool is_trial; /* A self-test flow: it has a port of trial_mark.h, and isn't established TCP. */
-    uint32_t left_s;   /* The time until the flow expires. */
+    bool is_trial;   /* The client port is one of the self-test's, and no TCP handshake is done. */
+    uint32_t left_s; /* The time until the flow expires. */
     bool is_offloaded; /* The flow is in a flowtable, so packets don't renew LEFT_S. */
     bool is_admitted;  /* The client is exempt from traffic.allow (nat_admits_own_clients()). */
 };
@@ -103,8 +103,8 @@ bool nat_loses_target(const struct plan *before, const struct plan *after);
 /* True: SERVICE has UDP ports, or a default target, which gets other protocols than TCP, too. */
 bool nat_has_datagrams(const struct service *service);
 
-/* True: the translated FLOW is for a single port (traffic.balance=single) that has chosen another
- * target. Also true if the flow's port is gone, and a single port is switching to another host. */
+/* True: the translated FLOW must end, because its port has traffic.balance=single and has chosen
+ * another target. If FLOW's port is gone, true while any such port switches to another host. */
 bool nat_supersedes_flow(const struct plan *plan, const struct flow *flow);
 
 #endif

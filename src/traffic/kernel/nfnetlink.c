@@ -10,9 +10,9 @@
 /* The most that the kernel puts into one datagram of a dump. */
 #define RECEIVE_SIZE 32768
 
-/* The kernel prolongs a set's dump as long as it finds new elements, which may be for ever. A
- * message below SHORT_SIZE bytes shows that the dump has reached the set's end. So the reader stops
- * after SHORT_MAX such messages; the dump of an unchanging set has no more than that. */
+/* The dump of a set that keeps growing may never end. The kernel sends a message of less than
+ * SHORT_SIZE bytes only when it reaches the set's current end. So the reader stops after SHORT_MAX
+ * such messages, which is enough for the complete dump of a set that doesn't change. */
 #define SHORT_SIZE 2048
 #define SHORT_MAX  2
 

@@ -47,9 +47,9 @@ static int set_nft_error(const char *output, struct error *error)
     return error_set(error, ERROR_IO, "nftables: %.*s", (int)strcspn(reason, "\n"), reason);
 }
 
-/* Returns a libnftables context whose socket can send all rules in one datagram. In a user
- * namespace nft 1.0.6 can't enlarge the send buffer, so this function does. The library hides its
- * socket, which is assumed to get the lowest free descriptor; otherwise loads fail. */
+/* Returns a libnftables context whose send buffer is enlarged to hold all rules; nft 1.0.6 fails to
+ * do that in a user namespace. The library hides its socket, so this function assumes that the
+ * socket gets the lowest free descriptor. If it doesn't, the buffer stays small, and loads fail. */
 static struct nft_ctx *new_context(void)
 {
     const int size = SEND_BUFFER_SIZE;

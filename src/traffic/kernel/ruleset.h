@@ -18,9 +18,9 @@
 /* The priority of the chain translate_prerouting. The first chain that translates a flow wins. */
 #define RULESET_TRANSLATION_PRIORITY (-110)
 
-/* The node's own clients are translated only while this set has their protocol family. The elements
- * expire, so a node whose daemon is dead sends its clients to the new holder. The table for direct
- * return has a set of the same name, with IP protocols. */
+/* Clients on this node are translated only while this set has their protocol family. The elements
+ * expire unless the daemon renews them, so after its death those clients reach the new holder. The
+ * table for direct return has a set of the same name, with IP protocols. */
 #define RULESET_ALIVE_SET "alive"
 #define RULESET_ALIVE_S   15
 
@@ -36,9 +36,9 @@ struct ruleset_extras {
     bool has_bgp;          /* The chains for addresses behind BGP, and too_big.h's rules. */
     bool has_mute;         /* The rules that drop floating addresses' ARP if the daemon dies. */
     bool has_barriers;     /* The rules that let packets pass the IPsec policies (barriers.h). */
-    bool has_source_pools; /* The rules of source_slots.h. */
+    bool has_source_pools; /* The rules that take SNAT addresses from a pool. */
     bool has_affinity;     /* The rules of affinity.nft. */
-    bool has_connection_events; /* The rules of connection_events.h. */
+    bool has_connection_events; /* The rules that log opened and closed connections. */
 
     const struct own_forwarding *own_forwarding; /* Borrowed for a load. May be NULL. */
 

@@ -41,7 +41,7 @@ static int run_with_timeouts(const struct ruleset_fallback *rules, bool replaces
     return code;
 }
 
-/* Loads the rules, without per-flow timeouts if the kernel lacks them; the host's then apply. */
+/* Loads the rules. If the kernel refuses them, tries again without the flows' idle timeouts. */
 static int try_timeouts(const struct ruleset_fallback *rules, bool replaces,
                         const struct bridges *bridges, struct error *error)
 {

@@ -12,8 +12,8 @@ struct mnl_socket;
 /* Why optional rules were left out. ERROR_NONE: the rules are loaded, or weren't asked for. */
 struct left_out_rules {
     struct error bridges;
-    struct error timeouts; /* The timeouts of flows (timeouts.h). */
-    struct error arp;      /* The table of the family arp (mute.h). */
+    struct error timeouts; /* Why the rules for the flows' idle timeouts were refused. */
+    struct error arp;      /* Why the table of the family arp (mute.h) was refused. */
 };
 
 /* All pointers are borrowed for one call. */

@@ -5,7 +5,7 @@
 #include <assert.h>
 
 /* Loads the rules. With --forwarding=own, an interface may forward only while the chain
- * own_forwarding filters it. So forwarding goes off before the load, and on only after it. */
+ * own_forwarding filters it. So an interface's forwarding is switched on only after the load. */
 static int load(struct loader *loader, struct ruleset_job *job)
 {
     struct error error = ERROR_INIT;

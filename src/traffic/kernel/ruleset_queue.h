@@ -18,9 +18,9 @@ struct ruleset_entry {
     struct address_state loaded;
     struct queue noted_link; /* Each link is in the queue of its stage, or is empty. */
     struct queue committed_link;
-    bool has_loss; /* The clients go to another node now (forwarding_note_loss()). */
+    bool has_loss; /* Reset the address' flows after the load (forwarding_note_loss()). */
     bool is_refused;
-    /* One flag for each stage: only the adapted weights have changed. */
+    /* True: the noted, the committed or the loading change concerns only the adapted weights. */
     bool notes_weights;
     bool commits_weights;
     bool loads_weights;
@@ -46,13 +46,13 @@ void ruleset_queue_remove(struct ruleset_queue *queue, struct ruleset_entry *ent
 /* Copies FROM to STATE, with a new reference to the plan. A state without a plan isn't held. */
 void ruleset_queue_assign(struct address_state *state, struct address_state from);
 
-/* Queues ENTRY for the next commit. Call it after each change of ENTRY->noted. */
+/* Queues ENTRY for the next commit. Call it after changing its wanted state, ENTRY->noted. */
 void ruleset_queue_note(struct ruleset_queue *queue, struct ruleset_entry *entry);
 
-/* Notes PLAN, which must differ from the noted plan only in its adapted weights. */
+/* Queues PLAN for the next commit. Only its adapted weights may differ from the last plan. */
 void ruleset_queue_note_weights(struct ruleset_queue *queue, const struct plan *plan);
 
-/* The first queues all changed entries for a load; the second, those that the kernel refused. */
+/* "commit" queues all changed entries for a load; "retry" queues those that the kernel refused. */
 void ruleset_queue_commit(struct ruleset_queue *queue);
 void ruleset_queue_retry_refused(struct ruleset_queue *queue);
 

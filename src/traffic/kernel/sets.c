@@ -292,7 +292,7 @@ static int compare_places(const void *left, const void *right)
     return order != 0 ? order : (a->classid > b->classid) - (a->classid < b->classid);
 }
 
-/* Deletes the kernel's elements that have the keys of FORMER, and then adds FORMER. */
+/* Adds the elements in FORMER, and first deletes the kernel's elements with the same keys. */
 static int replace_former(struct mnl_socket *socket, const struct elements *former,
                           struct error *error)
 {

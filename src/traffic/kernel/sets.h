@@ -31,10 +31,10 @@ enum object_kind { OBJECT_SET, OBJECT_CHAIN, OBJECT_TIMEOUT };
 MUST_CHECK int sets_list_names(struct mnl_socket *socket, uint8_t family, enum object_kind kind,
                                struct buffer *out, struct error *error);
 
-/* Renews the elements of RULESET_ALIVE_SET; with HAS_DIRECT, also in the netdev table. */
+/* Restarts the timeouts in RULESET_ALIVE_SET; with HAS_DIRECT, also in the netdev table. */
 MUST_CHECK int sets_keep_alive(struct mnl_socket *socket, bool has_direct, struct error *error);
 
-/* Fills SET of the inet table with both protocol families if IS_ON, and otherwise empties it. */
+/* If IS_ON, puts the values ipv4 and ipv6 into SET of the inet table; otherwise empties SET. */
 MUST_CHECK int sets_switch(struct mnl_socket *socket, const char *set, bool is_on,
                            struct error *error);
 

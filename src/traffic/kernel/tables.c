@@ -13,8 +13,8 @@ static void define_flag(struct buffer *values, const char *name, bool is_set)
     rule_text_define(values, name, is_set ? "yes" : "");
 }
 
-/* Defines the placeholder NAME as a list with a pair for each picker (balance/slots.h): the highest
- * byte of its slot tables' numbers, including FLAGS, and the name of its chain. */
+/* Defines the placeholder NAME as a list with two words for each picker (balance/slots.h): its
+ * number plus FLAGS, shifted as in a slot table's number; and the name of its chain. */
 static void define_pickers(struct buffer *values, const char *name, unsigned flags)
 {
     rule_text_define(values, name, "");
@@ -26,8 +26,8 @@ static void define_pickers(struct buffer *values, const char *name, unsigned fla
     }
 }
 
-/* Defines the placeholder NAME as a list with a pair for each picker (balance/slots.h): how many
- * slots it has, and its number shifted by AFFINITY_PICKER_SHIFT. The largest picker comes first. */
+/* Defines the placeholder NAME as a list of the hashing (IS_BY_CLIENT) or random pickers, largest
+ * first. Each has two words: its count of slots, and its number << AFFINITY_PICKER_SHIFT. */
 static void define_sizes(struct buffer *values, const char *name, bool is_by_client)
 {
     rule_text_define(values, name, "");
