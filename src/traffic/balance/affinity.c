@@ -9,7 +9,8 @@
 
 #define CELLS 1024
 
-/* How far a target's slots may differ from its weight, in percent. Less moves more clients. */
+/* By how many percent a target's number of slots may differ from its share by weight. With a lower
+ * value, more clients would get another target when the targets change. */
 #define TOLERANCE 17
 
 /* The slots wanted for each target. With fewer, one slot more or less moves too many clients. */

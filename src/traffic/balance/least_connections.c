@@ -147,9 +147,9 @@ static double get_horizon(const struct port_load *load, double n_open, double n_
                         HORIZON_OPEN_MAX * n_open + HORIZON_MAX_PER_TARGET * n_targets);
 }
 
-/* Returns the only target that gets new connections but keeps none open, or NULL. Its server may be
- * failing clients. Two other targets must keep theirs open to show that this is normal; if only one
- * does, that one may be hanging. */
+/* Returns the target that gets new connections but keeps none open: its server may be failing
+ * clients. NULL: no target or several targets do that, or fewer than two others keep connections
+ * open. A single other target is no standard, as its connections may be open because it hangs. */
 static struct target_share *find_outlier(const struct port_shares *state)
 {
     struct target_share *outlier = NULL;

@@ -219,8 +219,9 @@ static void act(struct vip_single_ports *own, const struct chosen_port *port,
     }
 }
 
-/* Merges OTHER, a choice from another node or the store, and carries out the resulting action
- * unless it is below LEAST in enum single_action. True: this node's choice has changed. */
+/* Merges OTHER, a port's choice of target from another node or the store, into this node's choice.
+ * True: this node's choice has changed; it is then saved and sent to the other nodes. If OTHER is
+ * older, this node sends its own choice with LEAST = SINGLE_TELL, but not with SINGLE_SAVE. */
 static bool learn(struct vip_single_ports *own, const struct single_target *other,
                   enum single_action least)
 {

@@ -33,7 +33,8 @@ struct aggregate {
     size_t counts[SERVING_FULL + 1];
     struct queue served; /* The addresses with SERVING_WITHDRAWN or a better state. */
     bool had_nat;        /* A member used NAT at the last aggregates_review(). */
-    uint64_t needed_us;  /* When another node last used the route. At first 0. */
+    /* When another node last reported that it has a backend or connection in ROUTE. At first 0. */
+    uint64_t needed_us;
 };
 
 /* One listen address in an aggregate. Embedded in its owner, who zeroes it. */
@@ -81,8 +82,8 @@ void aggregates_write(const struct aggregates *aggregates, struct json_writer *w
  * this node's lbstated has failed, so nobody can be asked. NOW_US is monotonic, here and below. */
 void aggregates_hear(struct aggregates *aggregates, const json_t *answer, uint64_t now_us);
 
-/* Updates for each route whether other nodes still use it (IS_UNNEEDED). True: that has changed for
- * a route, or a route has got its first NAT address or lost its last. */
+/* Updates IS_UNNEEDED of each route. True: it has changed for a route, or a route has got its first
+ * NAT address or lost its last. */
 bool aggregates_review(struct aggregates *aggregates, uint64_t now_us);
 
 #endif

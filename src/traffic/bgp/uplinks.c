@@ -53,7 +53,9 @@ struct family {
     uint64_t lacks_after_us; /* When the family counts as without a session, unless one is seen. */
     bool lacks_peering;
     bool has_had_peering;
-    uint64_t proven_until_us; /* Until then the family counts as announced without a session. */
+    /* A client's packet has proven that a router has this node's routes of the family, although the
+     * family has no BGP session. The proof holds until this time. 0: there is no proof. */
+    uint64_t proven_until_us;
 };
 
 struct uplinks {

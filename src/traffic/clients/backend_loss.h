@@ -64,7 +64,8 @@ struct backend_sample {
 };
 
 /* Resets LOSS if the backend serves again, its failures are old, or the whole port fails. Makes
- * LOSS certain once enough clients have failed for long enough. USUAL belongs to the port. */
+ * LOSS certain once enough clients have failed for long enough. USUAL counts the port's harmless
+ * failures: the more there are, the more attempts must fail. A reset may add LOSS's N_OWN to it. */
 void backend_loss_advance(struct backend_loss *loss, struct usual_failures *usual,
                           const struct backend_sample *sample);
 

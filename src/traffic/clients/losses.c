@@ -5,8 +5,9 @@
 
 #define NEAR_PERCENT 95
 
-/* A route may be missing although policy routing reaches the clients. This many samples in a row
- * prove that; one doesn't, as its answer may be for a client of the previous sample. */
+/* Policy routing may reach clients for which this node finds no route. That is proven after this
+ * many samples in a row in which only such clients came, and an answer left this node. One sample
+ * isn't enough: the answer may have gone to a client with a route, who came one sample earlier. */
 #define UNROUTED_REFUTATIONS 2
 
 #define BACKOFF_US        UINT64_C(600000000)

@@ -68,7 +68,8 @@ struct suspect {
 };
 
 /* Adds a sample to the entry of SUSPECTS for KEY's port and target, unless there is no room. STAGES
- * has bits for TRACE_PASSED and later stages. True if the target's loss is certain, or just was. */
+ * has the bit 1 << S for each enum trace_stage S, from TRACE_PASSED on, that the target's
+ * connections have reached. True: the target's loss was certain before this sample, or is now. */
 bool suspects_add_sample(struct suspect suspects[SUSPECTS_MAX], const struct trace *key,
                          unsigned stages, uint64_t now_us);
 

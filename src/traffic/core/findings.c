@@ -369,8 +369,9 @@ static void select_finding(struct selection *selection, const struct finding *fi
     finding->of->counted_in = selection->lease;
 }
 
-/* The findings from LINK to the end of QUEUE don't fit into the lease. If a sent finding from
- * SENT[FIRST] on has the same cause, its N_MORE (count of further addresses) grows by one. */
+/* The findings from LINK to the end of QUEUE don't fit into the lease, so their addresses are only
+ * counted, each once. An address adds one to N_MORE of the first finding from SENT[FIRST] on that
+ * has the same cause as its own. Failing that, it may add one to N_MORE_FAILING. */
 static void count_rest(struct selection *selection, size_t first, const struct queue *queue,
                        const struct queue *link)
 {

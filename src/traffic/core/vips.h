@@ -50,7 +50,7 @@ struct vip_notes {
     bool was_heard;           /* A self-test of the VIP has got an answer, even if a wrong one. */
 };
 
-/* A node may have 10,000 VIPs, so the members are ordered for little padding. */
+/* A node may have 10,000 VIPs, so the order of this struct's fields keeps its padding small. */
 struct vip {
     struct hash_entry entry;
     struct vips *vips;
@@ -92,7 +92,8 @@ struct vip {
     struct reach reach;
     struct gateway *gateway;    /* The gateway of the VIP's link. NULL: no link works. */
     bool was_wanted_with_route; /* vip_is_wanted(), as of when a default route last existed. */
-    int64_t probed_version; /* The record version for which ARP probes looked for DSR backends. */
+    /* The record's version at the last probe for DSR backends that wrongly answer the VIP's ARP. */
+    int64_t probed_version;
     struct suspected_target *suspected_targets; /* Targets that second_try.c is probing. */
     struct vip_source_pool *source_pool;        /* Its SNAT addresses; source_pools.c owns it. */
     struct vip_single_ports *single_ports;      /* traffic.balance=single's choices, or NULL. */
@@ -286,7 +287,8 @@ static inline bool vips_attract(const struct vips *vips)
     return vips_count_answered(vips) > 0 || vips->advertisements.n_offered > 0;
 }
 
-/* True: this node is able to stand in for a silent holder, even if it is evacuated. */
+/* True: this node is able to serve a VIP whose holder has gone silent. This node may be evacuated;
+ * vips_is_willing() also requires that it isn't. */
 static inline bool vips_can_stand_in(const struct vips *vips)
 {
     return vips->member_id != 0 && vips->has_committed && vips->failure[0] == '\0' &&

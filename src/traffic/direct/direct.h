@@ -17,7 +17,9 @@
 #define DIRECT_HAS_PEERS  4U /* With DIRECT_HAS_OWN: other nodes balance the address, too. */
 #define DIRECT_OVER_LIMIT 8U /* The tenant is over its quota: new connections aren't tracked. */
 
-/* A packet's priority is a target's id if these bits are 0, and else a slot table's number. */
+/* The rules keep a lookup's result in the packet's `meta priority`: a target's id, or a slot
+ * table's number. The low 4 bits tell which. They are 0 in an id. In a slot table's number they are
+ * its *level*: 1 for a port's first slot table, and 2 for its spare one. */
 #define DIRECT_LEVEL_MASK 0xfU
 
 /* Returns the id, never 0, that stands for the target ADDRESS in the kernel's maps. Addresses that

@@ -11,7 +11,8 @@
 
 #define TOO_BIG_MAX 512 /* The most ICMP errors that the rules store, for each IP family. */
 
-/* While this set has an IP family, the rules lower the MSS of its SYNs to fit an MTU of 1,280. */
+/* The name of an nftables set whose elements are IP families: IPv4, IPv6 or both. For those
+ * families, the rules lower the MSS in clients' SYNs to held VIPs, to fit an MTU of 1,280. */
 #define TOO_BIG_CLAMP_SET "clamped"
 
 /* How many bytes of an ICMP error are stored: the MTU, the quoted IP header, and 8 more. */

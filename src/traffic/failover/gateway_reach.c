@@ -124,8 +124,9 @@ static enum finding_severity judge(const struct vip *vip, const struct catalog_r
     return loses_clients(vip->gateway, vip->is_direct) ? FINDING_UNSERVED : FINDING_WARNING;
 }
 
-/* True: GATEWAY gets a finding, as it is silent or has no default route. A missing route is a fault
- * only with NAT, and if another node's gateway answers: an `ip rule` may route the replies. */
+/* True: GATEWAY gets a finding, as it is silent or the default route is missing. With direct
+ * return, the replies bypass this node, so it needs no route. With NAT, an `ip rule` may route
+ * them, so a missing route counts only if another node has a gateway that answers. */
 static bool has_fault(const struct gateway *gateway, bool is_direct)
 {
     return gateway->state == GATEWAY_SILENT ||

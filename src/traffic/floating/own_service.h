@@ -28,7 +28,8 @@ struct own_service {
     char reason[PROBE_REASON_SIZE]; /* Why the status is CHECK_OFFLINE. */
     enum probe_cause cause;         /* The code for REASON. */
     bool asks_role;
-    /* The service listens only at the floating address, where no probe goes, and so passes. */
+    /* True: a socket listens at the floating address, but none at the node's own address. The
+     * probes go to the latter and fail, so the socket counts as a passed check instead. */
     bool has_socket;
     /* For 2 s, the service has listened at the node's own address, but not at the floating one. */
     bool is_deaf;

@@ -372,8 +372,9 @@ static bool loosens_flow(void *data, const struct flow *flow)
     return flow->is_translated && flow->is_open && is_taken_over(data, &flow->address);
 }
 
-/* False: the sweep deletes FLOW. Runs in the worker thread. The loop sets an item's is_outdated
- * before it changes the address' rules, so no new flow is judged by an old plan. */
+/* False: the sweep deletes FLOW. Runs in the worker thread, which has a copy of each address' plan
+ * in a struct item. The loop marks that copy as outdated before it changes the address' rules. The
+ * sweep then keeps the address' flows, because the old plan could reject those of the new rules. */
 static bool keeps_flow(void *data, const struct flow *flow)
 {
     struct sweeper *sweeper = data;

@@ -57,7 +57,9 @@ struct summary {
     bool is_better;          /* The standby probe reaches a port that is down at the holder. */
     bool has_unpassed_port;  /* On some port with a health check, no target passes its probes. */
     bool has_unreached_port; /* The standby probe reaches no target of a checked port. */
-    bool has_hope; /* A port is down, but one of its targets hasn't failed its last probe here. */
+    /* All targets of a port are offline, here or at the holder, but one of them may work from this
+     * node: it has a route, and its last probe from here, if any, hasn't failed. */
+    bool has_hope;
     struct port_state without_way_back;
     struct port_state unproven;
 };

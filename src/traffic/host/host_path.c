@@ -501,7 +501,8 @@ static void add_samples(struct host_path *host_path, const struct trace *traces,
     if (first != NULL) {
         add_sample(host_path, entry, port_index, first->protocol, stages);
     }
-    /* A default target may close ports on purpose. Pass IPPROTO_UDP, so that silence is no loss. */
+    /* A default target may close ports on purpose, so its refusals and silence are no loss. So drop
+     * TRACE_REFUSED, and pass even TCP samples as UDP, for which silence never counts. */
     if (default_stages != 0) {
         add_sample(host_path, entry, get_service(entry)->n_ports, IPPROTO_UDP,
                    default_stages & ~(1U << TRACE_REFUSED));

@@ -48,7 +48,7 @@ enum set_id {
     SET_IDLE_TIMEOUTS, /* An address -> its rounded idle timeout in seconds (timeouts.h). */
     SET_LONG_LIVED,    /* Listen ports whose opens and closes go to connection_events.h. */
     SET_USABLE_PORTS,  /* TCP targets that get new connections; the listen port is in SLOT. */
-    SET_USABLE_HOSTS,  /* Hosts of port ranges and default targets that get new connections. */
+    SET_USABLE_HOSTS,  /* The IPs of default targets, and of port ranges' usable TCP targets. */
 
     /* The sets of affinity_rules.h. */
     SET_AFFINITY_SLOT_TABLES, /* A protocol and listen port -> the slot table for new clients. */

@@ -17,7 +17,8 @@
 #define KERNEL_PROOF    8
 #define KERNEL_FILTERED 3
 
-/* The node warns if a holder answers so many quick pings, but its kernel keeps missing echoes. */
+/* The node warns if a holder's daemon answers this many pings at the interval PINGS_QUICK_MS, while
+ * the holder's kernel never answers KERNEL_PROOF echo requests in a row. */
 #define KERNEL_LACKING 200
 
 /* Only the first so many possible stand-ins send echo requests to a holder. Its kernel verifies
@@ -58,7 +59,8 @@ struct pinged {
     bool is_translated;  /* The holder serves the address. Only then does it get echo requests. */
     uint64_t n_echoes;   /* Echo replies in a row. */
     uint64_t skipped_ms; /* The time since the last echo request. */
-    unsigned n_unproven; /* Quick pings answered while the echo replies were unreliable. */
+    /* Pings at PINGS_QUICK_MS intervals that the daemon answered while N_ECHOES < KERNEL_PROOF. */
+    unsigned n_unproven;
 };
 
 void pings_init(struct pings *pings)

@@ -59,8 +59,9 @@ struct probe_result {
     enum probe_decision decision;
     enum probe_cause cause; /* Of a failure. Read it with probe_result_cause(). */
     bool is_silent;         /* A UDP probe has passed because no ICMP error came. */
-    uint16_t port;          /* healthcheck.port, or 0. A failure's text begins with this port. */
-    /* Why the probe has failed or is void: ERRNO_VALUE, or TEXT if that is 0. */
+    /* healthcheck.port, or 0 if unset. If set, probe_result_format() begins with "Port N: ". */
+    uint16_t port;
+    /* Why the probe has failed or is void. If ERRNO_VALUE is 0, TEXT has the reason instead. */
     int errno_value;
     char text[PROBE_TEXT_SIZE]; /* Printable ASCII. */
 

@@ -269,7 +269,8 @@ static void free_session(struct tls_session *session)
     free(session);
 }
 
-/* Calls ON_STEP for the steps finished so far, not later ones, so that the loop isn't kept here. */
+/* Calls the ON_STEP callback of each session whose input the TLS thread has processed (a *step*).
+ * Sessions that finish meanwhile wait for the next call, so that they can't hold up the loop. */
 static void on_done(uv_async_t *async)
 {
     struct tls_thread *thread = async->data;

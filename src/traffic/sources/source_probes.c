@@ -37,7 +37,7 @@ struct source_probes {
     size_t n_addresses;
     struct probed_target *targets;
     size_t n_targets;
-    /* The first target that isn't probed. GAP says why; NULL: none. */
+    /* The first target that isn't probed. GAP is the reason, or NULL if no target is left out. */
     struct service_check left_out;
     const char *gap;
 };
