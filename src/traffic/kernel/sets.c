@@ -375,7 +375,8 @@ bool sets_have_direct_table(struct mnl_socket *socket)
 static void add_name(void *data, const struct nlmsghdr *message)
 {
     const bool is_chain = NFNL_MSG_TYPE(message->nlmsg_type) == NFT_MSG_NEWCHAIN;
-    const struct nlattr *name = nfnetlink_find(message, is_chain ? NFTA_CHAIN_NAME : NFTA_SET_NAME);
+    const struct nlattr *name = is_chain ? nfnetlink_find(message, NFTA_CHAIN_NAME)
+                                         : nfnetlink_find(message, NFTA_SET_NAME);
 
     static_assert((int)NFTA_SET_NAME == (int)NFTA_OBJ_NAME, "one attribute has both names");
     if (name != NULL &&
