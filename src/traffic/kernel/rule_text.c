@@ -147,14 +147,14 @@ static void write_for_or_include(struct expansion *expansion, const struct scope
         line->text[0] == '$' ? find_value(expansion, to_word(line->text + 1)) : line->text;
     const size_t size = expansion->out->size;
     const bool is_empty = *words == '\0';
-    const struct scope *found;
+    const struct scope *found = line->kind == RULE_FOR ? NULL : find_scope(scope, to_word(words));
 
     if (line->kind == RULE_FOR) {
         do {
             write_round(expansion, scope, line, line->names, &words);
         } while (*words != '\0' && !expansion->is_discarding);
         expansion->out->size = is_empty ? size : expansion->out->size;
-    } else if ((found = find_scope(scope, to_word(words))) != NULL && found->definition != NULL) {
+    } else if (found != NULL && found->definition != NULL) {
         write_lines(expansion, scope, found->definition + 1, found->definition->depth);
     } else {
         expansion->unknown = to_word(line->text);
