@@ -621,7 +621,7 @@ def test_a_missing_barrier_is_a_warning(site):
 
     def sets_marks():
         return "pass_barrier {\n\t\tmeta mark set" in node.run(
-            "nft", "list", "chain", "inet", "lbstate", "pass_barrier")
+            "nft", "--terse", "list", "table", "inet", "lbstate")
 
     with Server(node, PORT):
         node.sysctl("net.ipv4.conf.eth0.disable_policy", 1)
