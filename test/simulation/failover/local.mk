@@ -4,10 +4,13 @@
 # modules from no library.
 EXTRA_DIST += test/simulation/failover/README.md
 
+# With a switch among the additions, a daemon waits for the cluster's level before it reads records.
+# A release may have no switch, so the simulation takes those of the tests.
+failover_program = $(failover_sources) test/upgrade/next_additions.c
 failover_libraries = libapi.a $(traffic_libraries) $(api_libraries)
 
 test_tools += test/simulation/failover/simulate
-test_simulation_failover_simulate_SOURCES = $(failover_sources)
+test_simulation_failover_simulate_SOURCES = $(failover_program)
 test_simulation_failover_simulate_LDADD = $(failover_libraries)
 $(test_simulation_failover_simulate_OBJECTS): $(client_header)
 
@@ -16,7 +19,7 @@ failover_put_back = $(AM_V_GEN)$(MKDIR_P) $(@D) && \
 	$(SHELL) $(srcdir)/test/simulation/failover/put-back.sh
 
 test_tools += test/simulation/failover/with-silent-restart
-test_simulation_failover_with_silent_restart_SOURCES = $(failover_sources)
+test_simulation_failover_with_silent_restart_SOURCES = $(failover_program)
 nodist_test_simulation_failover_with_silent_restart_SOURCES = test/simulation/failover/silent-restart.c
 test_simulation_failover_with_silent_restart_LDADD = $(failover_libraries)
 $(test_simulation_failover_with_silent_restart_OBJECTS): $(client_header)
@@ -25,7 +28,7 @@ test/simulation/failover/silent-restart.c: src/traffic/link/claims.c test/simula
 CLEANFILES += test/simulation/failover/silent-restart.c
 
 test_tools += test/simulation/failover/with-old-finding
-test_simulation_failover_with_old_finding_SOURCES = $(failover_sources)
+test_simulation_failover_with_old_finding_SOURCES = $(failover_program)
 nodist_test_simulation_failover_with_old_finding_SOURCES = test/simulation/failover/old-finding.c
 test_simulation_failover_with_old_finding_LDADD = $(failover_libraries)
 $(test_simulation_failover_with_old_finding_OBJECTS): $(client_header)
@@ -34,7 +37,7 @@ test/simulation/failover/old-finding.c: src/api/traffic/leases.c test/simulation
 CLEANFILES += test/simulation/failover/old-finding.c
 
 test_tools += test/simulation/failover/with-empty-server
-test_simulation_failover_with_empty_server_SOURCES = $(failover_sources)
+test_simulation_failover_with_empty_server_SOURCES = $(failover_program)
 nodist_test_simulation_failover_with_empty_server_SOURCES = test/simulation/failover/empty-server.c
 test_simulation_failover_with_empty_server_LDADD = $(failover_libraries)
 $(test_simulation_failover_with_empty_server_OBJECTS): $(client_header)
@@ -43,7 +46,7 @@ test/simulation/failover/empty-server.c: src/traffic/core/vips.c test/simulation
 CLEANFILES += test/simulation/failover/empty-server.c
 
 test_tools += test/simulation/failover/with-parting-offers
-test_simulation_failover_with_parting_offers_SOURCES = $(failover_sources)
+test_simulation_failover_with_parting_offers_SOURCES = $(failover_program)
 nodist_test_simulation_failover_with_parting_offers_SOURCES = test/simulation/failover/parting-offers.c
 test_simulation_failover_with_parting_offers_LDADD = $(failover_libraries)
 $(test_simulation_failover_with_parting_offers_OBJECTS): $(client_header)
@@ -52,7 +55,7 @@ test/simulation/failover/parting-offers.c: src/traffic/bgp/offers.c test/simulat
 CLEANFILES += test/simulation/failover/parting-offers.c
 
 test_tools += test/simulation/failover/with-unread-self-test
-test_simulation_failover_with_unread_self_test_SOURCES = $(failover_sources)
+test_simulation_failover_with_unread_self_test_SOURCES = $(failover_program)
 nodist_test_simulation_failover_with_unread_self_test_SOURCES = test/simulation/failover/unread-self-test.c
 test_simulation_failover_with_unread_self_test_LDADD = $(failover_libraries)
 $(test_simulation_failover_with_unread_self_test_OBJECTS): $(client_header)
@@ -61,7 +64,7 @@ test/simulation/failover/unread-self-test.c: src/status/problems.c test/simulati
 CLEANFILES += test/simulation/failover/unread-self-test.c
 
 test_tools += test/simulation/failover/with-standby-outage
-test_simulation_failover_with_standby_outage_SOURCES = $(failover_sources)
+test_simulation_failover_with_standby_outage_SOURCES = $(failover_program)
 nodist_test_simulation_failover_with_standby_outage_SOURCES = test/simulation/failover/standby-outage.c
 test_simulation_failover_with_standby_outage_LDADD = $(failover_libraries)
 $(test_simulation_failover_with_standby_outage_OBJECTS): $(client_header)
