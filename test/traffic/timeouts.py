@@ -203,10 +203,11 @@ def test_node_serves_if_the_kernel_refuses_timeouts(site):
     site.node.traffic.stop()
     site.node.run("nft", "flush ruleset; add table inet lbstate;"
                   " add chain inet lbstate timeouts_ip { type filter hook input priority 0; }")
+    report = check()  # The daemon deletes that chain when it loads the rules without timeouts.
     site.node.traffic.start()
     try:
+        assert "at most 530 short connections" in report
         assert gets_timeout(site, serve(site), 80, TCP, 120, closes=True)
         await_text("the log", site.node.traffic.log.read_text, "Can't set the timeouts of flows")
-        assert "at most 530 short connections" in check()
     finally:
         site.node.run("nft", "flush ruleset")
