@@ -14,7 +14,7 @@ from peers import (UDP, Connections, ask, await_answer, await_outcomes, exchange
 ADDRESSES = {"loud": "192.0.2.208/28", "quiet": "192.0.2.224/28"}
 LOUD, LOUD_TOO, LOUD_DIRECT, QUIET, QUIET_DIRECT = (
     f"192.0.2.{n}" for n in (209, 210, 211, 225, 226))
-FLOWS = "share of the node's connections"
+FLOWS = "quota of the node's connections"
 SYN, ACK = 2, 16
 
 # nf_conntrack_max is one setting for the whole machine, so lbtrafficd gets a file in its place.
@@ -196,7 +196,7 @@ def test_probes(site):
         "config": {**CHECKED, "healthcheck.timeout": "300"}, "backends": backends,
         "ports": [{"protocol": "tcp", "listen_port": "80",
                    "target_backend": [each["name"] for each in backends]}]})
-    await_problem(site, "share of the node's probes", LOUD)
+    await_problem(site, "quota of the node's probes", LOUD)
     write(site, "PATCH", "quiet", f"load-balancers/{QUIET}", {
         "config": {**CHECKED, "healthcheck.timeout": "1"},
         **site.targets([backend(b1), backend(b2, target_port="9000")])})
@@ -204,4 +204,4 @@ def test_probes(site):
                lambda: site.node.lbctl("lb", "info", "quiet", QUIET, "--project=quiet"),
                "Timed out")
     write(site, "DELETE", "loud", f"load-balancers/{LOUD}")
-    await_no_problem(site, "share of the node's probes")
+    await_no_problem(site, "quota of the node's probes")
