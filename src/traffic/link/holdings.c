@@ -212,7 +212,7 @@ static void answer(struct holdings *holdings, struct held *held, const struct fr
 }
 
 /* True: treat SENDER, which has announced HELD, as a daemon. While this node sends challenges, an
- * unknown sender is taken for a daemon of release 0.2.0: it answers them with an announcement. */
+ * unknown sender may be a daemon that answers them, on a link that drops its private frames. */
 static bool is_from_daemon(const struct held *held, enum sender sender)
 {
     return sender == SENDER_UNKNOWN ? claims_is_unverified(&held->claim) : sender != SENDER_FOREIGN;

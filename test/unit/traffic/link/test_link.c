@@ -574,31 +574,31 @@ static void takes_no_daemon_for_a_foreign_machine(void **state)
     WIRE_WAIT(reports(&a, IPV6, true, ""));
 }
 
-static unsigned n_old_pings;
-static unsigned n_old_pings_to_all;
+static unsigned n_public_pings;
+static unsigned n_public_pings_to_all;
 
-/* Release 0.2.0 knows no private frames. */
-static void imitate_old_holder(const struct frame *frame)
+/* A holder on a link that drops private frames. */
+static void imitate_public_holder(const struct frame *frame)
 {
     if (frame->kind == FRAME_PING) {
         const struct frame answer = frame_answer(frame, &(struct mac){{2, 0, 0, 0, 0, 1}});
 
-        n_old_pings++;
-        n_old_pings_to_all += !frame->is_unicast;
+        n_public_pings++;
+        n_public_pings_to_all += !frame->is_unicast;
         inject(&answer, 0);
     }
 }
 
-static void hears_a_holder_that_knows_only_public_pings(void **state)
+static void hears_a_holder_that_gets_only_public_pings(void **state)
 {
     (void)state;
-    imitate = imitate_old_holder;
+    imitate = imitate_public_holder;
     observe(&a, 4, IPV4);
     observe(&a, 6, IPV6);
     WIRE_WAIT(link_get_heard_us(a.link, 4) != 0 && link_get_heard_us(a.link, 6) != 0);
     imitate = NULL;
     WIRE_WAIT(silence_ms(&a, 4) >= 200 && silence_ms(&a, 6) >= 200);
-    imitate = imitate_old_holder;
+    imitate = imitate_public_holder;
     WIRE_WAIT(silence_ms(&a, 4) == 0 && silence_ms(&a, 6) == 0);
 
     /* The real holder appears. From now on the other machine doesn't hide its silence. */
@@ -610,18 +610,18 @@ static void hears_a_holder_that_knows_only_public_pings(void **state)
 }
 
 /* Only a ping to all makes such a holder announce its addresses, to which the stand-in yields. */
-static void a_stand_in_pings_all_for_an_old_holder(void **state)
+static void a_stand_in_pings_all_for_a_holder_without_private_frames(void **state)
 {
     const struct ping_order order = {.member_id = 4, .address = wire_ip(IPV4), .is_taken = true};
 
     (void)state;
-    n_old_pings = n_old_pings_to_all = 0;
-    imitate = imitate_old_holder;
+    n_public_pings = n_public_pings_to_all = 0;
+    imitate = imitate_public_holder;
     link_observe(a.link, &a.pinged[4], &order);
-    WIRE_WAIT(n_old_pings >= 5);
-    assert_int_equal(n_old_pings_to_all, n_old_pings);
+    WIRE_WAIT(n_public_pings >= 5);
+    assert_int_equal(n_public_pings_to_all, n_public_pings);
     observe(&a, 4, IPV4);
-    WIRE_WAIT(n_old_pings > n_old_pings_to_all);
+    WIRE_WAIT(n_public_pings > n_public_pings_to_all);
 }
 
 static bool is_behind(void)
@@ -681,8 +681,8 @@ int main(void)
         TEST(a_proxy_is_no_conflict_but_for_its_own_address),
         TEST(yields_to_no_foreign_machine),
         TEST(takes_no_daemon_for_a_foreign_machine),
-        TEST(hears_a_holder_that_knows_only_public_pings),
-        TEST(a_stand_in_pings_all_for_an_old_holder),
+        TEST(hears_a_holder_that_gets_only_public_pings),
+        TEST(a_stand_in_pings_all_for_a_holder_without_private_frames),
         TEST(a_holder_with_another_history_has_newer_records),
         TEST(announces_thousands_of_addresses),
     };
