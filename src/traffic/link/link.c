@@ -1,10 +1,8 @@
 #include "traffic/link/link.h"
 
 #include "base/clock.h"
-#include "base/log.h"
 #include "base/xalloc.h"
-#include "traffic/link/conflicts.h"
-#include "traffic/link/holdings.h"
+#include "traffic/link/link_internal.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -12,7 +10,6 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#define WARNING_GAP_US  UINT64_C(10000000)
 #define RELOAD_DELAY_MS 10 /* Reread the interfaces this late, to gather a series of changes. */
 #define RELOAD_RETRY_MS 200
 
@@ -25,52 +22,6 @@
  * timer's limit is enough for a full socket, because an unread answer would count as missing. */
 #define BATCHES_MAX         8
 #define BATCHES_BEFORE_TURN 256
-
-struct link {
-    struct link_options options;
-    struct interfaces *interfaces;
-    int fds[N_FRAME_SOCKETS];
-    /* The rate limit of all ARP requests, except those of claims.c, which has its own. */
-    struct pace pace;
-
-    struct holdings holdings;
-    struct conflicts conflicts;
-    struct pings pings;
-    struct segments segments;
-    struct queue lookups;
-    struct speaker speaker;
-    bool excuses_forwarding[2]; /* Whether IP forwarding may be off, for IPv4 and IPv6. */
-
-    /* The time until the next turn. The timer may also tick in between, to send faster pings. */
-    unsigned turn_left_ms;
-    bool has_missed[N_FRAME_SOCKETS]; /* Frames were lost or left unread in this turn. */
-
-    uint64_t last_awake_us;
-    uint64_t next_burst_us; /* The earliest time for on_burst_due() to send more frames. */
-    uint64_t next_warning_us;
-
-    uv_poll_t polls[N_PACKET_SOCKETS]; /* The echo sockets are read only by the timers. */
-    uv_poll_t notifications;
-    uv_timer_t reload_timer;
-    uv_timer_t burst_timer;
-    uv_timer_t turn_timer;
-    unsigned n_handles;
-
-    bool is_closing;
-    void (*closed)(void *data);
-    void *closed_data;
-};
-
-/* Limits the rate of warnings, because any host or a broken interface could cause one per frame. */
-static void warn(struct link *link, const char *message, struct log_field field)
-{
-    uint64_t now_us = clock_monotonic_us();
-
-    if (now_us >= link->next_warning_us) {
-        link->next_warning_us = now_us + WARNING_GAP_US;
-        log_event(LOG_LEVEL_WARNING, "link", message, field);
-    }
-}
 
 static bool send_frame(void *data, const struct interface *interface, const struct frame *frame,
                        bool is_paced)
@@ -98,7 +49,7 @@ static bool send_frame(void *data, const struct interface *interface, const stru
     }
     code = frame_socket_send(link->fds[SOCKET_PRIVATE], interface->index, &marked, &error);
     if (code != ERROR_NONE && code != ERROR_UNAVAILABLE) {
-        warn(link, "Could not send on the link", LOG_TEXT("error", error.message));
+        link_warn(link, "Could not send on the link", LOG_TEXT("error", error.message));
     }
     /* A hello or request counts as sent even if sending fails. It then stays unanswered, so an
      * interface that can't send is found dead. */
@@ -107,7 +58,7 @@ static bool send_frame(void *data, const struct interface *interface, const stru
 
 static void on_unjoined(void *data, const struct error *error)
 {
-    warn(data, "Neighbours may not find an address", LOG_TEXT("error", error->message));
+    link_warn(data, "Neighbours may not find an address", LOG_TEXT("error", error->message));
 }
 
 static void on_announcing(void *data, const struct ip *address)
@@ -152,120 +103,6 @@ static bool is_listen_address(void *data, const struct ip *address)
            link->options.is_listen_address(link->options.data, address);
 }
 
-/* Returns the monotonic time. If the process was frozen, first makes its claims unverified, because
- * another node may have taken the addresses meanwhile. */
-static uint64_t wake_up(struct link *link)
-{
-    uint64_t now_us = clock_monotonic_us();
-
-    if (now_us - link->last_awake_us > FAILOVER_FROZEN_MS * UINT64_C(1000)) {
-        holdings_verify_again(&link->holdings, now_us);
-    }
-    link->last_awake_us = now_us;
-    return now_us;
-}
-
-/* Classifies the sender of a frame, and adds its member id to a public frame if that is known. */
-static enum sender identify(const struct link *link, struct received_frame *received)
-{
-    const struct mac *mac = &received->frame.sender;
-    const struct speaker *speaker =
-        segments_find_speaker(&link->segments, received->interface, mac);
-    const struct acd *acd;
-
-    if (speaker != NULL) {
-        received->frame.speaker.member_id = speaker->member_id;
-        return segments_reach_daemon(&link->segments, received->interface, mac) ? SENDER_REACHED
-                                                                                : SENDER_PRIVATE;
-    }
-    if (received->frame.is_private ||
-        segments_know_daemon(&link->segments, received->interface, mac)) {
-        return SENDER_DAEMON;
-    }
-    acd = conflicts_find(&link->conflicts, &received->frame.address);
-    return acd != NULL && acd->has_conflict && mac_equal(&acd->conflict.mac, mac) ? SENDER_FOREIGN
-                                                                                  : SENDER_UNKNOWN;
-}
-
-/* Passes a daemon's FRAME to ON_USAGE if it tells who has an address, or is a report. A unicast ARP
- * or ND answer isn't passed: it may come from the kernel of the daemon's machine. */
-static void note_usage(struct link *link, const struct frame *frame)
-{
-    if (frame->kind == FRAME_BLOCKED || frame->kind == FRAME_HANDOVER ||
-        frame->kind == FRAME_FAILURE_REPORT || frame->kind == FRAME_ROUTER_REPORT ||
-        frame->kind == FRAME_SINGLE_TARGET ||
-        (frame->kind == FRAME_CLAIM && (frame->is_private || !frame->is_unicast))) {
-        link->options.on_usage(link->options.data, frame);
-    }
-}
-
-/* Sends a hello reply in answer to a PING for an address that this node no longer holds. The asker
- * may not know of the move yet, and would otherwise take this node for dead. */
-static void excuse(struct link *link, const struct interface *interface, const struct frame *ping)
-{
-    const struct frame hello = {
-        .kind = FRAME_HELLO, .address = {.family = 4}, .sender = ping->sender, .is_private = true};
-    const struct frame answer = frame_answer(&hello, &interface->mac);
-
-    if (!holdings_answer_for(&link->holdings, &ping->address)) {
-        send_frame(link, interface, &answer, false);
-    }
-}
-
-static void handle_frame(struct link *link, struct received_frame *received, uint64_t now_us)
-{
-    const struct interface *interface = interfaces_get(link->interfaces, received->interface);
-    const struct frame *frame = &received->frame;
-    enum sender sender = SENDER_UNKNOWN;
-
-    if (frame->kind != FRAME_ECHO_REPLY) {
-        /* A switch or a second interface may bring this node's own frames back. */
-        if (interface == NULL || interfaces_have_mac(link->interfaces, &frame->sender)) {
-            return;
-        }
-        if (segments_hear(&link->segments, interface, frame, &link->holdings.outlet)) {
-            holdings_compare(&link->holdings);
-        }
-        if (frame->kind == FRAME_PING && frame->is_private && frame->is_unicast) {
-            excuse(link, interface, frame);
-        }
-        sender = identify(link, received);
-    }
-    pings_hear(&link->pings, received, now_us);
-    lookups_hear(&link->lookups, received);
-    if (link->options.gateways != NULL) {
-        gateways_hear(link->options.gateways, received);
-    }
-    conflicts_hear(&link->conflicts, received, sender >= SENDER_DAEMON, now_us);
-    if (sender >= SENDER_DAEMON) {
-        note_usage(link, frame);
-    }
-    if (!holdings_hear(&link->holdings, received, sender, now_us)) {
-        link->options.on_yielded(link->options.data, frame);
-    }
-}
-
-/* Reads and handles up to N_BATCHES batches of frames from FD. True: the socket is empty. */
-static bool receive(struct link *link, int fd, unsigned n_batches)
-{
-    struct frame_batch batch = {.is_last = fd < 0};
-    struct error error;
-
-    for (; n_batches > 0 && !batch.is_last && !link->is_closing; n_batches--) {
-        uint64_t now_us;
-
-        if (frame_socket_receive(fd, &batch, &error) != ERROR_NONE) {
-            warn(link, "Could not receive from the link", LOG_TEXT("error", error.message));
-            return false;
-        }
-        now_us = wake_up(link);
-        for (size_t i = 0; i < batch.n_frames && !link->is_closing; i++) {
-            handle_frame(link, &batch.frames[i], now_us);
-        }
-    }
-    return batch.is_last;
-}
-
 static void on_burst_due(uv_timer_t *timer);
 
 static void schedule_burst(struct link *link)
@@ -296,10 +133,10 @@ static void on_burst_due(uv_timer_t *timer)
     struct link *link = timer->data;
 
     for (size_t i = 0; i < N_FRAME_SOCKETS; i++) {
-        receive(link, link->fds[i], BATCHES_MAX);
+        link_receive(link, link->fds[i], BATCHES_MAX);
     }
     if (!link->is_closing) {
-        uint64_t now_us = wake_up(link);
+        uint64_t now_us = link_wake_up(link);
 
         holdings_run(&link->holdings, now_us);
         conflicts_run(&link->conflicts, count_probes(link, now_us), now_us);
@@ -316,7 +153,7 @@ static void on_frames(uv_poll_t *poll, int status, int events)
     if (status < 0) {
         uv_poll_start(poll, UV_READABLE, on_frames); /* libuv stops polling on an error. */
     }
-    receive(link, link->fds[poll - link->polls], BATCHES_MAX);
+    link_receive(link, link->fds[poll - link->polls], BATCHES_MAX);
     schedule_burst(link);
 }
 
@@ -341,7 +178,7 @@ static void on_tick(uv_timer_t *timer)
     unsigned delay_ms;
 
     for (size_t i = 0; i < N_FRAME_SOCKETS; i++) {
-        bool is_drained = receive(link, link->fds[i], BATCHES_BEFORE_TURN);
+        bool is_drained = link_receive(link, link->fds[i], BATCHES_BEFORE_TURN);
 
         link->has_missed[i] |=
             (i < N_PACKET_SOCKETS && frame_socket_has_dropped(link->fds[i])) || !is_drained;
@@ -388,7 +225,7 @@ static void on_reload_due(uv_timer_t *timer)
 
     if (code != ERROR_NONE) {
         if (code != ERROR_UNAVAILABLE) {
-            warn(link, "Could not follow the interfaces", LOG_TEXT("error", error.message));
+            link_warn(link, "Could not follow the interfaces", LOG_TEXT("error", error.message));
         }
         uv_timer_start(timer, on_reload_due,
                        code == ERROR_UNAVAILABLE ? RELOAD_DELAY_MS : RELOAD_RETRY_MS, 0);
@@ -721,7 +558,7 @@ void link_repeat(struct link *link, const struct ip *address)
 
 bool link_is_unverified(struct link *link, const struct ip *address)
 {
-    wake_up(link);
+    link_wake_up(link);
     return holdings_is_unverified(&link->holdings, address);
 }
 
