@@ -353,20 +353,20 @@ static void on_slice(uv_timer_t *timer)
     }
 }
 
-static void add_sample(struct host_path *host_path, struct host_path_vip *entry, size_t port_index,
-                       uint8_t protocol, unsigned stages)
+/* Adds a sample to the loss of one port. True: the VIP needs a new diagnosis. */
+static bool add_sample(struct host_path_vip *entry, size_t port_index, uint8_t protocol,
+                       unsigned stages, uint64_t now_us)
 {
     struct loss *loss;
     bool is_news;
 
-    forget_old_losses(host_path, entry);
     if (entry->losses == NULL) {
         entry->losses = xcalloc(get_service(entry)->n_ports + 1, sizeof(*entry->losses));
     }
     loss = &entry->losses[port_index];
     is_news = !loss->has_served && entry->blocked_since_us != 0;
-    if (loss_add_sample(loss, protocol, stages, host_path->readings->started_us) &&
-        entry->is_unfit && entry->unfit_port_index == port_index) {
+    if (loss_add_sample(loss, protocol, stages, now_us) && entry->is_unfit &&
+        entry->unfit_port_index == port_index) {
         entry->is_unfit = false;
         entry->backoff = (struct backoff){0};
     }
@@ -375,12 +375,10 @@ static void add_sample(struct host_path *host_path, struct host_path_vip *entry,
         vip_hurry_service(entry->vip);
     }
     if (protocol == IPPROTO_TCP) {
-        unrouted_clients_add_sample(&entry->unrouted, stages, host_path->readings->started_us);
+        unrouted_clients_add_sample(&entry->unrouted, stages, now_us);
     }
-    if (is_news || loss->n_samples >= LOSS_SAMPLES ||
-        unrouted_clients_is_certain(&entry->unrouted, host_path->readings->started_us)) {
-        mark(host_path, entry);
-    }
+    return is_news || loss->n_samples >= LOSS_SAMPLES ||
+           unrouted_clients_is_certain(&entry->unrouted, now_us);
 }
 
 static size_t count_of_port(const struct trace *traces, size_t n)
@@ -397,9 +395,9 @@ static size_t count_of_port(const struct trace *traces, size_t n)
 /* Tells the prober that KEY's UDP target has refused a client by an ICMP error. The target limits
  * its errors to this node, so a probe might get none, and take the closed port for open. Does
  * nothing if the target's address occurs twice at PORT_INDEX, as its port is then unknown. */
-static void tell_of_refusal(const struct host_path *host_path, const struct plan *plan,
-                            size_t port_index, const struct trace *key)
+static void tell_of_refusal(const struct vip *vip, size_t port_index, const struct trace *key)
 {
+    const struct plan *plan = vip->plan;
     size_t n_targets =
         port_index < plan->service->n_ports ? plan->service->ports[port_index].n_targets : 0;
     uint16_t port = 0;
@@ -415,21 +413,23 @@ static void tell_of_refusal(const struct host_path *host_path, const struct plan
         }
     }
     if (n_found == 1 || port_index == plan->service->n_ports) {
-        prober_note_refusal(host_path->vips->prober, &key->target, port != 0 ? port : key->port);
+        prober_note_refusal(vip->vips->prober, &key->target, port != 0 ? port : key->port);
     }
 }
 
 /* Adds one port's sorted TRACES to the loss of each target. Does nothing if the node has a route to
- * none of the port's clients, as those may be forged. */
-static void add_target_samples(struct host_path *host_path, struct host_path_vip *entry,
-                               size_t port_index, const struct trace *traces, size_t n)
+ * none of the port's clients, as those may be forged. True: the VIP needs a new diagnosis. */
+static bool add_target_samples(struct shared_ports *ports, struct host_path_vip *entry,
+                               size_t port_index, const struct trace *traces, size_t n,
+                               uint64_t now_us)
 {
     const struct service *service = get_service(entry);
     bool is_single = port_index < service->n_ports &&
                      service->ports[port_index].first == service->ports[port_index].last;
+    bool is_stale = false;
 
     if (traces->stage != TRACE_ARRIVED) {
-        return;
+        return false;
     }
     for (size_t first = 0, end = 0; first < n; first = end) {
         const struct trace *key = &traces[first];
@@ -440,41 +440,33 @@ static void add_target_samples(struct host_path *host_path, struct host_path_vip
         }
         if (key->protocol == IPPROTO_UDP && service->source == SOURCE_NODE &&
             stages == (1U << TRACE_PASSED | 1U << TRACE_REFUSED)) {
-            tell_of_refusal(host_path, entry->vip->plan, port_index, key);
+            tell_of_refusal(entry->vip, port_index, key);
         }
         if (key->target.family == 0 ||
-            (!is_single &&
-             !shared_ports_add_sample(&host_path->ports, port_learning_get_ports(entry), key,
-                                      stages, host_path->readings->started_us))) {
+            (!is_single && !shared_ports_add_sample(ports, port_learning_get_ports(entry), key,
+                                                    stages, now_us))) {
             continue;
         }
         if (entry->suspects == NULL && (stages & 1U << TRACE_DELIVERED) == 0) {
             entry->suspects = xcalloc(SUSPECTS_MAX, sizeof(*entry->suspects));
         }
-        if (entry->suspects != NULL &&
-            suspects_add_sample(entry->suspects, key, stages, host_path->readings->started_us)) {
-            mark(host_path, entry);
-        }
+        is_stale |=
+            entry->suspects != NULL && suspects_add_sample(entry->suspects, key, stages, now_us);
     }
+    return is_stale;
 }
 
 /* Updates the struct loss of each port of one address from its sorted TRACES. The ports of a range
  * share one struct loss, and so do all ports that lead to the default target. */
-static void add_samples(struct host_path *host_path, const struct trace *traces, size_t n)
+static bool add_samples(struct shared_ports *ports, struct host_path_vip *entry,
+                        const struct trace *traces, size_t n, uint64_t now_us)
 {
-    const struct vip *vip = vips_find(host_path->vips, &traces->address);
-    struct host_path_vip *entry = vip == NULL ? NULL : vip->notes->host_path;
     const struct trace *first = NULL;
     unsigned default_stages = 0;
     unsigned stages = 0;
     size_t port_index = 0;
+    bool is_stale = false;
 
-    /* Skip direct return, where only the node's own clients are traced. Skip a tenant over its flow
-     * limit, whose clients are refused on purpose. */
-    if (entry == NULL || !entry->was_held || get_service(entry)->is_direct ||
-        entry->vip->plan->node.is_over_flow_limit) {
-        return;
-    }
     for (size_t i = 0; i < n; i++) {
         size_t next_port_index;
 
@@ -483,15 +475,15 @@ static void add_samples(struct host_path *host_path, const struct trace *traces,
             continue;
         }
         if (i == 0 || count_of_port(&traces[i - 1], 2) == 1) {
-            add_target_samples(host_path, entry, next_port_index, &traces[i],
-                               count_of_port(&traces[i], n - i));
+            is_stale |= add_target_samples(ports, entry, next_port_index, &traces[i],
+                                           count_of_port(&traces[i], n - i), now_us);
         }
         if (next_port_index == get_service(entry)->n_ports) {
             default_stages |= 1U << traces[i].stage;
             continue;
         }
         if (first != NULL && next_port_index != port_index) {
-            add_sample(host_path, entry, port_index, first->protocol, stages);
+            is_stale |= add_sample(entry, port_index, first->protocol, stages, now_us);
             stages = 0;
         }
         first = &traces[i];
@@ -499,14 +491,15 @@ static void add_samples(struct host_path *host_path, const struct trace *traces,
         stages |= 1U << traces[i].stage;
     }
     if (first != NULL) {
-        add_sample(host_path, entry, port_index, first->protocol, stages);
+        is_stale |= add_sample(entry, port_index, first->protocol, stages, now_us);
     }
     /* A default target may close ports on purpose, so its refusals and silence are no loss. So drop
      * TRACE_REFUSED, and pass even TCP samples as UDP, for which silence never counts. */
     if (default_stages != 0) {
-        add_sample(host_path, entry, get_service(entry)->n_ports, IPPROTO_UDP,
-                   default_stages & ~(1U << TRACE_REFUSED));
+        is_stale |= add_sample(entry, get_service(entry)->n_ports, IPPROTO_UDP,
+                               default_stages & ~(1U << TRACE_REFUSED), now_us);
     }
+    return is_stale;
 }
 
 static void take_traces(struct host_path *host_path, const struct buffer *buffer)
@@ -515,10 +508,23 @@ static void take_traces(struct host_path *host_path, const struct buffer *buffer
     size_t n = buffer->size / sizeof(*traces);
 
     for (size_t first = 0, end = 0; first < n; first = end) {
+        const struct vip *vip = vips_find(host_path->vips, &traces[first].address);
+        struct host_path_vip *entry = vip == NULL ? NULL : vip->notes->host_path;
+
         while (end < n && ip_compare(&traces[first].address, &traces[end].address) == 0) {
             end++;
         }
-        add_samples(host_path, &traces[first], end - first);
+        /* Skip direct return, where only the node's own clients are traced. Skip a tenant over its
+         * flow limit, whose clients are refused on purpose. */
+        if (entry == NULL || !entry->was_held || get_service(entry)->is_direct ||
+            entry->vip->plan->node.is_over_flow_limit) {
+            continue;
+        }
+        forget_old_losses(host_path, entry);
+        if (add_samples(&host_path->ports, entry, &traces[first], end - first,
+                        host_path->readings->started_us)) {
+            mark(host_path, entry);
+        }
     }
 }
 
