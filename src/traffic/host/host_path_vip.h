@@ -1,9 +1,10 @@
-/* host_path_vip.h - the state of host_path.h for one VIP. For host_path.c and port_learning.c. */
+/* host_path_vip.h - the state of host_path.h for one VIP. Private to this folder. */
 #ifndef LBSTATE_TRAFFIC_HOST_PATH_VIP_H
 #define LBSTATE_TRAFFIC_HOST_PATH_VIP_H
 
 #include "base/queue.h"
 #include "traffic/clients/losses.h"
+#include "traffic/clients/shared_ports.h"
 #include "traffic/core/vips.h"
 
 struct host_path_vip {
@@ -42,5 +43,11 @@ static inline const struct service *get_service(const struct host_path_vip *entr
 {
     return entry->vip->plan->service;
 }
+
+/* Updates the losses of ENTRY's ports and targets, and its open PORTS, from its N sorted TRACES. The
+ * ports of a range share one struct loss, and so do all ports that lead to the default target.
+ * True: the VIP needs a new diagnosis. */
+bool host_samples_add(struct shared_ports *ports, struct host_path_vip *entry,
+                      const struct trace *traces, size_t n, uint64_t now_us);
 
 #endif
