@@ -19,7 +19,7 @@ static bool is_printable(const char *text)
     return true;
 }
 
-/* Parses "unix UID NAME". Members of older versions send no name. */
+/* Parses "unix UID NAME". */
 static bool parse(const char *text, struct requestor *requestor)
 {
     size_t n_digits;
@@ -36,18 +36,11 @@ static bool parse(const char *text, struct requestor *requestor)
         return false;
     }
     uid = strtoull(text, NULL, 10);
-    if (uid > UINT32_MAX) {
+    if (uid > UINT32_MAX || rest[0] != ' ' || rest[1] == '\0' ||
+        strlen(rest + 1) >= USER_NAME_SIZE || !is_printable(rest + 1)) {
         return false;
     }
-    if (*rest == '\0') {
-        user_name((uid_t)uid, requestor->username);
-        requestor->is_looked_up = true;
-    } else if (rest[0] == ' ' && rest[1] != '\0' && strlen(rest + 1) < USER_NAME_SIZE &&
-               is_printable(rest + 1)) {
-        snprintf(requestor->username, sizeof requestor->username, "%s", rest + 1);
-    } else {
-        return false;
-    }
+    snprintf(requestor->username, sizeof requestor->username, "%s", rest + 1);
     requestor->uid = (int64_t)uid;
     return true;
 }
@@ -83,7 +76,6 @@ void requestor_get(const struct http_request *http, struct requestor *ret_reques
     if (peer->kind == HTTP_PEER_LOCAL) {
         user_name(peer->uid, ret_requestor->username);
         ret_requestor->uid = peer->uid;
-        ret_requestor->is_looked_up = true;
     } else if (requestor_is_remote(http)) {
         ret_requestor->protocol = REMOTE;
         ret_requestor->uid = -1;
@@ -105,10 +97,7 @@ void requestor_get(const struct http_request *http, struct requestor *ret_reques
 
 bool requestor_is_pending(const struct http_request *http)
 {
-    struct requestor requestor;
-
-    requestor_get(http, &requestor);
-    return requestor.is_looked_up && user_is_pending((uid_t)requestor.uid);
+    return http->peer.kind == HTTP_PEER_LOCAL && user_is_pending(http->peer.uid);
 }
 
 bool requestor_format(const struct http_request *http, char out[REQUESTOR_TEXT_SIZE])

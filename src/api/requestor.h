@@ -15,8 +15,7 @@ struct requestor {
     /* "@", which Go prints for the client of a Unix socket, or the address of the client or member.
      * Borrowed from HTTP. */
     const char *address;
-    int64_t uid;       /* The UID on the member that the user is connected to; -1: not a user. */
-    bool is_looked_up; /* USERNAME is that of UID on this machine. */
+    int64_t uid; /* The UID on the member that the user is connected to; -1: not a user. */
 };
 
 /* A request of a member without a valid header is attributed to that member. */

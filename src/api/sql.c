@@ -101,16 +101,14 @@ static void finish_write(struct api_call *call, struct store_request *done)
     response_send(&response, call, NULL, done->revision);
 }
 
-/* The event names the user in the history. Subscribers don't get it, but those of an older member
- * would. */
+/* The event names the user in the history. Subscribers don't get it. */
 static int run_write(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     const struct sql_call *s = queue_object(request, struct sql_call, sql);
     struct lifecycle_change event = {.action = "sql-executed", .project = PROJECT_DEFAULT};
     int rv = store_sql_write(request, tx, error);
 
-    if (rv == ERROR_NONE && tx->schema >= SCHEMA_WITH_FORMERS &&
-        changes_are_reset(store_tx_changes(tx))) {
+    if (rv == ERROR_NONE && changes_are_reset(store_tx_changes(tx))) {
         buffer_append_string(&event.source, "/internal/sql");
         rv = lifecycle_log(&s->origin, &event, tx, error);
         buffer_close(&event.source);

@@ -69,10 +69,10 @@ static void requestor_is_whom_the_member_names(void **state)
     } cases[] = {
         {2, "unix 4000000000 alice", "alice"},
         {2, "unix 4000000000 DOM\\a b", "DOM\\a b"},
-        {2, "unix 4000000000", "uid=4000000000"}, /* Of an older version. */
+        {2, "unix 4000000000", "n2"},
         {2, "unix 4294967296 alice", "n2"},
         {2, "unix -1 alice", "n2"},
-        {2, "unix 1 ", "daemon"}, /* HTTP takes the blank away. */
+        {2, "unix 1 ", "n2"},
         {2, "unix alice", "n2"},
         {2, "other 1 alice", "n2"},
         {2, "", "n2"},

@@ -84,9 +84,7 @@ static void on_answered(struct peer_request *peer)
 {
     struct relay *r = peer->data;
     struct error *error = &peer->error;
-    /* A member that has stepped back to 0.2.0 lacks the route for rights, and soon hands over. */
-    bool refused = error->code == ERROR_NONE &&
-                   (relay_is_refused(peer) || (r->call->type->is_of_member && peer->status == 404));
+    bool refused = error->code == ERROR_NONE && relay_is_refused(peer);
     bool must_retry;
 
     r->step = STEP_NONE;
