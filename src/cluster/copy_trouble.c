@@ -7,7 +7,7 @@ static const struct {
     const char *text;
 } troubles[] = {
     [COPY_TROUBLE_NONE] = {"", ""},
-    /* Release 0.3.0 knows this word. */
+    /* Members of different releases exchange the names, so this one stays. */
     [COPY_TROUBLE_FILES] = {"snapshot", "Its files are damaged: check the disk"},
     [COPY_TROUBLE_DISPUTED] = {"disputed", "Copies differ: run `lbctl cluster verify`"},
     [COPY_TROUBLE_REPLACED] = {"replaced", "Its copy was damaged: getting a new one"},

@@ -85,7 +85,7 @@ struct traffic_target {
     int64_t listen_port; //db: omitempty=yes range=0..65535
     /* It is offline only because it hasn't the role that its check asks for. That is no fault. */
     bool other_role; //db: omitempty=yes
-    /* The code of REASON, such as "refused". "": it is online, or its holder is of release 0.3.0. */
+    /* The code of REASON, such as "refused". "": it is online, or release 0.3.0 has stored it. */
     const char *cause;              //db: omitempty=yes max=32
     struct traffic_choice *choices; //db: omitempty=yes
     size_t n_choices;

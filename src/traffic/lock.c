@@ -2,8 +2,8 @@
  * the network namespace, as the rules do, ends with its process, and needs CAP_NET_RAW. An nftables
  * table with an owner would also work, but a saved ruleset with that table can't be loaded.
  *
- * An abstract socket reveals the PID of the lock's holder, and is the lock of release 0.2.0. Any
- * user can bind that socket, so it counts only if its owner is a user that lbtrafficd runs as. */
+ * An abstract socket reveals a running lbtrafficd and its PID, also one of 0.2.0, which joins no
+ * group. Any user can bind it, so it counts only if its owner is a user that lbtrafficd runs as. */
 #include "traffic/lock.h"
 
 #include <arpa/inet.h>

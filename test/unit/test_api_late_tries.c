@@ -120,8 +120,8 @@ static void member_is_not_removed_again(void **state)
     fake_cluster_close(&members);
 }
 
-/* A try as version 0.2.0 sends it: without a ticket. */
-static void init_old_try(struct client_call *call, struct api_cluster *cluster, bool is_first)
+static void init_try_without_ticket(struct client_call *call, struct api_cluster *cluster,
+                                    bool is_first)
 {
     member_call_init(call, cluster, 2, 1, "PUT", P1, first);
     client_call_header(call, "Lbstate-Request-Id", "a-1");
@@ -130,24 +130,24 @@ static void init_old_try(struct client_call *call, struct api_cluster *cluster, 
     }
 }
 
-static void first_try_of_an_old_member_is_looked_up(void **state)
+static void fresh_try_is_looked_up(void **state)
 {
     struct api_cluster *cluster = *state;
     struct client_call call;
 
     api_cluster_call(cluster, 1, "POST", "/1.0/projects", create_p1, 201);
-    init_old_try(&call, cluster, false);
+    init_try_without_ticket(&call, cluster, false);
     client_call_perform(&call, 200);
     client_call_close(&call);
     api_cluster_call(cluster, 1, "PUT", P1, second, 200);
-    init_old_try(&call, cluster, true);
+    init_try_without_ticket(&call, cluster, true);
     client_call_perform(&call, 200);
     assert_string_equal(client_call_answer_header(&call, "Lbstate-Revision"), "2");
     client_call_close(&call);
     assert_second(cluster);
 }
 
-static void old_leader_is_not_told_to_skip_the_look_up(void **state)
+static void repeatable_write_is_not_sent_as_fresh(void **state)
 {
     struct api_cluster *cluster = *state;
 
@@ -171,7 +171,7 @@ static void try_that_waits_through_an_election_is_refused(void **state)
     while (!proxy_fault_happened(leader->proxy)) {
         uv_run(&cluster->loop, UV_RUN_NOWAIT);
     }
-    init_old_try(&call, cluster, true);
+    init_try_without_ticket(&call, cluster, true);
     client_call_submit(&call);
     api_cluster_await_writes(cluster, 1, 1);
     leader->leadership.term += 2;
@@ -206,8 +206,8 @@ int main(void)
         late_test(write_whose_id_is_gone_is_not_applied_again),
         late_test(refused_write_is_not_applied_later),
         late_test(member_is_not_removed_again),
-        late_test(first_try_of_an_old_member_is_looked_up),
-        late_test(old_leader_is_not_told_to_skip_the_look_up),
+        late_test(fresh_try_is_looked_up),
+        late_test(repeatable_write_is_not_sent_as_fresh),
         late_test(try_that_waits_through_an_election_is_refused),
         late_test(new_ticket_casts_no_suspicion_on_the_leader),
     };

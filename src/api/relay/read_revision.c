@@ -68,7 +68,6 @@ static void ask(struct read_revision *r)
     r->peer.data = r;
     r->peer.member_id = view.member_id;
     r->peer.method = "GET";
-    /* A leader of an older version answers 404, and then carries out the reads. */
     r->peer.target = "/internal/revision";
     snprintf(r->followed, sizeof r->followed, "%" PRIu64, leadership_followed(r->api->leadership));
     r->headers[0] = (struct peer_header){"Lbstate-Request-Id", "revision"};

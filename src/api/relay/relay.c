@@ -50,8 +50,9 @@ static bool prepare(struct relay *r)
     return true;
 }
 
-/* Checks the ticket of a change that another member has relayed to this leader. Members of versions
- * before 0.3.0 send none. False: R has been answered. */
+/* Checks the ticket of a change that another member has relayed to this leader. A member before 0.3.0
+ * sends none. Its change goes on to the check of the schema, whose refusal names the old members.
+ * False: R has been answered. */
 static bool admit(struct relay *r)
 {
     struct api_call *call = r->call;
@@ -203,7 +204,7 @@ void api_submit(struct api_call *call, struct store_request *request, const char
     call->is_repeated = call->is_repeated && type->changes_cluster;
     call->http->on_gone = on_gone;
     if (type->runs_once && r->terms.is_relayed && !r->terms.id_is_fresh) {
-        /* Members of older versions relay such a request a second time. */
+        /* Such a request has no stored result, so a repetition might apply it twice. */
         relay_end_as_begun(r, "its answer got lost");
     } else {
         start_attempt(r);

@@ -208,7 +208,7 @@ void relay_send_to_leader(struct relay *r)
         add_header(r, CLIENT_RELEASE_HEADER, client_release_if_outdated(http));
     }
     add_header(r, "Lbstate-Request-Id", r->terms.id);
-    /* With this header a leader of version 0.2.0 wouldn't look up the id of a write. */
+    /* The leader looks up the id of each repeatable write, so only other requests need this. */
     if (r->terms.id_is_fresh && !is_repeatable_write && !r->may_be_applied &&
         !r->call->is_repeated) {
         add_header(r, "Lbstate-Request-Fresh", "1");

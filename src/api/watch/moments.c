@@ -198,8 +198,8 @@ static bool parse_numbers(const char *text, int64_t *numbers, size_t n)
     return text != NULL;
 }
 
-/* The KIND of a cursor after the last page. 0.2.0 has six kinds, and accepts no higher number. So
- * further kinds are sent as their number plus one. */
+/* The KIND of a cursor after the last page. Members of different releases exchange cursors, so
+ * it stays fixed when kinds are added. The kinds from this number on are sent plus one. */
 #define CURSOR_END 6
 
 static unsigned encode_kind(unsigned kind)

@@ -50,7 +50,7 @@ static int take(struct raft_fsm *fsm, struct raft_buffer *ret_buffers[], unsigne
 }
 
 /* At the start the log is still empty, the file's checksum was just checked, and the engine reports
- * an error. A leader with release 0.2.0 doesn't check what it sends. */
+ * an error. The leader's snapshot may have been damaged in memory since the leader checked it. */
 static int restore(struct raft_fsm *fsm, struct raft_buffer *snapshot)
 {
     struct engine_control *control = engine_state();
