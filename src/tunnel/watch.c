@@ -1,6 +1,6 @@
 #include "tunnel/internal.h"
 
-#include "base/handle.h"
+#include "base/free_on_close.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -52,6 +52,6 @@ void watch_free(struct watch *watch)
     if (watch == NULL) {
         return;
     }
-    uv_close((uv_handle_t *)&watch->poll, handle_free_data);
+    uv_close((uv_handle_t *)&watch->poll, free_on_close);
     close(watch->fd);
 }

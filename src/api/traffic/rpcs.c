@@ -4,7 +4,7 @@
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "base/clock.h"
-#include "base/handle.h"
+#include "base/free_on_close.h"
 #include "base/json_read.h"
 #include "base/traffic_rpc.h"
 #include "http/peers.h"
@@ -587,5 +587,5 @@ void rpcs_close(struct api *api)
             api_fail(call, ERROR_UNAVAILABLE, "lbstate is shutting down");
         }
     }
-    uv_close((uv_handle_t *)&rpcs->timer, handle_free_data);
+    uv_close((uv_handle_t *)&rpcs->timer, free_on_close);
 }

@@ -1,7 +1,7 @@
 #include "traffic/bgp/offers.h"
 
 #include "base/clock.h"
-#include "base/handle.h"
+#include "base/free_on_close.h"
 #include "base/hash_table.h"
 #include "base/log.h"
 #include "base/queue.h"
@@ -348,5 +348,5 @@ void offers_close(struct offers *offers, bool withdraws)
     }
     hash_table_close(&offers->table);
     export_interface_close(&offers->exports);
-    uv_close((uv_handle_t *)&offers->timer, handle_free_data);
+    uv_close((uv_handle_t *)&offers->timer, free_on_close);
 }

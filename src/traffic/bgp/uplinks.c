@@ -1,7 +1,7 @@
 #include "traffic/bgp/uplinks.h"
 
 #include "base/clock.h"
-#include "base/handle.h"
+#include "base/free_on_close.h"
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "rules/traffic/failover.h"
@@ -302,7 +302,7 @@ void uplinks_close(struct uplinks *uplinks)
 {
     if (uplinks != NULL) {
         route_lookup_close(uplinks->route_lookup);
-        uv_close((uv_handle_t *)&uplinks->timer, handle_free_data);
+        uv_close((uv_handle_t *)&uplinks->timer, free_on_close);
     }
 }
 

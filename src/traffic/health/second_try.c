@@ -1,6 +1,6 @@
 #include "traffic/health/second_try.h"
 
-#include "base/handle.h"
+#include "base/free_on_close.h"
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "traffic/probes/probe_once.h"
@@ -556,6 +556,6 @@ void second_try_close(struct second_try *second_try)
         assert(second_try->asked.n_running + second_try->judged.n_running == 0);
         nfnetlink_close(second_try->socket);
         usage_counts_close(&second_try->tenants);
-        uv_close((uv_handle_t *)&second_try->timer, handle_free_data);
+        uv_close((uv_handle_t *)&second_try->timer, free_on_close);
     }
 }

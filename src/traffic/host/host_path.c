@@ -1,7 +1,7 @@
 #include "traffic/host/host_path.h"
 
 #include "base/clock.h"
-#include "base/handle.h"
+#include "base/free_on_close.h"
 #include "base/xalloc.h"
 #include "traffic/core/vips.h"
 #include "traffic/health/impaired_targets.h"
@@ -492,7 +492,7 @@ void host_path_close(struct host_path *host_path)
     shared_ports_close(&host_path->ports);
     host_readings_close(host_path->readings);
     route_lookup_close(host_path->route_lookup);
-    uv_close((uv_handle_t *)&host_path->slice_timer, handle_free_data);
+    uv_close((uv_handle_t *)&host_path->slice_timer, free_on_close);
 }
 
 static struct host_path_vip *add_vip(struct host_path *host_path, const struct vip *vip)

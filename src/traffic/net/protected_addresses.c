@@ -1,6 +1,6 @@
 #include "traffic/net/protected_addresses.h"
 
-#include "base/handle.h"
+#include "base/free_on_close.h"
 #include "base/xalloc.h"
 #include "traffic/net/route_lookup.h"
 
@@ -88,7 +88,7 @@ void protected_addresses_close(struct protected_addresses *protected_addresses)
 {
     if (protected_addresses != NULL) {
         route_lookup_close(protected_addresses->route_lookup);
-        uv_close((uv_handle_t *)&protected_addresses->timer, handle_free_data);
+        uv_close((uv_handle_t *)&protected_addresses->timer, free_on_close);
     }
 }
 

@@ -1,7 +1,7 @@
 #include "traffic/ondemand/ondemand_check.h"
 
 #include "base/clock.h"
-#include "base/handle.h"
+#include "base/free_on_close.h"
 #include "traffic/host/host_path.h"
 #include "traffic/ondemand/steps.h"
 #include "traffic/probes/probe_once.h"
@@ -340,5 +340,5 @@ void ondemand_check_cancel(struct ondemand_check *ondemand_check)
     visit_cancel(&ondemand_check->visit);
     link_cancel_lookup(&ondemand_check->lookup);
     ondemand_probes_close(&ondemand_check->probes);
-    uv_close((uv_handle_t *)&ondemand_check->timer, handle_free_data);
+    uv_close((uv_handle_t *)&ondemand_check->timer, free_on_close);
 }

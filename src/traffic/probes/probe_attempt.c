@@ -1,6 +1,6 @@
 #include "traffic/probes/probe_attempt.h"
 
-#include "base/handle.h"
+#include "base/free_on_close.h"
 #include "traffic/probes/exchange.h"
 #include "traffic/probes/probe_connection.h"
 #include "traffic/probes/probe_hosts.h"
@@ -71,7 +71,7 @@ void probe_attempt_stop(struct probe_subject *subject)
         udp_probe_stop(subject->datagrams->probe);
         udp_probe_stop(subject->datagrams->control);
     }
-    uv_close((uv_handle_t *)&attempt->timer, handle_free_data);
+    uv_close((uv_handle_t *)&attempt->timer, free_on_close);
     subject->attempt = NULL;
 }
 

@@ -1,7 +1,7 @@
 #include "traffic/probes/probe_connection.h"
 
 #include "base/clock.h"
-#include "base/handle.h"
+#include "base/free_on_close.h"
 #include "traffic/probes/exchange.h"
 
 #include <errno.h>
@@ -442,7 +442,7 @@ void probe_connection_close(struct probe_connection *c)
         release(c);
         free(c);
     } else {
-        uv_close((uv_handle_t *)&c->poll, handle_free_data);
+        uv_close((uv_handle_t *)&c->poll, free_on_close);
         release(c);
     }
 }

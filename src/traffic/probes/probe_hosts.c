@@ -1,6 +1,6 @@
 #include "traffic/probes/probe_hosts.h"
 
-#include "base/handle.h"
+#include "base/free_on_close.h"
 #include "base/hash_table.h"
 #include "base/log.h"
 #include "traffic/net/checksum.h"
@@ -255,7 +255,7 @@ void probe_hosts_free(struct probe_hosts *hosts)
     assert(hosts->table.n_entries == 0);
     for (size_t i = 0; i < 2; i++) {
         if (hosts->sockets[i] != NULL) {
-            uv_close((uv_handle_t *)&hosts->sockets[i]->poll, handle_free_data);
+            uv_close((uv_handle_t *)&hosts->sockets[i]->poll, free_on_close);
             close(hosts->sockets[i]->fd);
         }
     }

@@ -1,6 +1,6 @@
 #include "traffic/probes/probe_udp.h"
 
-#include "base/handle.h"
+#include "base/free_on_close.h"
 #include "base/queue.h"
 #include "base/hash_table.h"
 
@@ -444,10 +444,10 @@ void udp_probe_free(struct udp_probe *probe)
     }
     queue_remove(&probe->siblings);
     queue_remove(&probe->link);
-    uv_close((uv_handle_t *)&probe->timer, handle_free_data);
+    uv_close((uv_handle_t *)&probe->timer, free_on_close);
     if (--host->n_probes == 0) {
         hash_table_remove(&prober->hosts, &host->entry);
-        uv_close((uv_handle_t *)&host->timer, handle_free_data);
+        uv_close((uv_handle_t *)&host->timer, free_on_close);
     }
 }
 
@@ -467,7 +467,7 @@ void udp_prober_free(struct udp_prober *prober)
     assert(prober->hosts.n_entries == 0);
     for (size_t i = 0; i < 2; i++) {
         if (prober->sockets[i] != NULL) {
-            uv_close((uv_handle_t *)&prober->sockets[i]->poll, handle_free_data);
+            uv_close((uv_handle_t *)&prober->sockets[i]->poll, free_on_close);
             close(prober->sockets[i]->fd);
         }
     }

@@ -1,6 +1,6 @@
 #include "traffic/probes/response_drain.h"
 
-#include "base/handle.h"
+#include "base/free_on_close.h"
 
 #include <stdlib.h>
 
@@ -16,7 +16,7 @@ static void end(struct draining_connection *draining)
     draining->response_drain->n_connections--;
     queue_remove(&draining->link);
     probe_connection_close(draining->connection);
-    uv_close((uv_handle_t *)&draining->timer, handle_free_data);
+    uv_close((uv_handle_t *)&draining->timer, free_on_close);
 }
 
 static void end_oldest(struct response_drain *response_drain)

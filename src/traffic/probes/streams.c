@@ -1,7 +1,7 @@
 #include "traffic/probes/streams.h"
 
 #include "base/buffer.h"
-#include "base/handle.h"
+#include "base/free_on_close.h"
 #include "base/random.h"
 #include "traffic/probes/wire.h"
 
@@ -381,7 +381,7 @@ void stream_close(struct stream *stream)
     queue_remove(&stream->in_port);
     buffer_close(&stream->sent);
     buffer_close(&stream->received);
-    uv_close((uv_handle_t *)&stream->timer, handle_free_data);
+    uv_close((uv_handle_t *)&stream->timer, free_on_close);
 }
 
 int stream_get_result(const struct stream *stream)

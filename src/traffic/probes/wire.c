@@ -1,6 +1,6 @@
 #include "traffic/probes/wire.h"
 
-#include "base/handle.h"
+#include "base/free_on_close.h"
 
 #include <linux/filter.h>
 #include <linux/if_ether.h>
@@ -190,7 +190,7 @@ int wire_open(uv_loop_t *loop, int family, wire_receiver *receive, void *data,
 void wire_close(struct wire *wire)
 {
     if (wire != NULL) {
-        uv_close((uv_handle_t *)&wire->poll, handle_free_data);
+        uv_close((uv_handle_t *)&wire->poll, free_on_close);
         close_sockets(wire);
     }
 }

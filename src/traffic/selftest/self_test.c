@@ -1,7 +1,7 @@
 #include "traffic/selftest/self_test.h"
 
 #include "base/clock.h"
-#include "base/handle.h"
+#include "base/free_on_close.h"
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "traffic/selftest/failure_reports.h"
@@ -727,5 +727,5 @@ void self_test_close(struct self_test *test)
         link_cancel_lookup(&test->link.lookup);
     }
     buffer_close(&test->addresses);
-    uv_close((uv_handle_t *)&test->timer, handle_free_data);
+    uv_close((uv_handle_t *)&test->timer, free_on_close);
 }

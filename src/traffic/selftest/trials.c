@@ -1,6 +1,6 @@
 #include "traffic/selftest/trials.h"
 
-#include "base/handle.h"
+#include "base/free_on_close.h"
 #include "base/random.h"
 #include "base/xalloc.h"
 #include "traffic/net/trial_mark.h"
@@ -165,7 +165,7 @@ void trials_close(struct trials *trials)
     if (trials != NULL) {
         assert(queue_empty(&trials->open));
         close_socket(&trials->timer);
-        uv_close((uv_handle_t *)&trials->timer, handle_free_data);
+        uv_close((uv_handle_t *)&trials->timer, free_on_close);
     }
 }
 
