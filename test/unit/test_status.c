@@ -526,6 +526,23 @@ static void a_blocked_member_causes_a_warning(void **state)
     assert_string_equal(judge(), "warning lbstated_outdated n2 0; warning member_blocked n3 0");
 }
 
+/* During an upgrade the member's lbstated may be as old as its lbtrafficd. The texts fit both cases. */
+static void a_member_of_the_previous_release_is_told_to_upgrade(void **state)
+{
+    struct lease old = *members[N2].lease;
+    const struct traffic_problem *problem;
+
+    (void)state;
+    old.body.level = LEASE_LEVEL_MIN;
+    members[N2].lease = &old;
+    assert_string_equal(judge(), "warning lbtrafficd_outdated n2 0");
+    problem = result.problems.lists[PROBLEM_WARNING].listed[0];
+    assert_string_equal(problem->text.cause,
+                        "lbtrafficd on n2 isn't upgraded yet, and knows fewer settings");
+    assert_string_equal(problem->text.remedy,
+                        "Upgrade the packages lbctl, lbstate and lbstate-traffic on n2");
+}
+
 static void faults_of_disks_and_ports_cause_warnings(void **state)
 {
     (void)state;
@@ -609,6 +626,7 @@ int main(void)
         TEST(the_store_causes_only_warnings),
         TEST(a_removed_holder_may_have_a_silent_stand_in),
         TEST(a_blocked_member_causes_a_warning),
+        TEST(a_member_of_the_previous_release_is_told_to_upgrade),
         TEST(faults_of_disks_and_ports_cause_warnings),
         TEST(only_the_first_blocked_members_are_read),
         TEST(a_full_lease_counts_further_addresses),

@@ -399,7 +399,7 @@ def test_an_older_lbtrafficd_is_named(keep_for_test):
     write(member, "POST", "/1.0/networks", LAN)
     write(member, "POST", LBS, {"listen_address": FIRST})
     node = Node(member, level=LEVEL - 1)
-    await_verdict(member, "served", "is older than lbstated")
+    await_verdict(member, "served", "isn't upgraded yet")
     node.set(level=0)
     await_verdict(member, "unserved", "is too old for this lbstated")
     node.set(level=LEVEL)

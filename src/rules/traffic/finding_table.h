@@ -899,8 +899,8 @@ ROW(LBTRAFFICD_SENDS_NO_REPORT, "lbtrafficd_sends_no_report", FINDING_MEMBER, SE
     "{member} was just heard on the link, but sends no report: what it finds now is unknown",
     "If {member} is still up, run `lbctl status` there")
 ROW(LBTRAFFICD_OUTDATED, "lbtrafficd_outdated", FINDING_MEMBER, SEVERITY_WARNING, 0,
-    "how-to/upgrade.md", "lbtrafficd on {member} is older than lbstated, and knows fewer settings",
-    "Upgrade the package lbstate-traffic on {member}")
+    "how-to/upgrade.md", "lbtrafficd on {member} isn't upgraded yet, and knows fewer settings",
+    "Upgrade the packages lbctl, lbstate and lbstate-traffic on {member}")
 ROW(LBSTATED_SILENT, "lbstated_silent", FINDING_MEMBER, SEVERITY_WARNING, 0,
     "how-to/replace-node.md", "lbstated on {member} doesn't answer",
     "{advice}; `lbctl cluster list` has details. If it is lost for good, or "
