@@ -7,6 +7,7 @@ from report import markdown
 from traffic import LoneNode, await_all
 from traffic_baseline import RATE_TURNS, as_build, in_turns, make_row, time_changes
 
+TOLERANCE = 0.1
 CHANGES = 400
 
 
@@ -15,9 +16,11 @@ def compare_clusters(clusters: list[Many], size: int, turns: int) -> list[list[s
         cluster.serve(size)
         await_all(cluster)
     return [make_row("three nodes: a change to the first connection", "ms",
-                     *time_changes(clusters, CHANGES, lambda pair: 1 + pair * 2 * size // CHANGES)),
+                     *time_changes(clusters, CHANGES, lambda pair: 1 + pair * 2 * size // CHANGES),
+                     tolerance=TOLERANCE),
             make_row(f"three nodes: new connections to {FEW} of them", "/s",
-                     *in_turns(clusters, turns, lambda cluster: cluster.rate(FEW, 1)))]
+                     *in_turns(clusters, turns, lambda cluster: cluster.rate(FEW, 1)),
+                     tolerance=TOLERANCE)]
 
 
 def compare_starts(nodes: list[LoneNode], turns: int) -> list[list[str]]:
@@ -33,7 +36,7 @@ def compare_starts(nodes: list[LoneNode], turns: int) -> list[list[str]]:
 
     in_turns(nodes, turns, restart)
     return [make_row(f"one node: {text}", unit,
-                     *([each[i] for each in figures[node]] for node in nodes))
+                     *([each[i] for each in figures[node]] for node in nodes), tolerance=TOLERANCE)
             for i, (text, unit) in enumerate([("start, to the first address", "s"),
                                               ("start, until all answer", "s"),
                                               ("peak memory", "MB")])]

@@ -152,14 +152,19 @@ class LoneNode:
         self.lan.client.sysctl("net.ipv4.neigh.eth0.retrans_time_ms", 20)
         self.lan.client.sysctl("net.ipv4.neigh.eth0.mcast_solicit", 150)  # It gives up after 3 s.
 
-    def start(self) -> tuple[float, float]:
-        """Returns the seconds until the node serves its first address, and until all answer."""
+    def start_first(self) -> float:
+        """Returns the seconds until the node serves its first address, and waits for no other."""
         self.lan.forget_neighbours()
         self.node.traffic.log.write_text("")
         begin = time.monotonic()
         self.node.traffic.start()
         wait_for("an address", lambda: count_held(self.node) > 0, 0.01)
-        to_first = time.monotonic() - begin
+        return time.monotonic() - begin
+
+    def start(self) -> tuple[float, float]:
+        """Returns the seconds until the node serves its first address, and until all answer."""
+        to_first = self.start_first()
+        begin = time.monotonic() - to_first
         wait_for("all addresses", lambda: count_held(self.node) == self.lan.size, 0.01)
         await_all(self.lan)
         to_all = time.monotonic() - begin

@@ -11,9 +11,10 @@ from balancers import FEW, RECORDS, Lbtraffic, listen_address, new_lab, start_cl
 from report import markdown, median_with_spread
 from traffic import CHANGE_PERIOD, MANY, LoneNode
 
-TOLERANCE = 0.1
+TOLERANCE = 0.05
 RATE_TURNS = 4  # For each turn of the options: the spread of a second is larger than TOLERANCE.
 CHANGES = 1000
+STARTS = 30  # Even, so that both sides begin equally many turns.
 
 Side = TypeVar("Side")
 
@@ -27,13 +28,14 @@ def in_turns(sides: Sequence[Side], turns: int, take: Callable[[Side], float]) -
     return figures
 
 
-def make_row(text: str, unit: str, ours: list[float], theirs: list[float]) -> list[str]:
+def make_row(text: str, unit: str, ours: list[float], theirs: list[float], *,
+             tolerance: float = TOLERANCE) -> list[str]:
     """The ratio is the median of the turns' ratios, so that a slow phase hits both sides."""
     ratio = statistics.median(a / b for a, b in zip(ours, theirs))
     is_rate = unit == "/s"
-    is_reached = ratio >= 1 - TOLERANCE if is_rate else ratio <= 1 + TOLERANCE
+    is_reached = ratio >= 1 - tolerance if is_rate else ratio <= 1 + tolerance
     return [text, median_with_spread(ours, unit), median_with_spread(theirs, unit), f"{ratio:.2f}",
-            f"≥ {1 - TOLERANCE}" if is_rate else f"≤ {1 + TOLERANCE}",
+            f"≥ {1 - tolerance}" if is_rate else f"≤ {1 + tolerance}",
             "yes" if is_reached else "no"]
 
 
@@ -73,7 +75,9 @@ def compare_starts(nodes: list[LoneNode], turns: int) -> list[list[str]]:
         return figure
 
     def restart(node: LoneNode) -> float:
-        seconds = node.start()[0]
+        """The turn must be short. If the other side's lease expires meanwhile (15 s), its lbstated
+        deletes the health of all targets, and its next start has a third fewer records to read."""
+        seconds = node.start_first()
         node.stop()
         node.lan.forget_neighbours()
         return seconds
@@ -88,7 +92,7 @@ def compare_starts(nodes: list[LoneNode], turns: int) -> list[list[str]]:
     return [make_row(f"{text}: new connections to all", "/s", *rates),
             make_row(f"{text}: peak memory", "MB", *peaks),
             make_row(f"{text}: start with an empty kernel, to the first address", "s",
-                     *in_turns(nodes, 5, restart))]
+                     *in_turns(nodes, STARTS, restart))]
 
 
 def as_build(directory: str, build: str, programs: str) -> str:
