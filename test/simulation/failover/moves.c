@@ -2,9 +2,9 @@
 
 #include "test/simulation/failover/bgp.h"
 #include "test/simulation/failover/daemon.h"
+#include "test/simulation/failover/facts.h"
 #include "test/simulation/failover/kernel.h"
 #include "test/simulation/failover/routes.h"
-#include "test/simulation/failover/rules.h"
 #include "test/simulation/failover/store.h"
 
 #define AFTER_FAULT_MS 20000 /* A node's addresses may still move. */
@@ -101,7 +101,7 @@ void moves_note_shared_loss(void)
  * switched off. */
 static bool is_outranked_by_dead_node(const struct node *holder, const struct address *address)
 {
-    if (store_is_answered(holder) || !rules_has_dead_port(address)) {
+    if (store_is_answered(holder) || !facts_has_dead_port(address)) {
         return false;
     }
     for (unsigned link = 0; link < world.n_uplinks; link++) {

@@ -21,9 +21,6 @@ bool rules_are_calm(void);
 /* True: nothing has changed for MS, and the excess of traffic.failover_ms. */
 bool rules_have_waited(uint64_t ms);
 
-/* True: the checks of ADDRESS find a port down at each node. */
-bool rules_has_dead_port(const struct address *address);
-
 /* Fails the run if a rule is broken after its time. True: all rules hold. Call it often. */
 bool rules_check(void);
 
