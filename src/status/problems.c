@@ -275,18 +275,6 @@ static bool has_let_go(const struct problem_search *search, const struct search_
     return holding->is_stranded && would_end_stranding(search, node);
 }
 
-/* True: clients of HOLDING go to NODE, which has FINDING about it. */
-static bool gets_clients(const struct problem_search *search, const struct search_node *node,
-                         const struct lease_finding *finding, const struct traffic_holding *holding)
-{
-    const struct search_node *holder = search_find_node(search, holding->member_id);
-
-    if (holder == node) {
-        return !node_is_idle(node) && !(node_is_covered(node) && has_let_go(search, node, holding));
-    }
-    return finding->stands_in && holder != NULL && holder->n_covered > 0;
-}
-
 static bool has_closed_port(const struct search_node *node, const char *address)
 {
     for (size_t i = 0; node->body != NULL && i < node->body->n_findings; i++) {
@@ -298,6 +286,21 @@ static bool has_closed_port(const struct search_node *node, const char *address)
         }
     }
     return false;
+}
+
+/* True: clients of HOLDING go to NODE, which has FINDING about it. */
+static bool gets_clients(const struct problem_search *search, const struct search_node *node,
+                         const struct lease_finding *finding, const struct traffic_holding *holding)
+{
+    const struct search_node *holder = search_find_node(search, holding->member_id);
+
+    if (holder == node) {
+        return !node_is_idle(node) && !(node_is_covered(node) && has_let_go(search, node, holding));
+    }
+    /* A former holder that has missed its move doesn't say that it stands in. But other nodes count
+     * it as a stand-in, and only a node that has an address reports its closed ports. */
+    return holder != NULL && holder->n_covered > 0 &&
+           (finding->stands_in || (node->n_taken > 0 && has_closed_port(node, finding->address)));
 }
 
 /* True: FINDING only repeats that NODE, which may be NULL, has a port without a usable backend. All

@@ -379,6 +379,19 @@ static void a_heard_holder_may_have_yielded_to_a_failing_stand_in(void **state)
         judge(), "unknown port_backends_offline n2 1; warning lbtrafficd_sends_no_report n1 0");
 }
 
+/* n2 takes itself for the holder, so its findings don't say that it stands in. n3 says so. */
+static void a_former_holder_that_has_missed_its_move_gets_the_clients(void **state)
+{
+    (void)state;
+    lose_leader();
+    lose(N1);
+    set_lease(N3, HEARS_N1(5000, 0) STAND_IN(1, 2, 2, false));
+    set_lease(N2, FINDINGS(NO_CHECK(A)));
+    assert_string_equal(judge(), "warning stand_in n1 2; warning backends_fail_checks n2 1");
+    set_lease(N2, FINDINGS(NO_CHECK(A) "," CLOSED(A)));
+    assert_string_equal(judge(), "error port_backends_offline n2 1; warning stand_in n1 2");
+}
+
 static void a_silent_member_may_serve_addresses_without_a_holder(void **state)
 {
     (void)state;
@@ -617,6 +630,7 @@ int main(void)
         TEST(a_former_holder_may_serve_a_refused_address),
         TEST(a_standby_checks_for_a_holder_that_says_nothing),
         TEST(a_heard_holder_may_have_yielded_to_a_failing_stand_in),
+        TEST(a_former_holder_that_has_missed_its_move_gets_the_clients),
         TEST(a_silent_member_may_serve_addresses_without_a_holder),
         TEST(stored_health_counts_only_without_a_lease),
         TEST(an_address_without_a_holder_has_a_reason),
