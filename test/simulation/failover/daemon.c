@@ -148,13 +148,23 @@ bool lbtrafficd_has_reached_gateway(const struct node *node, const struct addres
     return vip != NULL && vip->gateway != NULL && vip->gateway->has_worked;
 }
 
-bool lbtrafficd_answers_for(const struct node *node, const struct address *address)
+static bool has_state(const struct node *node, const struct address *address, enum vip_state state)
 {
     const struct vip *vip = process_is_awake(&node->lbtrafficd)
                                 ? vips_find(&daemons[node->index].vips, &address->ip)
                                 : NULL;
 
-    return vip != NULL && (vip->state == VIP_HOLDER || vip->state == VIP_STAND_IN);
+    return vip != NULL && vip->state == state;
+}
+
+bool lbtrafficd_answers_for(const struct node *node, const struct address *address)
+{
+    return has_state(node, address, VIP_HOLDER) || has_state(node, address, VIP_STAND_IN);
+}
+
+bool lbtrafficd_has_yielded(const struct node *node, const struct address *address)
+{
+    return has_state(node, address, VIP_YIELDED);
 }
 
 bool node_attracts(const struct node *node, const struct address *address)

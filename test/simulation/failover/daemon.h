@@ -32,6 +32,9 @@ bool lbtrafficd_has_reached_gateway(const struct node *node, const struct addres
 /* True: it is awake, and would answer a neighbour that asks for ADDRESS. */
 bool lbtrafficd_answers_for(const struct node *node, const struct address *address);
 
+/* True: it is awake, is the holder of ADDRESS by its records, and has yielded it to another machine. */
+bool lbtrafficd_has_yielded(const struct node *node, const struct address *address);
+
 /* True: NODE draws the clients of ADDRESS that reach it. */
 bool node_attracts(const struct node *node, const struct address *address);
 

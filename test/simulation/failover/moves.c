@@ -11,7 +11,7 @@
 #define AFTER_ORDER_MS 12000
 
 #define SHORT_SILENCE_MS 5000 /* Of a gateway. It moves nothing. */
-#define SHORT_REPAIR_MS  500  /* It may lie between two probes, so it ends no silence. */
+#define SHORT_REPAIR_MS  1000 /* It may lie between two probes, so it ends no silence. */
 #define NOTICED_MS       6000 /* A node knows then that it has lost its gateway, and takes no address. */
 
 static struct judge {
@@ -201,6 +201,13 @@ static const struct node *find_taker(const struct node *keeper, const struct add
     return NULL;
 }
 
+/* True: a former holder answers for ADDRESS, and no leader confirms HOLDER against it. */
+static bool has_lost_to_former_holder(const struct node *holder, const struct address *address)
+{
+    return !store_is_answered(holder) && lbtrafficd_has_yielded(holder, address) &&
+           facts_has_missed_move(find_taker(holder, address), store_head(), address);
+}
+
 static void check_kept(const struct address *address)
 {
     const struct node **keeper = &judge.addresses[address->index].keeper;
@@ -227,6 +234,9 @@ static void check_kept(const struct address *address)
                    (*keeper)->name);
     } else if (world.now_ms < judge.shared_loss_until_ms) {
         return;
+    } else if (has_lost_to_former_holder(holder, address)) {
+        world_count("moves back to a former holder that has missed its move");
+        *keeper = NULL;
     } else if (!kernel_serves(holder, address)) {
         world_fail("needless move: %s has given up %s", holder->name, address->text);
     } else if (is_routed_away(holder, address) && is_outranked_by_dead_node(holder, address)) {

@@ -76,6 +76,35 @@ static bool has_serving_member(const struct address *address)
     return has_any;
 }
 
+/* True: the holder by KNOWN has yielded ADDRESS, and nobody misses it. The backups' pings may ask for
+ * another address that the holder still has, and its own pings for one that a stand-in has. */
+static bool is_hidden_from_pings(const struct state *known, const struct address *address)
+{
+    const struct node *holder = world_find_node(known->records[address->index].holder.member_id);
+    bool has_one = false;
+    bool has_yielded_one = false;
+
+    FOR_ADDRESSES(other) {
+        if (other != address && other->link == address->link && other->network != NETWORK_BGP) {
+            has_one |= lbtrafficd_answers_for(holder, other);
+            has_yielded_one |= lbtrafficd_has_yielded(holder, other) &&
+                               facts_find_answerer(wire_router(other->link), other) != NULL;
+        }
+    }
+    return lbtrafficd_has_yielded(holder, address) && has_one && has_yielded_one;
+}
+
+/* True: a stand-in has TIED, and a split keeps it from HOLDER on the link of ADDRESS. */
+static bool is_beyond_split(const struct address *tied, const struct address *address,
+                            const struct node *holder)
+{
+    const struct node *other = facts_find_answerer(wire_router(tied->link), tied);
+
+    return holder != NULL && other != NULL && other->id != store_record(tied)->holder.member_id &&
+           wire_is_split(address->link) &&
+           !wire_connects(wire_port(holder, address->link), wire_port(other, address->link));
+}
+
 const char *refusals_find(const struct node *node, const struct address *address,
                           const struct node *holder)
 {
@@ -105,6 +134,10 @@ const char *refusals_find(const struct node *node, const struct address *address
         !routes_connect_clients(holder, address->link)) {
         return "refusal: the holder has lost its gateway, and a port is down at each node";
     }
+    if (holder != NULL && facts_has_dead_port(address) && is_evacuated(holder) &&
+        lbtrafficd_has_yielded(node, address)) {
+        return "refusal: the stand-in is evacuated, and a port is down at each node";
+    }
     if (!store_is_answered(node)) {
         if (known->records[address->index].holder.member_id == 0) {
             return "refusal: no leader, and the node knows no holder";
@@ -114,6 +147,9 @@ const char *refusals_find(const struct node *node, const struct address *address
         }
         if (is_unknown_to_holder(known, address)) {
             return "refusal: no leader, and the holder hasn't learnt of the address";
+        }
+        if (holder == NULL && is_hidden_from_pings(known, address)) {
+            return "refusal: no leader, and two nodes have yielded to each other";
         }
         if (holder != NULL && watch_revision(holder) == 0 && kernel_serves(holder, address)) {
             return "refusal: no leader, and the holder has no records";
@@ -130,6 +166,9 @@ const char *refusals_find(const struct node *node, const struct address *address
         if (!store_is_answered(node) && tied != address &&
             facts_has_missed_move(holder, known, tied)) {
             return "refusal: no leader, and a former holder has missed the move of a group";
+        }
+        if (!store_is_answered(node) && is_beyond_split(tied, address, holder)) {
+            return "refusal: no leader, and a stand-in beyond a split has a tied address";
         }
     }
     return NULL;
@@ -201,6 +240,10 @@ static const char *find_whole_refusal(const struct node *node, const struct addr
         }
         if (facts_can_serve(hop, other) && !facts_can_serve(node, other)) {
             return "refusal: the node can't serve another address of the whole route";
+        }
+        if (hop->id == store_record(other)->holder.member_id && !other->is_checked &&
+            !facts_can_serve(node, other)) {
+            return "refusal: the chosen node is the unfit holder of another address of the route";
         }
         if (seems_cut_off(node, other, hop)) {
             return "refusal: the node seems cut off from unchecked backends of the whole route";

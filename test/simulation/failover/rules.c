@@ -30,6 +30,9 @@
 
 #define HAND_OVER_MS 50 /* A later move may have two holders, or none, for this time. */
 
+/* A holder without a leader asks a rival for its priority, and announces only after this time. */
+#define CONTEST_MS 200
+
 #define CALM_MS 3000
 
 static struct judge {
@@ -166,7 +169,7 @@ static void check_known(const struct address *address, unsigned host_index)
     }
     /* A node that can't hear the holder announces now and then. The holder must meet that at once. */
     if (world.now_ms >= MAX(*since_ms, judge.changed_ms) + KNOWN_MS + world_extra_ms() &&
-        world.now_ms <= *known_ms + HAND_OVER_MS) {
+        world.now_ms <= *known_ms + HAND_OVER_MS + (store_is_answered(answerer) ? 0 : CONTEST_MS)) {
         return;
     }
     if (!is_overdue(MAX(*since_ms, judge.changed_ms), KNOWN_MS) || may_be_lost) {

@@ -20,7 +20,7 @@
 /* What the clients behind the routers get, of all addresses. */
 struct outcome {
     bool are_served;
-    bool are_out_of_sight; /* Some are served on a side of a split link of which no leader hears. */
+    bool are_out_of_sight;         /* Some are served by a node of which no lease tells. */
     const struct address *failing; /* One whose failure the status must show, or NULL. */
     const char *cause;             /* Of that failure. */
     const char *exception;         /* Why it needn't show another one, or NULL. */
@@ -43,6 +43,24 @@ static bool is_in_no_copy(const struct address *address)
     return has_member && !store_has_quorum();
 }
 
+/* True: some lbtrafficd has records, but none has learnt that ADDRESS has got a holder. */
+static bool is_unknown_to_daemons(const struct address *address)
+{
+    bool has_daemon = false;
+
+    FOR_NODES(node) {
+        if (!process_is_awake(&node->lbtrafficd) || watch_revision(node) == 0) {
+            continue;
+        }
+        if (watch_record(node, address)->exists &&
+            watch_record(node, address)->holder.member_id != 0) {
+            return false;
+        }
+        has_daemon = true;
+    }
+    return has_daemon && !store_has_quorum() && store_record(address)->holder.member_id != 0;
+}
+
 /* EXCEPTION is NULL if a node can know that the clients of ADDRESS fail. */
 static void note_failure(struct outcome *outcome, const struct address *address, const char *cause,
                          const char *exception)
@@ -50,6 +68,9 @@ static void note_failure(struct outcome *outcome, const struct address *address,
     outcome->are_served = false;
     if (exception == NULL && is_in_no_copy(address)) {
         exception = "unseen failure: no running lbstated has learnt of the address";
+    }
+    if (exception == NULL && is_unknown_to_daemons(address)) {
+        exception = "unseen failure: no running lbtrafficd has learnt of the holder";
     }
     if (exception != NULL) {
         outcome->exception = exception;
@@ -71,6 +92,11 @@ static bool is_partner(const struct node *other, const struct node *node, unsign
            !store_head()->is_evacuated[other->index] && routes_connect_clients(other, link);
 }
 
+static bool is_own(const struct node *node, const struct address *address)
+{
+    return watch_record(node, address)->holder.member_id == node->id;
+}
+
 /* Behind BGP, only a session tells a node who the router is. */
 static const char *excuse_dropped_port(const struct address *address, const struct node *node,
                                        unsigned link)
@@ -82,7 +108,9 @@ static const char *excuse_dropped_port(const struct address *address, const stru
             (address->network == NETWORK_BGP && !bgp_has_session(other, link))) {
             continue;
         }
-        if (watch_revision(other) < store_record(address)->revision) {
+        if (address->network == NETWORK_BGP && is_own(node, address) && is_own(other, address)) {
+            excuse = "unseen failure: each node takes itself for the holder, and runs no self-test";
+        } else if (watch_revision(other) < store_record(address)->revision) {
             excuse = "unseen failure: the nodes that could run the self-test lack an edit";
         } else if (!address->is_floating && !backends_are_reached(other, address)) {
             excuse = "unseen failure: the nodes that could run the self-test reach no backend";
@@ -140,7 +168,7 @@ static void try_node(struct outcome *outcome, const struct address *address,
 
 static bool is_out_of_sight(const struct node *node, unsigned link)
 {
-    bool is_out = wire_is_split(link);
+    bool is_out = true;
 
     FOR_NODES(other) {
         is_out &= !process_is_awake(&other->lbtrafficd) || !store_reaches_leader(other) ||
@@ -168,7 +196,38 @@ static void try_link(struct outcome *outcome, const struct address *address)
     try_node(outcome, address, node, address->link);
     /* A real router forgets a node that no longer answers. */
     outcome->are_served &= lbtrafficd_answers_for(node, address);
-    outcome->are_out_of_sight |= is_out_of_sight(node, address->link);
+    /* Leases don't say who hears the holder of a stranded address. */
+    outcome->are_out_of_sight |=
+        is_out_of_sight(node, address->link) ||
+        (store_record(address)->holder.is_stranded && !store_reaches_leader(node));
+}
+
+/* True: the router of LINK has only standbys for ADDRESS, and the other router has a preferred node. */
+static bool lacks_preferred_node(const struct address *address, unsigned link)
+{
+    bool is_here = false;
+    bool is_there = false;
+
+    FOR_NODES(node) {
+        is_here |= bgp_get_rank(node, link, address) == OFFER_PREFERRED;
+        is_there |=
+            world.n_uplinks == 2 && bgp_get_rank(node, 1 - link, address) == OFFER_PREFERRED;
+    }
+    return is_there && !is_here;
+}
+
+static void try_hop(struct outcome *outcome, const struct address *address, const struct node *node,
+                    unsigned link)
+{
+    const struct address *failing = outcome->failing;
+
+    try_node(outcome, address, node, link);
+    if (outcome->failing != failing && lacks_preferred_node(address, link)) {
+        outcome->failing = NULL;
+        outcome->exception = "unseen failure: one router has only standbys";
+    }
+    outcome->are_out_of_sight |= !store_reaches_leader(node) && wire_is_split(address->link) &&
+                                 is_out_of_sight(node, address->link);
 }
 
 static void try_routes(struct outcome *outcome, const struct address *address)
@@ -182,9 +241,7 @@ static void try_routes(struct outcome *outcome, const struct address *address)
         FOR_NODES(node) {
             if (bgp_is_next_hop(node, link, address)) {
                 has_route = true;
-                try_node(outcome, address, node, link);
-                outcome->are_out_of_sight |=
-                    !store_reaches_leader(node) && is_out_of_sight(node, address->link);
+                try_hop(outcome, address, node, link);
             } else if (bgp.is_frozen[node->index] && bgp_has_half_open_session(node, link)) {
                 exception = "unseen failure: a frozen routing daemon keeps an ended session";
             }
@@ -239,7 +296,7 @@ static bool check_no_outage_is_shown(const struct outcome *outcome)
     const struct verdict verdict = status_of_leader();
 
     if (verdict.severity == PROBLEM_ERROR && outcome->are_out_of_sight) {
-        world_count("unseen service: the link is split, and no node of the router's side reports");
+        world_count("unseen service: no lease tells of the node that serves");
         return true;
     }
     if (verdict.severity == PROBLEM_ERROR && rules_have_waited(OUTAGE_ENDED_MS + world.hold_ms)) {
