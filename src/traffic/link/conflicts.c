@@ -5,10 +5,12 @@
 #include "rules/traffic/failover.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define MS UINT64_C(1000)
 
 #define ROUND_GAP_US       (1000 * MS) /* Between two periodic probes of any addresses. */
+#define STARVED_US         (1000 * MS)
 #define MOVE_US            (3000 * MS)
 #define RECHECKS_PER_TURN  32
 #define QUESTIONS_PER_TURN 32 /* The most calls of is_backend() in a turn; each asks the kernel. */
@@ -429,6 +431,19 @@ uint64_t conflicts_due_us(const struct conflicts *conflicts)
     return due_us;
 }
 
+/* Probes ACD's conflicting host again. False: not sent. The test of a dead link can use up the rate
+ * limit for good, and no conflict would end. So one late probe a second is exempt from the limit. */
+static bool recheck(struct conflicts *conflicts, const struct acd *acd, uint64_t now_us)
+{
+    bool is_starved = now_us >= MAX(acd->due_us, conflicts->rechecked_us) + STARVED_US;
+
+    if (!probe(conflicts, acd, !is_starved)) {
+        return false;
+    }
+    conflicts->rechecked_us = now_us;
+    return true;
+}
+
 /* keeps_conflict() runs only after a probe was sent, so a blocked probe isn't counted as missed. */
 void conflicts_turn(struct conflicts *conflicts, uint64_t now_us)
 {
@@ -442,7 +457,7 @@ void conflicts_turn(struct conflicts *conflicts, uint64_t now_us)
             /* The address is unused because its link was silent. Probe it anew once that ends. */
             schedule(conflicts, acd, waits_for_link(conflicts, acd) ? ACD_RECHECK : ACD_PROBE,
                      now_us);
-        } else if (n++ == RECHECKS_PER_TURN || !probe(conflicts, acd, true)) {
+        } else if (n++ == RECHECKS_PER_TURN || !recheck(conflicts, acd, now_us)) {
             break;
         } else if (keeps_conflict(conflicts, acd, now_us)) {
             schedule(conflicts, acd, choose_recheck(conflicts, acd), now_us);

@@ -77,6 +77,7 @@ struct conflicts {
     struct hash_table acds;
     struct queue steps[ACD_STEPS]; /* Each queue is ordered by its entries' due times. */
     uint64_t next_round_us;        /* The earliest time for the next periodic probe. */
+    uint64_t rechecked_us;         /* When a conflicting host was last probed again. */
 };
 
 /* Initializes CONFLICTS. The caller has set the public members, and zeroed the others. */

@@ -3,7 +3,8 @@
  *
  * What a client waits for is exempt: answers, the first probe of a new address, the first public
  * ping to a holder that has never answered, and the first announcement of a new or moved address.
- * gateways.c has a limit of its own. Neighbour discovery isn't paced. */
+ * So is one late probe a second in conflicts.c. gateways.c has a limit of its own.
+ * Neighbour discovery isn't paced. */
 #ifndef LBSTATE_TRAFFIC_PACE_H
 #define LBSTATE_TRAFFIC_PACE_H
 

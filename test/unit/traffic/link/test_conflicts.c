@@ -191,6 +191,47 @@ static void addresses_that_awaited_the_link_dont_await_the_pace(void **state)
     assert_true(waiting->is_free);
 }
 
+static bool count_unpaced_probes(void *data, const struct interface *interface,
+                                 const struct frame *frame, bool is_paced)
+{
+    unsigned *n_probes = data;
+
+    *n_probes += !is_paced && frame->kind == FRAME_PROBE;
+    return refuse_paced_probes(NULL, interface, frame, is_paced);
+}
+
+/* The test of another link, which is dead, takes each free place of the pace. */
+static void conflicts_end_although_the_pace_is_used_up(void **state)
+{
+    struct received_frame answer = {.frame = {.kind = FRAME_CLAIM,
+                                              .address = wire_ip(IPV4),
+                                              .sender = {{2, 0, 0, 0, 0, 1}},
+                                              .is_unicast = true}};
+    const struct acd *blocked[3];
+    unsigned n_probes = 0;
+
+    (void)state;
+    conflicts.outlet = (struct outlet){.send = count_unpaced_probes, .data = &n_probes};
+    conflicts.confirmed_until_us = CLOCK_NEVER_US;
+    for (size_t i = 0; i < 3; i++) {
+        assert_true(ip_next(&answer.frame.address, &answer.frame.address));
+        conflicts_add(&conflicts, interfaces, &answer.frame.address, NULL, true, now_us);
+        blocked[i] = conflicts_find(&conflicts, &answer.frame.address);
+        answer.interface = blocked[i]->place.interface->index;
+        conflicts_hear(&conflicts, &answer, false, now_us);
+    }
+    run_until(1000000);
+    assert_true(blocked[2]->conflict.is_named);
+    for (uint64_t second = 2; second <= 15; second++) {
+        n_probes = 0;
+        run_until(second * 1000000);
+        assert_in_range(n_probes, 0, 1);
+    }
+    for (size_t i = 0; i < 3; i++) {
+        assert_true(blocked[i]->is_free);
+    }
+}
+
 struct paced_link {
     struct pace pace;
     struct frame neighbours[2]; /* Their answers. Only the first one is still there. */
@@ -306,6 +347,7 @@ int main(void)
         TEST(an_address_that_a_node_releases_is_free_before_arp_gives_up),
         TEST(one_answer_of_the_former_holder_hardly_delays_a_move),
         TEST(addresses_that_awaited_the_link_dont_await_the_pace),
+        TEST(conflicts_end_although_the_pace_is_used_up),
         TEST(many_new_addresses_dont_make_the_link_seem_silent),
         TEST(many_new_addresses_dont_make_another_link_seem_silent),
         TEST(many_new_addresses_dont_hide_the_return_of_their_link),
