@@ -7,8 +7,9 @@
 
 /* Returns how soon SWEEPER_GENERAL must sweep. A sweep may dump all flows, so a change of only the
  * targets usually gets none. A target that stops getting new connections needs only a late sweep:
- * the other two sweepers delete its flows at once, and miss only SYNs that came just after it had
- * accepted a client. sweeper_resume() itself schedules the sweeps for drains. */
+ * SWEEPER_UNANSWERED and SWEEPER_CLOSING delete its flows at once. They miss only the SYNs that came
+ * while the target was proven (health/waiting_targets.h), because the rules don't list those.
+ * sweeper_resume() itself schedules the sweeps for drains. */
 static enum sweep_need get_general(const struct address_state *loaded,
                                    const struct address_state *loading, bool is_rebuilt)
 {

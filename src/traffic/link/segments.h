@@ -95,7 +95,8 @@ struct link_survey {
     size_t n_daemons;        /* A daemon counts once for each link on which it answers. */
     bool has_confirmed;      /* The store confirms at least one of the daemons. */
     size_t n_isolated;       /* The links to backends on which this node is isolated. */
-    /* The newest revision of a daemon that could take BGP clients without a leader, or 0. */
+    /* The newest revision of the records among the daemons that are willing, aren't confirmed, and
+     * have a usable backend for each checked address behind BGP. 0: there is no such daemon. */
     uint64_t serving_revision;
 };
 
