@@ -135,7 +135,7 @@ const char *refusals_find(const struct node *node, const struct address *address
         return "refusal: the holder has lost its gateway, and a port is down at each node";
     }
     if (holder != NULL && facts_has_dead_port(address) && is_evacuated(holder) &&
-        lbtrafficd_has_yielded(node, address)) {
+        !facts_reaches_backends(holder, address) && lbtrafficd_has_yielded(node, address)) {
         return "refusal: the stand-in is evacuated, and a port is down at each node";
     }
     if (!store_is_answered(node)) {

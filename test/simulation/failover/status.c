@@ -87,6 +87,22 @@ static void on_roster(struct api_call *call)
     must(status_read(&request->summary.base, &tx, &error), &error);
 }
 
+static unsigned find_named(const struct problem_list *list)
+{
+    unsigned named = 0;
+
+    for (size_t i = 0; i < list->n_listed; i++) {
+        for (size_t j = 0; j < list->listed[i]->n_places; j++) {
+            FOR_ADDRESSES(address) {
+                if (strcmp(list->listed[i]->places[j].address, address->text) == 0) {
+                    named |= 1U << address->index;
+                }
+            }
+        }
+    }
+    return named;
+}
+
 /* Each answer comes at once, so ON_ROSTER has run when roster_complete() returns. */
 static struct verdict get_status(struct node *node, bool is_own_view)
 {
@@ -106,6 +122,7 @@ static struct verdict get_status(struct node *node, bool is_own_view)
     assert(request->summary.summary.members.n == world.n_nodes);
     trace_problems(problems);
     verdict.severity = problems_verdict(problems);
+    verdict.failing = find_named(&problems->lists[PROBLEM_ERROR]);
     if (verdict.severity != PROBLEM_WARNING) {
         snprintf(verdict.code, sizeof verdict.code, "%s",
                  problems->lists[verdict.severity].listed[0]->text.code);

@@ -10,6 +10,7 @@
 struct verdict {
     enum problem_severity severity; /* PROBLEM_WARNING: the status is clean. */
     char code[64];                  /* Of the first problem with that severity; "": it is clean. */
+    unsigned failing;               /* A bit for each address that an error names. */
 };
 
 void status_reset(void);

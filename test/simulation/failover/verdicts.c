@@ -3,6 +3,7 @@
 #include "test/simulation/failover/backends.h"
 #include "test/simulation/failover/bgp.h"
 #include "test/simulation/failover/daemon.h"
+#include "test/simulation/failover/facts.h"
 #include "test/simulation/failover/kernel.h"
 #include "test/simulation/failover/routes.h"
 #include "test/simulation/failover/rules.h"
@@ -20,7 +21,9 @@
 /* What the clients behind the routers get, of all addresses. */
 struct outcome {
     bool are_served;
-    bool are_out_of_sight;         /* Some are served by a node of which no lease tells. */
+    bool are_out_of_sight; /* Some are served on a side of a split link of which no leader hears. */
+    unsigned
+        unreported; /* A bit for each address that is served by a node unknown to the leader. */
     const struct address *failing; /* One whose failure the status must show, or NULL. */
     const char *cause;             /* Of that failure. */
     const char *exception;         /* Why it needn't show another one, or NULL. */
@@ -196,10 +199,13 @@ static void try_link(struct outcome *outcome, const struct address *address)
     try_node(outcome, address, node, address->link);
     /* A real router forgets a node that no longer answers. */
     outcome->are_served &= lbtrafficd_answers_for(node, address);
-    /* Leases don't say who hears the holder of a stranded address. */
     outcome->are_out_of_sight |=
-        is_out_of_sight(node, address->link) ||
-        (store_record(address)->holder.is_stranded && !store_reaches_leader(node));
+        wire_is_split(address->link) && is_out_of_sight(node, address->link);
+    /* Leases don't say who hears the holder of a stranded address. */
+    if (is_out_of_sight(node, address->link) ||
+        (store_record(address)->holder.is_stranded && !store_reaches_leader(node))) {
+        outcome->unreported |= 1U << address->index;
+    }
 }
 
 /* True: the router of LINK has only standbys for ADDRESS, and the other router has a preferred node. */
@@ -222,9 +228,10 @@ static void try_hop(struct outcome *outcome, const struct address *address, cons
     const struct address *failing = outcome->failing;
 
     try_node(outcome, address, node, link);
-    if (outcome->failing != failing && lacks_preferred_node(address, link)) {
+    if (outcome->failing != failing && lacks_preferred_node(address, link) &&
+        process_is_awake(&node->lbtrafficd) && !facts_reaches_backends(node, address)) {
         outcome->failing = NULL;
-        outcome->exception = "unseen failure: one router has only standbys";
+        world_count("unseen failure: one router has only standbys");
     }
     outcome->are_out_of_sight |= !store_reaches_leader(node) && wire_is_split(address->link) &&
                                  is_out_of_sight(node, address->link);
@@ -296,7 +303,11 @@ static bool check_no_outage_is_shown(const struct outcome *outcome)
     const struct verdict verdict = status_of_leader();
 
     if (verdict.severity == PROBLEM_ERROR && outcome->are_out_of_sight) {
-        world_count("unseen service: no lease tells of the node that serves");
+        world_count("unseen service: the link is split, and no node of the router's side reports");
+        return true;
+    }
+    if (verdict.failing != 0 && (verdict.failing & ~outcome->unreported) == 0) {
+        world_count("unseen service: the node that serves sends no lease to the leader");
         return true;
     }
     if (verdict.severity == PROBLEM_ERROR && rules_have_waited(OUTAGE_ENDED_MS + world.hold_ms)) {
