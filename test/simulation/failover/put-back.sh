@@ -21,7 +21,7 @@ unread-self-test) # The status passes over failed self-tests.
     edit='/^        problem_self_tests_check(&search);$/d'
     ;;
 standby-outage) # The status takes the fault of a node that gets no clients for an outage.
-    edit='s/return finding->stands_in && holder != NULL && holder->n_covered > 0;/return holder != NULL || finding->stands_in;/'
+    edit='s/return holder != NULL && holder->n_covered > 0 &&$/return holder != NULL ||/'
     ;;
 esac
 if sed "$edit" "$2" | cmp -s - "$2"; then
