@@ -94,6 +94,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
                      json.dumps({"type": "sync", "status_code": 200,
                                  "metadata": {"member_id": 1, "member": "n1", "revision": 1}}))
 
+    do_PUT = do_POST
+
 
 @pytest.fixture(scope="module")
 def host(keep):

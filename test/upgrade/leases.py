@@ -12,13 +12,17 @@ ROUTES = ["198.18.0.0/16", "2001:db8::/64"]
 
 
 class Node:
-    """Renews the lease of a member until it is stopped. A field that is None is left out."""
+    """Renews the lease of a member until it is stopped. A field that is None is left out.
 
-    def __init__(self, member, **fields):
+    Releases before 0.5.0 know only the METHOD POST.
+    """
+
+    def __init__(self, member, method="PUT", **fields):
         self.member = member
+        self.method = method
         self.lease = {"phase": "serving", "routes": ROUTES, "level": LEVEL}
         self.set(**fields)
-        self.id = wait_for("a lease", lambda: member.call("PUT", LEASE, self.lease))["member_id"]
+        self.id = wait_for("a lease", lambda: member.call(method, LEASE, self.lease))["member_id"]
         self.stopped = threading.Event()
         self.thread = threading.Thread(target=self.renew, daemon=True)
         self.thread.start()
@@ -26,7 +30,7 @@ class Node:
     def renew(self):
         while not self.stopped.wait(0.2):
             try:
-                self.member.call("PUT", LEASE, self.lease, {"Lbstate-Timeout-Ms": "500"})
+                self.member.call(self.method, LEASE, self.lease, {"Lbstate-Timeout-Ms": "500"})
             except Failure:
                 pass
 

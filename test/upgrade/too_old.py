@@ -76,7 +76,7 @@ def test_a_new_member_leaves_the_traffic_to_0_2_0(keep_for_test):
     old, new = keep_for_test(running_cluster(released, released)).members
     old.lbctl("network", "create", "lan", "--type", "lan", f"ipv4.routes={ROUTES[0]}")
     old.lbctl("lb", "create", "lan", "198.18.0.1")
-    node = Node(old, level=None)
+    node = Node(old, "POST", level=None)
     target = "/internal/traffic/networks/lan/load-balancers/198.18.0.1"
     holder = wait_for("a holder", lambda: old.get(target)["holder"])
     new.stop()
