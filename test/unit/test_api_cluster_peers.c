@@ -36,8 +36,6 @@ static void a_path_between_members_is_for_members(void **state)
                        "Only members of the cluster can send this request");
     world_expect(&w, "POST", "/internal/cluster/heartbeat", "{\"a\":1}", 200, "{\"a\":1}");
     assert_int_equal(w.cluster.heartbeat_of, 2);
-    world_expect_error(&w, "POST", "/internal/cluster/removed", "{}", 400,
-                       "The notice lacks \"deleted\": true");
     world_expect(&w, "POST", "/internal/cluster/removed", "{\"deleted\":true}", 200, "{}");
     assert_int_equal(w.cluster.n_removals, 1);
     world_expect(&w, "GET", "/internal/cluster/state", NULL, 200, NULL);

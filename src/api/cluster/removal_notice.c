@@ -23,6 +23,15 @@ static void respond(struct api_call *call, unsigned status)
     http_respond(call->http, status, headers, 1, "{}", 2);
 }
 
+/* A recovered member repeats its notice until the status is 200. */
+static void pass_on(struct api_call *call, bool in_place)
+{
+    const struct api *api = call->api;
+    bool refuted = api->on_notice(api->notice_data, call->http->peer.member_id, in_place);
+
+    respond(call, refuted ? 200 : 202);
+}
+
 void handle_internal_cluster_removed(struct api_call *call)
 {
     struct cluster *cluster = call->api->cluster;
@@ -34,19 +43,14 @@ void handle_internal_cluster_removed(struct api_call *call)
         respond(call, 200);
         cluster_receive_removal(cluster);
     } else {
-        api_fail(call, ERROR_INVALID, "The notice lacks \"deleted\": true");
+        /* A copy that version 0.1.0 has recovered may still start. It sends this request, too. */
+        pass_on(call, false);
     }
 }
 
-/* A recovered member repeats its notice until the status is 200. */
 void handle_internal_cluster_recovered(struct api_call *call)
 {
-    const struct api *api = call->api;
-
     if (cluster_call_check_clustered(call)) {
-        bool refuted = api->on_notice(api->notice_data, call->http->peer.member_id,
-                                      has_flag(call->http, "in_place"));
-
-        respond(call, refuted ? 200 : 202);
+        pass_on(call, has_flag(call->http, "in_place"));
     }
 }
