@@ -59,7 +59,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def respond(self, status, body):
         self.send_response(status)
         self.send_header("Lbstate-History", "0" * 32)
-        if self.command == "POST":
+        if self.command != "GET":
             self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body.encode())

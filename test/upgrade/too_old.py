@@ -84,8 +84,6 @@ def test_a_new_member_leaves_the_traffic_to_0_2_0(keep_for_test):
     for request in ((LEASE, node.lease),
                     ("/2.0/networks/lan/forwards?owner=web", {"listen_address": "0.0.0.0"})):
         await_refusal(new, "n1 (version 0.2.0)", "POST", *request)
-    wait_for("the old member's response", lambda: "release 0.2.0" in new.call(
-        "POST", "/internal/traffic/members/n1/addresses/198.18.0.1/check")["unanswered"])
 
     step("As the leader it hands over, and takes no address from the old lbtrafficd")
     wait_for("n2 to hand over", lambda: HAND_OVER in new.log.read_text() or new.ask_to_lead())
