@@ -8,6 +8,7 @@ set -u
 need_tool dpkg-deb
 unshare --map-root-user --mount --net true 2>/dev/null || skip "namespaces can't be created"
 host=$work/host
+unset MAKEFLAGS # The jobs of `make -j check` would make the inner make print a warning.
 
 # script FILE COMMANDS
 script() {
