@@ -28,6 +28,8 @@ fi
 # machine's network, as it runs the daemons.
 %define run_as_service systemd-run --quiet --collect --service-type=oneshot
 
+%global namespace /usr/share/ansible/collections/ansible_collections/lbstate
+
 %define reload_units [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 Name: lbstate
@@ -72,6 +74,18 @@ lbtrafficd makes the records of lbstated balance TCP and UDP connections. It
 writes nftables rules, checks the health of backends, and holds addresses that
 move to another machine when this one dies.
 
+%package ansible
+Summary: Ansible collection for the load balancer lbstate
+Group: Applications/System
+License: Apache-2.0
+BuildArch: noarch
+Recommends: ansible-core >= 2.14
+
+%description ansible
+The playbooks of the collection lbstate.cluster deploy, upgrade and back up a
+cluster, and remove and replace its nodes. Install this package on the machine
+that runs Ansible.
+
 %prep
 %setup -q -c -T
 tar --strip-components=1 -xf "%{SOURCE0}"
@@ -85,6 +99,9 @@ for part in lbctl lbstate lbstate-traffic; do
         -type f -regex '.*/\(copyright[^/]*\|Apache-2.0\|L?GPL-3\)' -printf '%%%%license /usr/%%P\n' -o \
         -type f -printf '/usr/%%P\n' >"$part.files"
 done
+mkdir -p %{buildroot}%{namespace}
+cp -a ansible %{buildroot}%{namespace}/cluster
+rm %{buildroot}%{namespace}/cluster/CHANGELOG.md
 
 %post
 systemd-sysusers lbstate.conf
@@ -133,6 +150,10 @@ fi
 
 %files traffic -f lbstate-traffic.files
 %dir /usr/lib/systemd/system/nftables.service.d
+
+%files ansible
+%doc ansible/CHANGELOG.md
+%{namespace}
 
 %changelog
 * %{release_date} %{packager} - %{version}-%{release}

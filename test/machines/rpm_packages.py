@@ -11,7 +11,7 @@ from machine_site import ADDRESSES, TOP
 from saved_ruleset import assert_saved_ruleset_loads
 
 DAEMONS = "lbstated lbtrafficd"
-NAMES = "lbctl lbstate lbstate-traffic"
+NAMES = "lbctl lbstate lbstate-traffic lbstate-ansible"
 SETTINGS = "/etc/lbstate/lbstated.conf"
 RHEL_RULES = "/etc/sysconfig/nftables.conf"
 
@@ -48,6 +48,8 @@ def test_an_installation_serves(site, pair):
         assert machine.run("cd /proc/sys/net/ipv4; cat ip_forward conf/eth0/send_redirects") == (
             "0\n0\n")
         rpm(machine, f"--verify {NAMES}")
+        machine.run("test -s lbstate/cluster/playbooks/deploy.yml",
+                    "/usr/share/ansible/collections/ansible_collections")
     site.form_cluster()
     site.add_addresses()
 
@@ -62,7 +64,7 @@ def test_an_upgrade_keeps_connections_and_settings(site, pair):
         before = show(machine, "MainPID")
         with site.under_traffic(f"the upgrade of {machine}", may_move=False):
             rpm(machine, "--upgrade next/*.rpm")
-        assert machine.run(f"rpm --query --queryformat '%{{release}} ' {NAMES}") == "99 99 99 "
+        assert machine.run(f"rpm --query --queryformat '%{{release}} ' {NAMES}") == "99 " * 4
         assert not set(show(machine, "MainPID")) & {"0", *before}
         assert machine.run(f"tail -n 1 {SETTINGS}") == "# edited\n"
 
