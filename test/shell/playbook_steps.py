@@ -6,7 +6,7 @@ import pytest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "contrib/ansible"))
 
-from plugins.filter.plan import departure, plan  # noqa: E402
+from plugins.filter.plan import departure, origin, plan  # noqa: E402
 from plugins.module_utils import address, checks, health, records, settings  # noqa: E402
 from plugins.module_utils.commands import Refusal  # noqa: E402
 
@@ -96,6 +96,23 @@ def test_an_error_names_its_record(line, start):
     text = ('- {"kind": "network", "name": "lan"}\n'
             '- {"kind": "forward", "listen_address": "::1"}\n- {}\n')
     assert records.explain(f"standard input:{line}: Why\n", text, "db") == f"{start}Why"
+
+
+@pytest.mark.parametrize("set_name, inventory, is_own_playbook, expected", [
+    ("", {"lbstate_records": ["a"]}, False, "owner"),
+    ("", {"lbstate_records": ["a"]}, True, "inventory"),
+    ("", {"lbstate_records": ["{{ of_the_play }}"]}, True, "inventory"),
+    ("web", {"lbstate_records": ["a"], "lbstate_set": "web"}, True, "owner"),
+    ("", {}, True, "playbook"),
+    ("web", {"lbstate_set": "web"}, True, "playbook"),
+    ("", {"lbstate_records": ["b"], "lbstate_prune": False}, True, "playbook"),
+    ("", {"lbstate_records": ["b"]}, True, "second"),
+    # A playbook has imported `deploy` with a list.
+    ("", {"lbstate_records": ["b"]}, False, "second"),
+    ("web", {"lbstate_records": ["b"], "lbstate_set": "web"}, True, "second"),
+    ("db", {"lbstate_records": ["b"], "lbstate_set": "web"}, True, "owner")])
+def test_the_origin_of_a_list(set_name, inventory, is_own_playbook, expected):
+    assert origin(["a"], set_name, inventory, is_own_playbook) == expected
 
 
 def test_a_running_member_knows_its_name():

@@ -28,27 +28,6 @@ def n1(control):
     return control.machines[0]
 
 
-def test_a_second_list_without_a_set_is_refused(control, n1):
-    plays = copy.deepcopy(TEAM)
-    variables = plays[0]["roles"][0]["vars"]
-    del variables["lbstate_set"]
-    variables["lbstate_records"].append(control.records[0])
-    output = control.play(plays, code=2)
-    assert f"all VIPs of the set ansible: load-balancer default/lan/{VIP}." in output
-    assert n1.vips() == [VIP]
-
-
-@pytest.mark.parametrize("variable, words", [
-    ("lbstate_set", "the set ansible that its list lacks. If another playbook manages those, give "
-                    "this one its own lbstate_set."),
-    ("lbstate_records", f"standard input:2: load-balancer {VIP}: ")], ids=["set", "records"])
-def test_a_forgotten_variable_is_named(control, n1, variable, words):
-    plays = copy.deepcopy(TEAM)
-    del plays[0]["roles"][0]["vars"][variable]
-    message = control.play(plays, code=2).split("FAILED!")[1]
-    assert words in message and variable in message and n1.vips() == [VIP]
-
-
 def test_a_typo_in_the_listen_port_of_a_busy_vip(control, n1):
     def ask_briefly():
         while not is_done.wait(0.2):

@@ -185,6 +185,27 @@ def departure(answers: Answers, host: str, name: str, replaces: bool,
             "unserved": others[contact]["unserved"]}
 
 
+def origin(records: list[Any], set_name: Any, inventory: Any, is_own_playbook: bool) -> str:
+    """Returns how sure it is that RECORDS are the only list of their set.
+
+    A set doesn't record which list has filled it, so the place of the list is the only evidence.
+    INVENTORY has the host's variables without those of the play and the role.
+
+    owner:     the list has its own lbstate_set, or a playbook of the collection applies it.
+    inventory: the user's playbook applies the inventory's list. It may be another team's inventory.
+    playbook:  the playbook has its own list.
+    second:    the playbook has its own list, and the inventory's list prunes the same set.
+    """
+    listed = inventory.get("lbstate_records") or []
+    # A template stays as it is if it needs variables of the play.
+    if listed == records or "{{" in repr(listed):
+        return "inventory" if is_own_playbook and set_name == "" else "owner"
+    if set_name not in ("", inventory.get("lbstate_set")):
+        return "owner"
+    prunes = str(inventory.get("lbstate_prune")).lower() not in ("false", "no", "off", "0")
+    return "second" if listed and prunes else "playbook"
+
+
 class FilterModule:
     def filters(self) -> dict[str, Any]:
-        return {"plan": plan, "departure": departure}
+        return {"plan": plan, "departure": departure, "origin": origin}

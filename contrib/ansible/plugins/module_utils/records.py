@@ -93,7 +93,27 @@ def parse(text: str) -> list[Any]:
     return [json.loads(line[2:]) for line in text.split("\n") if line.strip()]
 
 
-def check_plan(changes: list[Any], text: str, set_name: str, may_delete_all: bool) -> None:
+def check_origin(changes: list[Any], set_name: str, origin: str) -> None:
+    """Keeps two lists out of one set. filter/plan.py describes ORIGIN."""
+    if origin == "second" and changes:
+        raise Refusal(
+            f"No record was changed, because the inventory has another list for the set {set_name}"
+            ", and each list would delete the other's records. Set lbstate_set to a new name "
+            "beside this playbook's lbstate_records.")
+    deleted = [each for each in changes if each["action"] == "delete"]
+    # One edit seldom both adds and deletes a VIP. Another team's list does that.
+    replaces_vips = vips(changes, "delete") and vips(changes, "create")
+    if (origin == "playbook" and deleted) or (origin == "inventory" and replaces_vips):
+        raise Refusal(
+            f"No record was changed, because another playbook may manage the set {set_name}. The "
+            f"list would delete {', '.join(map(describe, deleted[:10]))}. Set lbstate_set beside "
+            f"lbstate_records: to `{set_name}` if this is the only list of that set, and otherwise "
+            "to a new name.")
+
+
+def check_plan(changes: list[Any], text: str, set_name: str, origin: str,
+               may_delete_all: bool) -> None:
+    check_origin(changes, set_name, origin)
     if not may_delete_all and is_other_list(changes, parse(text), set_name):
         raise Refusal(
             f"The list would delete all VIPs of the set {set_name}: "
@@ -140,8 +160,8 @@ def check_ports(changes: list[Any], warnings: list[str]) -> None:
             f"{'. '.join(faults)}. If that is right, run with `-e lbstate_remove_ports=true`.")
 
 
-def compare(text: str, set_name: str, prunes: bool, may_delete_all: bool, guards_ports: bool,
-            may_be_invalid: bool = False) -> dict[str, Any]:
+def compare(text: str, set_name: str, origin: str, prunes: bool, may_delete_all: bool,
+            guards_ports: bool, may_be_invalid: bool = False) -> dict[str, Any]:
     """Returns the LINES of the plan, which are none if the records match, and its WARNINGS.
 
     MAY_BE_INVALID: the records may name a member that has yet to join.
@@ -154,7 +174,7 @@ def compare(text: str, set_name: str, prunes: bool, may_delete_all: bool, guards
         raise
     if not changes:
         return {"lines": []}
-    check_plan(changes, text, set_name, may_delete_all)
+    check_plan(changes, text, set_name, origin, may_delete_all)
     result = attempt("lbctl", "diff", *options(set_name, prunes), stdin=text)
     warnings = re.findall(r"Warning: (.*: The change removes (?:tcp|udp):[^.\n]*)", result.stderr)
     if guards_ports:
@@ -249,10 +269,10 @@ def watch(report: Any, listed: set[str], failed_before: set[str], timeout: int,
     raise Refusal(" ".join(faults))
 
 
-def apply(text: str, set_name: str, prunes: bool, may_delete_all: bool, checks_clients: bool,
-          timeout: int, revert_timeout: int) -> dict[str, Any]:
+def apply(text: str, set_name: str, origin: str, prunes: bool, may_delete_all: bool,
+          checks_clients: bool, timeout: int, revert_timeout: int) -> dict[str, Any]:
     changes = read_plan(text, set_name, prunes)
-    check_plan(changes, text, set_name, may_delete_all)
+    check_plan(changes, text, set_name, origin, may_delete_all)
     failed_before = find_failing(vips(changes, "update")[:TRIED_MAX]) if checks_clients else {}
     result = attempt("lbctl", "apply", "--format", "json", *options(set_name, prunes), stdin=text)
     if result.returncode != 0:

@@ -12,7 +12,7 @@ lbstate_records: []
 lbstate_prune: true
 lbstate_check_clients: true
 lbstate_timeout: 60
-lbstate_set: ansible
+lbstate_set: ""
 lbstate_delete_all: false
 lbstate_remove_ports: false
 lbstate_revert_timeout: 10

@@ -40,9 +40,11 @@ argument_specs:
         elements: dict
         default: []
       lbstate_set:
-        description: The set that owns the records of the list. Each list on a cluster needs its own.
+        description:
+          - The set that owns the records of the list. Each list on a cluster needs its own.
+          - Without it, the set is C(ansible), and your own playbook stops if its list looks like a second list of that set.
         type: str
-        default: ansible
+        default: ""
       lbstate_prune:
         description: Delete the records of the set that the list lacks.
         type: bool
