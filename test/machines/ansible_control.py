@@ -8,9 +8,10 @@ import yaml
 from machine_site import TOP, blocks
 
 GUIDE = "how-to/ansible.md"
-INVENTORY, (INSTALL, DEPLOY) = blocks(GUIDE, "Deploy")
+_, (INSTALL,) = blocks(GUIDE, "Install the collection")
+INVENTORY, (DEPLOY,) = blocks(GUIDE, "Deploy")
 (PREVIEW,), = blocks(GUIDE, "Change records and nodes")
-(REINSTALL, UPGRADE), = blocks(GUIDE, "Upgrade")
+(UPGRADE,), = blocks(GUIDE, "Upgrade")
 (LIST_VARIABLES,), = blocks(GUIDE, "Variables")
 SETTINGS, = blocks(GUIDE, "Configure the nodes")
 (REMOVE_N3,), = blocks(GUIDE, "Remove a node")

@@ -1,7 +1,7 @@
 """The playbook upgrades the previous release. Each test continues from the one before."""
 import pytest
 
-from ansible_control import DEPLOY, REINSTALL, UPGRADE, Control, counted, members, upgraded
+from ansible_control import DEPLOY, INSTALL, UPGRADE, Control, counted, members, upgraded
 from lab import wait_for
 
 FIREWALL = "table inet closed { chain forward { type filter hook forward priority 0; drop; }; }"
@@ -15,7 +15,7 @@ def control(site):
     control.run(DEPLOY)
     site.add_addresses()
     control.offer("/packages")
-    control.run(REINSTALL)
+    control.run(INSTALL)
     return control
 
 
