@@ -50,6 +50,9 @@ static const struct {
     {403, NULL, "Certificate is read-only",
      "Changes, their plans, exports and SQL need a certificate of the type client"},
     {404, NULL, "Project not found", "To list the projects, run `lbctl project list`"},
+    {404, "move", "load balancer not found",
+     "For a floating address, run `lbctl address move`, and for a forward `lbctl forward move`. To "
+     "list the load balancers, run `lbctl load-balancer list @%`"},
     {404, NULL, "load balancer not found",
      "To list the load balancers, run `lbctl load-balancer list @%`"},
     {404, NULL, "forward not found", "To list the forwards, run `lbctl network forward list @%`"},

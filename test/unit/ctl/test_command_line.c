@@ -151,6 +151,8 @@ static void exit_codes_tell_what_happened(void **state)
     assert_int_equal(lbctl(fake_daemon_socket(incus.daemon), "lb", "show", "ovn0", "x"), 1);
     assert_string_equal(ctl_printed.err, "Error: Network load balancer not found. To list the load "
                                          "balancers, run `lbctl load-balancer list ovn0`\n");
+    assert_int_equal(lbctl(fake_daemon_socket(incus.daemon), "lb", "move", "ovn0", "192.0.2.9"), 1);
+    assert_non_null(strstr(ctl_printed.err, "For a floating address, run `lbctl address move`"));
     stop(&incus);
 
     incus = (struct fake_incus){.hold = 2};
