@@ -110,18 +110,14 @@ set_cables() {
 }
 
 start_keepalived() {
-    for name in n1 n2; do
-        on $name keepalived --dont-fork --log-console --no-syslog --use-file=/run/$name.conf \
-            --pid=/run/$name.pid --vrrp_pid=/run/$name.vrrp --checkers_pid=/run/$name.checkers \
-            >>/tmp/$name-keepalived.log 2>&1 &
-    done
+    on "$1" keepalived --dont-fork --log-console --no-syslog "--use-file=/run/$1.conf" \
+        "--pid=/run/$1.pid" "--vrrp_pid=/run/$1.vrrp" "--checkers_pid=/run/$1.checkers" \
+        >>"/tmp/$1-keepalived.log" 2>&1 &
 }
 
 stop_keepalived() {
-    for name in n2 n1; do
-        kill "$(cat /run/$name.pid)"
-        await test ! -e /run/$name.pid
-    done
+    kill "$(cat "/run/$1.pid")"
+    await test ! -e "/run/$1.pid"
 }
 
 start_lbstate() {
@@ -166,7 +162,8 @@ await_outcomes() {
 }
 
 is_on_n1() {
-    reaches b2 && on client ip neighbour show "$address" | grep -q 02:00:00:00:00:11
+    echo | on client timeout 15 nc "$address" 80 &&
+        on client ip neighbour show "$address" | grep -q 02:00:00:00:00:11
 }
 
 go_through_faults() {
@@ -193,27 +190,37 @@ go_through_faults() {
     start_backend b1
 }
 
+# hand_over COMMAND ACTION: as in doc/how-to/migrate.md, ACTION follows on n1 while lbctl waits.
+hand_over() {
+    say "lbctl $1"
+    lbctl "$1" >"/tmp/$1.log" 2>&1 &
+    command=$!
+    await grep -q "^Waiting" "/tmp/$1.log"
+    "$2" n1
+    wait $command || fail "lbctl $1 has failed"
+}
+
 modprobe ip_vs
 add_hosts
 write_file n1 200
 write_file n2 100
-lbctl convert --source client --prefer n1,n2 /run/n1.conf /run/n2.conf >/run/lbstate.yaml
-start_keepalived
+lbctl convert --stage --source client n1=/run/n1.conf n2=/run/n2.conf >/run/lbstate.yaml
+start_keepalived n1
+start_keepalived n2
 go_through_faults keepalived
 
 start_lbstate
 lbctl apply /run/lbstate.yaml
 say "keepalived serves beside lbstate"
 await_outcomes 1
-stop_keepalived
 await lbctl status --check
+stop_keepalived n2
+hand_over take-over stop_keepalived
 go_through_faults lbstate
 
-say "the way back"
 await lbctl status --ready --wait
-await lbctl address delete lan 10.0.1.1
-cut -d , -f 1 /run/outcomes | xargs -n 1 lbctl lb delete lan
-start_keepalived
-# The rules outlast their records for a moment.
-await eval 'on n1 ip address | grep -q 192.0.2.129'
+address=192.0.2.130
+await is_on_n1
+hand_over give-back start_keepalived
+start_keepalived n2
 await_outcomes 1
