@@ -199,9 +199,8 @@ static void write_https(struct buffer *out, const struct api *api)
     prometheus_single(out, "lbstate_https_refused_total", PROMETHEUS_COUNTER,
                       "Connections of remote clients that ended before or in their handshake.",
                       https.refused);
-    prometheus_family(
-        out, ENDS, PROMETHEUS_GAUGE,
-        "End of the server's certificate, and the earliest end of a trusted client's.");
+    prometheus_family(out, ENDS, PROMETHEUS_GAUGE,
+                      "Expiry of the server's certificate, and the earliest expiry of a client's.");
     write_end(out, "server", ends.server_s);
     write_end(out, "client", ends.client_s);
 }
@@ -227,7 +226,7 @@ static void write_watchers(struct buffer *out, const struct api *api)
     prometheus_single(out, "lbstate_watchers", PROMETHEUS_GAUGE, "Open streams of /2.0/watch.",
                       watch.watchers);
     prometheus_single(out, "lbstate_watch_unsent_bytes", PROMETHEUS_GAUGE,
-                      "Lines that watchers haven't read yet.", watch.memory);
+                      "Size of the output that watchers haven't read yet.", watch.memory);
     prometheus_single(out, "lbstate_watch_resets_total", PROMETHEUS_COUNTER,
                       "Times that a watcher was told to start again.", watch.resets);
 }
@@ -244,8 +243,7 @@ static void write_store(struct buffer *out, struct api *api)
         prometheus_single(out, "lbstate_database_size_bytes", PROMETHEUS_GAUGE,
                           "Size of the database, without its free pages.", size.size);
         prometheus_single(out, "lbstate_database_free_bytes", PROMETHEUS_GAUGE,
-                          "Size of its free pages, which take memory and disk space, too.",
-                          size.free);
+                          "Size of the database's free pages.", size.free);
     }
     prometheus_single(out, "lbstate_database_size_limit_bytes", PROMETHEUS_GAUGE,
                       "Size from which writes that enlarge the database are refused.", size.limit);

@@ -12,14 +12,15 @@ static const char introduction[] =
     "\n"
     "Each problem of [the status](status.md#problems) has a `code` and a `topic`, in `lbctl status "
     "--format json` and as labels of [the metric](metrics.md) `lbstate_traffic_problem`. Let "
-    "scripts and alerts use these, because the sentences may change. A later release may add codes "
-    "and topics.\n"
+    "scripts and alerts test the code or the topic, because the wording of the messages may "
+    "change. A later release may add codes and topics.\n"
     "\n"
-    "`lbctl status` prints each problem's cause and remedy. This page lists the codes of each "
-    "topic by their highest severity, and links each to its explanation. A problem is only a "
-    "warning if clients are served despite it. Without a quorum, an error may be unknown. *Unfit* "
-    "is an error for which the VIP moves to a node that is fit. The status calls it `error` while "
-    "clients fail, and `warning` once another node serves them.\n";
+    "`lbctl status` prints each problem's cause and remedy. This page lists each code under its "
+    "topic and its highest severity, and links it to its explanation. The status shows an error as "
+    "a `warning` while clients are still served. It shows an error as `unknown` if it can't tell "
+    "whether they are served, as can happen without a quorum. *Unfit* marks a fault of a node that "
+    "makes the VIP move to another node. The status shows such a fault as an `error` until another "
+    "node serves the clients, and then as a `warning`.\n";
 
 /* Prints an item of a list, or nothing if TOPIC has no code of that severity. */
 static void print_codes(FILE *out, enum finding_topic topic, enum code_severity severity,

@@ -61,7 +61,7 @@ static void write_cluster(struct buffer *out, struct cluster *cluster)
     }
     cluster_get_health(cluster, &health, line, sizeof line);
     prometheus_single(out, "lbstate_cluster_survivable_failures", PROMETHEUS_GAUGE,
-                      "Further voters that may fail.", health.survives);
+                      "Voters that may still fail without a loss of the quorum.", health.survives);
     write_members(out, cluster, "lbstate_cluster_member_healthy",
                   "1 if the member answers and stores changes, else 0.", is_healthy);
     write_members(out, cluster, "lbstate_cluster_member_lag_entries",
@@ -78,11 +78,12 @@ static void write_links(struct buffer *out, struct cluster *cluster)
     prometheus_single(out, "lbstate_link_accepts_total", PROMETHEUS_COUNTER,
                       "TLS connections that this member accepted.", tunnel.accepted);
     prometheus_single(out, "lbstate_link_refusals_total", PROMETHEUS_COUNTER,
-                      "TLS connections that it refused for their key or a limit.", tunnel.refused);
+                      "TLS connections that this member refused for their key or a limit.",
+                      tunnel.refused);
     prometheus_single(out, "lbstate_link_connects_total", PROMETHEUS_COUNTER,
-                      "TLS connections that it opened.", tunnel.connects);
+                      "TLS connections that this member opened.", tunnel.connects);
     prometheus_single(out, "lbstate_link_connect_failures_total", PROMETHEUS_COUNTER,
-                      "TLS connections that it failed to open.", tunnel.failures);
+                      "TLS connections that this member failed to open.", tunnel.failures);
     prometheus_single(out, "lbstate_link_received_bytes_total", PROMETHEUS_COUNTER,
                       "Data from other members, after decryption.", tunnel.bytes_in);
     prometheus_single(out, "lbstate_link_sent_bytes_total", PROMETHEUS_COUNTER,

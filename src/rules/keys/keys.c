@@ -13,13 +13,13 @@
 /* The keys of frontends come first, because most lookups are for them. */
 const struct key_group key_groups[] = {
     {"Load balancers, forwards and floating addresses", .rules = keys_of_traffic,
-     .notes = "The VIP of a record is its listen address. The holder of a VIP is its active node. "
+     .notes = "A listen address is a VIP, and a member is a node. "
               "To set traffic.balance or traffic.udp_timeout for one port, put the protocol and "
               "the listen port before it, as in tcp.3306.traffic.balance."},
     {"Health checks", .rules = keys_of_checks,
-     .notes = "The keys healthcheck.* need the checks to be on. For the times and counts, 0 means "
-              "the default. To set a key for one port of a load balancer, put the protocol and "
-              "the listen port before the key, as in tcp.443.healthcheck.interval."},
+     .notes = "The keys healthcheck.* need the health checks to be switched on. For the times and "
+              "counts, 0 means the default. To set a key for one port of a load balancer, put the "
+              "protocol and the listen port before the key, as in tcp.443.healthcheck.interval."},
     {"Networks", .rules = keys_of_networks,
      .notes =
          "A network of the type lan is all that load balancing needs. An ovn network takes the "
@@ -28,7 +28,8 @@ const struct key_group key_groups[] = {
      .notes = "An uplink is a network of the type physical or bridge."},
     {"Projects", .rules = keys_of_projects},
     {"The server", .rules = keys_of_server,
-     .notes = "Each member has its own two addresses. The other keys hold for the whole cluster."},
+     .notes = "Each member has its own core.https_address and cluster.https_address. The other "
+              "keys apply to the whole cluster."},
     {"Incus' other keys of networks", .rules = keys_of_incus_networks, .is_for_incus = true,
      .notes =
          "lbstate checks and stores the keys from here on for Incus' clients, and for programs "

@@ -46,11 +46,12 @@ const struct config_rule keys_of_traffic[] = {
      .default_note = "those ports aren't forwarded",
      .meaning = "The host that gets all ports which the forward doesn't list (one-to-one NAT)."},
     {SOURCE_KEY, OF_TRANSLATED, .words = SOURCE_WORDS, .default_note = "that of the network",
-     .meaning = "The source address that backends see: the VIP (listen) or the active node (node), "
-                "both by SNAT, or the client without SNAT."},
+     .meaning = "The source address that backends see: the VIP (listen), the active node's address "
+                "(node), or the client's address without SNAT (client)."},
     {SOURCE_PRESERVE_KEY, OF_TRANSLATED, KEY_BOOL, .has_bare_message = true,
-     .meaning = "An older form of traffic.source, which it can't contradict: true means client, "
-                "and false turns the network's client into listen."},
+     .meaning =
+         "An older key that must agree with traffic.source: true means traffic.source=client, and "
+         "false means listen if the network's default is client."},
     {SOURCE_POOL_KEY, OF_LOAD_BALANCER,
      .values = "up to " KEY_TEXT(SOURCE_POOL_MAX) " addresses from the routes of its lan network, "
                                                   "with commas",
@@ -58,37 +59,36 @@ const struct config_rule keys_of_traffic[] = {
                 "own."},
     {BALANCE_KEY, OF_LOAD_BALANCER, .words = BALANCE_WORDS, .hints = balance_hints,
      .fallback = "random",
-     .meaning = "Which backend gets a new connection: any by its weight (random), the same for all "
-                "clients until it fails or is drained (single), or more often one with few open "
-                "connections."},
+     .meaning =
+         "How a backend is chosen: at random by weight (random), one backend for all clients "
+         "(single), or preferring backends with few open connections (least-connections)."},
     {SLOW_START_KEY, OF_LOAD_BALANCER, KEY_RANGE, .low = 1, .high = SLOW_START_MAX_S,
      .unit = "seconds", .default_note = "the whole share at once",
-     .meaning = "The seconds over which the share of a backend rises when it has come back."},
+     .meaning = "The seconds over which a backend that has come back rises to its full weight."},
     {AFFINITY_KEY, OF_LOAD_BALANCER, KEY_BOOL, .has_bare_message = true, .fallback = "false",
      .default_note = "true with " AFFINITY_TIMEOUT_KEY,
      .meaning = "Sends all connections from one client address to the same backend (source "
                 "persistence), while the backends stay the same."},
     {AFFINITY_TIMEOUT_KEY, OF_LOAD_BALANCER, KEY_RANGE, .low = 1, .high = AFFINITY_TIMEOUT_MAX_S,
      .unit = "seconds", .default_note = "no client is remembered",
-     .meaning = "The seconds for which a client's backend is remembered (a persistence timeout), "
-                "rounded up, "
-                "so that the client stays there when other backends come or go."},
+     .meaning = "The seconds for which a client keeps its backend (a persistence timeout), even if "
+                "other backends come or go."},
     {CLOSE_OFFLINE_KEY, OF_LOAD_BALANCER, KEY_BOOL, .words = CLOSE_OFFLINE_DEAD,
      .fallback = "false",
-     .meaning = "Resets the connections of a backend that goes offline, and those of a backup "
-                "server when another backend is usable again; with dead, only those of a backend "
-                "that doesn't answer while another passes its check."},
+     .meaning =
+         "With true, resets the connections of an offline backend, and of a backup server that is "
+         "no longer needed; with dead, resets only those of a backend that doesn't answer at all."},
     {KEEP_CONNECTIONS_KEY, OF_TRANSLATED, KEY_BOOL, .fallback = "true",
      .meaning = "Copies the open NAT connections to the other nodes (connection synchronisation), "
-                "so that they go on when the VIP moves; DSR always keeps them."},
+                "so that they go on when the VIP moves; DSR doesn't need this key."},
     {IDLE_TIMEOUT_KEY, OF_TRANSLATED, KEY_RANGE, .low = 1, .high = IDLE_TIMEOUT_MAX_S,
      .unit = "seconds", .default_note = "5 days for TCP, and up to 120 s for UDP",
-     .meaning = "The seconds without a packet after which a TCP connection or UDP flow ends, "
-                "rounded up; not with DSR."},
+     .meaning = "The seconds without a packet after which a TCP connection or UDP flow ends; the "
+                "value is rounded up, and DSR doesn't allow the key."},
     {UDP_TIMEOUT_KEY, OF_TRANSLATED, KEY_RANGE, .low = 1, .high = IDLE_TIMEOUT_MAX_S,
      .unit = "seconds", .default_note = "30 s for a single exchange, and 6 s on port 53",
      .meaning = "The seconds without a packet after which any UDP flow ends, even after a single "
-                "exchange, rounded up; it overrides " IDLE_TIMEOUT_KEY "."},
+                "exchange; the value is rounded up, and overrides " IDLE_TIMEOUT_KEY "."},
     {ALLOW_KEY, OF_TRANSLATED,
      .values = "up to " KEY_TEXT(ALLOW_SUBNETS_MAX) " subnets and addresses, with commas",
      .default_note = "all clients",
@@ -100,8 +100,8 @@ const struct config_rule keys_of_traffic[] = {
      .values = KEY_TEXT(PREFIX_LENGTH_MIN_V4) " to 32 for IPv4, " KEY_TEXT(
          PREFIX_LENGTH_MIN_V6) " to 128 for IPv6",
      .default_note = "no route",
-     .meaning = "The length of the VIP's subnet, to which the active node gets a route on its link "
-                "if it has none; without effect behind BGP."},
+     .meaning = "The prefix length of the VIP's subnet, for which the active node then adds a "
+                "direct route; it has no effect with BGP."},
     {CLIENT_PORTS_KEY, OF_FLOATING, KEY_CLIENT_PORTS,
      .default_note = "the ports that have served clients",
      .meaning = "The ports that clients use, which the self-test tries and each node's firewall "
@@ -118,20 +118,20 @@ const struct config_rule keys_of_traffic[] = {
      .meaning = "Another VIP that has the same active node as this VIP, as in a VRRP sync group."},
     {STAGED_KEY, OF_FRONTENDS, .words = "true yield", .hints = staged_hints,
      .default_note = "the VIP is served",
-     .meaning = "Leaves the VIP to another program, such as keepalived, while the checks run: with "
-                "true no node answers for it, and with yield only while nobody else has it."},
+     .meaning =
+         "Leaves the VIP to another program, such as keepalived: with true lbstate only runs the "
+         "checks, and with yield it also serves the VIP while no other program has it."},
     {WITHDRAW_KEY, OF_LOAD_BALANCER, KEY_BOOL, .default_note = "that of the network",
      .meaning = "Withdraws the VIP's BGP route while no port has a usable backend."},
     {REACT_KEY, OF_LOAD_BALANCER, KEY_BOOL, .default_note = "that of the network",
      .meaning = "With health checks, diverts a backend whose real clients fail, and moves the VIP "
                 "once if they fail on all backends."},
     {SELF_TEST_KEY, OF_CHECKED, KEY_BOOL, .default_note = "that of the network",
-     .meaning = "Lets another member connect to the VIP as a client, so that the status fails "
-                "when clients do."},
+     .meaning = "Lets another member connect to the VIP as a client, so that the status reports a "
+                "VIP that clients can't reach."},
     {WATCH_CLIENTS_KEY, OF_CHECKED, KEY_BOOL,
      .default_note = "that of the network, or else as traffic.self_test",
-     .meaning =
-         "Lets the active node watch whether real clients are served, which sends no packets."},
+     .meaning = "Lets the active node passively watch whether real clients are served."},
     {0},
 };
 

@@ -130,11 +130,13 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
                       "1 if the kernel has the rules of the records that this node knows.",
                       vips->has_committed && vips->failure[0] == '\0');
     prometheus_single(&out, "lbtraffic_store_connected", PROMETHEUS_GAUGE,
-                      "1 if this node follows the records.", metrics->session->is_connected);
+                      "1 if this node gets the changes of the records from lbstated.",
+                      metrics->session->is_connected);
     write_copies_lag(&out, vips->copies);
     write_setting(&out, "lbtraffic_flows", "Entries in the kernel's table of connection tracking.",
                   sysctl_read("netfilter/nf_conntrack_count"));
-    write_setting(&out, "lbtraffic_flows_limit", "The size of that table; 0 if it has no limit.",
+    write_setting(&out, "lbtraffic_flows_limit",
+                  "The size of the conntrack table; 0 if it has no limit.",
                   sysctl_read("netfilter/nf_conntrack_max"));
     if (failure == NULL) {
         write_source_ports(&out, counts);
