@@ -1,9 +1,10 @@
 #!/usr/bin/env -S python3 -B
-"""The first part of contrib/demo: a client fetches pages while a backend and then the holder die.
+"""The first part of contrib/demo: a client fetches pages while the holder and then a backend die.
 
     contrib/lab/demo.py BUILD
 """
 import collections
+import concurrent.futures
 import contextlib
 import http.client
 import signal
@@ -21,6 +22,7 @@ COMMANDS = (
 )
 TIMEOUT_S = 10  # As real clients do, it repeats a SYN that got no answer.
 INTERVAL_S = 0.02
+ATTEMPT_S = 0.05
 N_PAGES = 100
 FAILURES_MAX = 3
 WIDTH = 100
@@ -50,11 +52,43 @@ def fetch(client: Host, address: str = ADDRESS, port: int = 80) -> str | None:
             return None
 
 
+def open_session(client: Host) -> http.client.HTTPConnection:
+    """Returns one TCP connection for many requests. It never connects again."""
+    session = http.client.HTTPConnection(ADDRESS, timeout=TIMEOUT_S)
+    session.auto_open = False
+    with client.entered():
+        session.connect()
+    client.lab.cleanup.callback(session.close)
+    return session
+
+
+def use_session(session: http.client.HTTPConnection) -> None:
+    """Fetches a page, and exits if the connection has ended."""
+    try:
+        session.request("GET", "/")
+        page = session.getresponse().read().decode()
+    except (OSError, http.client.HTTPException) as error:
+        sys.exit(f"contrib/demo: the session has ended: {error}")
+    print(f"the session from the client's port {session.sock.getsockname()[1]} gets a page "
+          f"from {page}")
+
+
+def measure_outage_s(client: Host, began: float) -> float:
+    """Returns the time from BEGAN to the next connection. It doesn't wait for TCP's repetitions."""
+    while time.monotonic() < began + TIMEOUT_S:
+        with client.make_socket(ADDRESS) as attempt:
+            attempt.settimeout(ATTEMPT_S)
+            if attempt.connect_ex((ADDRESS, 80)) == 0:
+                return time.monotonic() - began
+    sys.exit(f"contrib/demo: {ADDRESS} accepts no connection for {TIMEOUT_S} s")
+
+
 def start_web_server(host: Host) -> Process:
     folder = host.lab.folder / host.name
     folder.mkdir()
     (folder / "index.html").write_text(host.name)
-    server = host.spawn("http", sys.executable, "-m", "http.server", "--directory", folder, 8080)
+    server = host.spawn("http", sys.executable, "-m", "http.server", "--protocol", "HTTP/1.1",
+                        "--directory", folder, 8080)
     wait_for(f"the web server of {host}", lambda: fetch(host, host.ipv4, 8080))
     return server
 
@@ -87,6 +121,19 @@ def show_command(node: Node, command: str) -> int:
     return result.returncode
 
 
+def kill_holder(holder: Node, client: Host) -> None:
+    """Prints what new connections see of the holder's death."""
+    holder.pull_cable()
+    began = time.monotonic()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        outage_s = pool.submit(measure_outage_s, client, began)
+        for daemon in (holder.traffic, holder.store):
+            daemon.stop(signal.SIGKILL)
+        fetch_pages(client, began)
+    show(f"failover time: another node accepted connections after {outage_s.result() * 1000:.0f} "
+         "ms. The client's pause is longer, because TCP repeats a lost SYN only after a second.")
+
+
 def main(build: str) -> None:
     say("A LAN in network namespaces: three nodes, the web servers b1 and b2, and a client")
     with running_lab(build) as lab:
@@ -100,7 +147,12 @@ def main(build: str) -> None:
         lab.await_serving()
         wait_for("the first page", lambda: fetch(client))
 
-        say(f"The client fetches http://{ADDRESS}/ every {INTERVAL_S * 1000:.0f} ms")
+        say("The client opens a session: one TCP connection that stays open")
+        session = open_session(client)
+        use_session(session)
+
+        say(f"The client also fetches http://{ADDRESS}/ over a new connection every "
+            f"{INTERVAL_S * 1000:.0f} ms")
         fetch_pages(client, time.monotonic())
 
         say(f"b2 gets a wrong route to {ADDRESS} for a moment, and one command finds that")
@@ -110,18 +162,20 @@ def main(build: str) -> None:
         backends[1].ip(f"route delete blackhole {ADDRESS}")
         wait_for("a page from b2", lambda: fetch(client) == "b2")
 
+        # The holder dies first. Its successor wouldn't know of a backend that has just died, and
+        # the client's pause would be the sum of two faults.
+        holder = lab.holder(ADDRESS, nodes[0])
+        say(f"Killing {holder}, which holds {ADDRESS}: it loses its cable and both daemons")
+        kill_holder(holder, client)
+
+        say(f"The session has outlived {holder}")
+        use_session(session)
+
         say("Killing the web server b1 with kill -9")
         servers[0].kill()
         servers[0].wait()
         fetch_pages(client, time.monotonic())
-
-        holder = lab.holder(ADDRESS, nodes[0])
-        say(f"Killing {holder}, which holds {ADDRESS}: it loses its cable and both daemons")
-        began = time.monotonic()
-        holder.pull_cable()
-        for daemon in (holder.traffic, holder.store):
-            daemon.stop(signal.SIGKILL)
-        fetch_pages(client, began)
+        show("A client that meets the dead server repeats its SYN after a second, and gets b2.")
         show_command(next(node for node in nodes if node is not holder), "status")
 
 
