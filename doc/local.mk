@@ -47,6 +47,7 @@ nobase_dist_doc_DATA = \
 	doc/how-to/members.md \
 	doc/how-to/migrate.md \
 	doc/how-to/monitoring.md \
+	doc/how-to/programs.md \
 	doc/how-to/recipes.md \
 	doc/how-to/recovery.md \
 	doc/how-to/remote-access.md \

@@ -1,6 +1,6 @@
 /* rules.h - turns a recorded answer into the one that lbstate owes.
  *
- * lbstate deviates from Incus on purpose (doc/reference/incus-compatibility.md). What
+ * lbstate deviates from Incus on purpose (README.md has the numbered list). What
  * follows from the recorded answer alone is done here for all cases; what
  * concerns single cases stands in deviations.json, one entry a case, with the
  * number of the deviation and the reason. Nothing else is changed, and what was

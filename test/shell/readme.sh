@@ -60,6 +60,12 @@ tour() {
     said '^load balancers: 0 created, 2 unchanged, 0 updated, 0 failed$'
     follow "Clean up"
     [[ -z $(ip netns list; lbctl network list --format csv) ]] || die "the tour leaves something"
+
+    type -P incus >/dev/null || return 0
+    commands doc/reference/incus-compatibility.md "Incus' tools" |
+        sed "s|/run/lbstate/unix.socket|$LBSTATE_SOCKET|" | type_in ||
+        die "incus fails: $(cat "$work/out")"
+    must lbctl lb show lan 192.0.2.80
 }
 
 if [[ ${1-} == --tour ]]; then

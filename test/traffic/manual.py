@@ -1,11 +1,12 @@
 """What README.md and the guides about traffic tell operators, word for word."""
 import concurrent.futures
 import re
+import subprocess
 
 import pytest
 
-from fixture import COMMAND_PAUSE_S, await_text, blocks, running_site
-from lab import wait_for
+from fixture import COMMAND_PAUSE_S, TOP, await_text, blocks, running_site
+from lab import SKIPPED, wait_for
 from needs import require
 from peers import Connections, Server, ask, await_answer, await_outcomes
 from routing import EXAMPLE_BFD_MS, ROUTER_CONFIG, ROUTER_SESSION
@@ -37,7 +38,7 @@ def await_passing(site, page, heading):
 
 
 def first_load_balancer(site):
-    *commands, curl = blocks("README.md", "lbstate")[0]
+    *commands, curl = blocks("README.md", "For operators")[0]
     assert ["\n".join(commands)] == scripts("getting-started/three-nodes", "Create a load balancer")
 
     site.shell(site.node, "\n".join(commands))
@@ -163,6 +164,19 @@ def test_the_guide_has_the_router_of_the_lab():
     expected = (ROUTER_CONFIG.format(id="192.0.2.254", bfd_ms=EXAMPLE_BFD_MS) +
                 ROUTER_SESSION.format(name="n1", family="ipv4", address="192.0.2.11"))
     assert config.split() == expected.split()
+
+
+def test_the_demo_shows_a_session_that_outlives_its_node():
+    demo = subprocess.run([TOP / "contrib/lab/demo.py", "."], capture_output=True, text=True)
+    if demo.returncode == SKIPPED:
+        pytest.skip(demo.stdout)
+    assert demo.returncode == 0, demo.stdout + demo.stderr
+    before, after = demo.stdout.split("it loses its cable and both daemons")
+    session, = re.findall(r"the session from the client's port \d+ gets a page from b[12]", before)
+    assert session in after
+    # Both backends serve, so the pause is that of the failover alone.
+    assert re.match(r"\n\d+ pages from b1 and \d+ pages from b2; failed requests: 0;.*\n"
+                    r"failover time: another node accepted connections after \d+ ms", after), after
 
 
 def test_the_manual_in_its_order(site):
