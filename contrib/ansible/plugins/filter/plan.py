@@ -2,6 +2,7 @@
 
 A plan with a REFUSAL must not be carried out. The filters are private to the role.
 """
+import json
 from typing import Any
 
 Answers = dict[str, Any]  # By the host's name, in the inventory's order.
@@ -185,6 +186,14 @@ def departure(answers: Answers, host: str, name: str, replaces: bool,
             "unserved": others[contact]["unserved"]}
 
 
+def needs_play(inventory: Any) -> bool:
+    """True: the inventory's list has a template with a variable that only the play defines."""
+    try:
+        return "{{" in json.dumps(inventory.get("lbstate_records"), default=str)
+    except Exception:  # Since 2.19, Ansible raises a private error instead of keeping the text.
+        return True
+
+
 def origin(records: list[Any], set_name: Any, inventory: Any, is_own_playbook: bool) -> str:
     """Returns how sure it is that RECORDS are the only list of their set.
 
@@ -196,14 +205,12 @@ def origin(records: list[Any], set_name: Any, inventory: Any, is_own_playbook: b
     playbook:  the playbook has its own list.
     second:    the playbook has its own list, and the inventory's list prunes the same set.
     """
-    listed = inventory.get("lbstate_records") or []
-    # A template stays as it is if it needs variables of the play.
-    if listed == records or "{{" in repr(listed):
+    if needs_play(inventory) or inventory.get("lbstate_records") == records:
         return "inventory" if is_own_playbook and set_name == "" else "owner"
     if set_name not in ("", inventory.get("lbstate_set")):
         return "owner"
     prunes = str(inventory.get("lbstate_prune")).lower() not in ("false", "no", "off", "0")
-    return "second" if listed and prunes else "playbook"
+    return "second" if inventory.get("lbstate_records") and prunes else "playbook"
 
 
 class FilterModule:
