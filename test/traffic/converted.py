@@ -11,7 +11,7 @@ import pytest
 
 from lab import LIMIT_S, Failure, running_lab, wait_for
 from needs import require
-from peers import ATTEMPT_S, Server, ask, connect, exchange
+from peers import ATTEMPT_S, LateServer, Server, ask, connect, exchange
 from waiting import step
 
 DEFAULTS = """defaults
@@ -20,19 +20,25 @@ DEFAULTS = """defaults
 B1, B2, B3 = (f"server b{i} 192.0.2.{3 + i}:8080" for i in (1, 2, 3))
 ALL = f"{B1}; {B2}; {B3}"
 HTTP = "option httpchk GET /up"
+LATE = f"{HTTP}; default-server port 8081; {B1}; {B3}"
+STICKY = f"{HTTP}; stick on src; {B1} weight 256; {B3}; stick-table type ip size 1k"
+SLOW = f"{HTTP}; {B3} weight 100; {B1} weight 100"
 ONE_OF = "?"  # Before backends: a client keeps any one of them.
 
 
 @dataclasses.dataclass
 class Case:
     """OUTCOMES has the backends that serve at first, while b1 fails its checks of HTTP and Redis,
-    after b1's death, and after b2's, too. With "-", the client gets no answer."""
+    after b1's death, and after b2's, too. With "-", the client gets no answer. While b1 fails its
+    checks, its port 8081 answers after 4 s."""
     lines: str
     outcomes: str
     bind: str = "{vip}:{port}"
     defaults: str = ""
     family: str = "ipv4"
     admits_stranger: bool = True
+    converted: str = ""  # The outcomes with lbstate, if a note says that they differ.
+    n_attempts: int = 20
     vip: str = ""
     port: int = 0
 
@@ -78,6 +84,16 @@ CASES = {
     "idle-client": Case(f"timeout client 2s; {B3}", "b3, b3, b3, b3"),
     "idle-tunnel": Case(f"timeout tunnel 2s; {B3}", "b3, b3, b3, b3"),
     "long-tunnel": Case(f"timeout client 2s; timeout tunnel 1h; {B3}", "b3, b3, b3, b3"),
+    "short-check": Case(f"timeout check 2s; {LATE}", "b1 b3, b3, b3, b3"),
+    "long-check": Case(f"timeout check 10s; {LATE}", "b1 b3, b1 b3, b3, b3"),
+    "redispatch": Case("option redispatch; retries 1; timeout connect 200ms;"
+                       f"default-server inter 1h; {B1}; {B3}", "b1 b3, b1 b3, b3, b3"),
+    "unchecked": Case(f"retries 0; timeout connect 200ms; {B1} no-check", "b1, b1, -, -",
+                      converted="b1, b1, silent, silent", n_attempts=2),
+    "short-stick": Case(f"{STICKY} expire 5s", "? b1 b3, b3, b3, b3"),
+    "long-stick": Case(f"{STICKY} expire 1h", "? b1 b3, b3, b3, b3"),
+    "short-start": Case(f"{SLOW} slowstart 5s", "b1 b3, b3, b3, b3"),
+    "long-start": Case(f"{SLOW} slowstart 1h", "b1 b3, b3, b3, b3"),
     "shutdown": Case(f"{HTTP}; {B1} on-marked-down shutdown-sessions", "b1, -, -, -"),
     "ipv6": Case("server b1 [2001:db8::4]:8080; server b2 [2001:db8::5]:8080",
                  "b1 b2, b1 b2, b2, -", ":::{port} v6only", family="ipv6"),
@@ -100,7 +116,8 @@ class Pair:
         self.b1, self.b2, self.b3 = (lab.add_host(f"b{i}", 3 + i) for i in (1, 2, 3))
         self.servers = {host: Server(host, 8080) for host in (self.b1, self.b2, self.b3, *nodes)}
         self.servers[self.b2].tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)  # It sends an alert.
-        for server in self.servers.values():
+        self.late = LateServer(self.b1, 8081)
+        for server in (*self.servers.values(), self.late, Server(self.b3, 8081)):
             server.statuses["/up"] = 200
         for host in (self.b1, self.b3):
             host.spawn("redis", "redis-server", "--save", "", "--protected-mode", "no",
@@ -137,7 +154,8 @@ class Pair:
 
     def await_outcomes(self, stage, dead_node=""):
         for name, case in CASES.items():
-            expected = set(case.outcomes.split(",")[stage].split()) - {dead_node}
+            outcomes = case.converted if case.converted and self.lab.nodes else case.outcomes
+            expected = set(outcomes.split(",")[stage].split()) - {dead_node}
             step(f"{name}: {expected}")
             wait_for(f"{expected} of {name}", lambda: gets(self.client, case, expected))
             if not case.admits_stranger:
@@ -155,6 +173,21 @@ class Pair:
     def await_answer(self, name):
         return wait_for(f"an answer of {name}", lambda: try_once(
             ask, self.client, CASES[name].vip, CASES[name].port, timeout_s=ATTEMPT_S))
+
+    def count_b1(self, name, n):
+        return [self.await_answer(name).backend for _ in range(n)].count("b1")
+
+    def see_b1_return(self):
+        """Each bound is over six standard deviations from the share: a twentieth, or a half."""
+        wait_for("b1 in its slow start", lambda: self.count_b1("long-start", 20) > 0)
+        assert self.count_b1("long-start", 200) <= 40
+        wait_for("the end of a slow start", lambda: self.count_b1("short-start", 200) >= 57)
+
+        def is_forgotten():
+            time.sleep(8)  # Each connection restarts the expiry.
+            return self.await_answer("short-stick").backend == "b1"
+        wait_for("the expiry of a sticky client", is_forgotten)
+        assert self.count_b1("long-stick", 20) == 0
 
 
 def try_once(function, *arguments, **options):
@@ -175,7 +208,7 @@ def outcome(function, *arguments, **options):
 
 def gets(host, case, expected):
     seen = set()
-    for _ in range(20):
+    for _ in range(case.n_attempts):
         seen.add(outcome(ask, host, case.vip, case.port, timeout_s=ATTEMPT_S))
         if not seen <= expected:
             raise Failure(f"saw {seen}")
@@ -218,13 +251,15 @@ def test_clients_get_the_same(start):
                 for name in ("idle", "idle-client", "idle-tunnel", "long-tunnel")}
         idle_since = time.monotonic()
         closed = pair.connect_to("shutdown", "b1")
-        answers = [pair.await_answer("weights").backend for _ in range(600)]
-        assert 86 <= answers.count("b1") <= 214  # A quarter, within six standard deviations.
+        assert 86 <= pair.count_b1("weights", 600) <= 214  # A quarter, within six deviations.
 
         pair.servers[pair.b1].statuses["/up"] = 503
+        pair.late.delay_s = 4
         pair.set_primary(pair.b3, pair.b1)
         pair.await_outcomes(1)
         wait_for("the end of a connection to b1", lambda: outcome(exchange, closed) == "-")
+        pair.servers[pair.b1].statuses["/up"] = 200
+        pair.see_b1_return()
 
         pair.b1.pull_cable()
         pair.await_outcomes(2)
