@@ -28,8 +28,7 @@ struct conversion {
 
     struct vrrp_instance *instances;
     struct local_path *local_paths;
-    bool assumes_root;           /* A local file runs a program for which no user is named. */
-    struct buffer check_scripts; /* See struct convert_result. */
+    bool assumes_root; /* A local file runs a program for which no user is named. */
     bool runs_check_scripts;
     bool loses_proxy_features; /* See struct convert_result. */
     bool replaces_haproxy;     /* HAProxy has frontends, and keeps none. */

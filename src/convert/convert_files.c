@@ -208,7 +208,6 @@ int convert_files(const struct convert_options *options, const struct convert_io
     int rv = read_files(&c, error);
 
     rv = rv != ERROR_NONE ? rv : translate(&c, &result, error);
-    result.check_scripts = conversion_take(&c, &c.check_scripts);
     hash_table_close(&c.index);
     arena_take(&result.arena, &c.arena);
     if (rv == ERROR_NONE) {

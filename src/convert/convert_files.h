@@ -110,7 +110,6 @@ struct convert_result {
     json_t *records;            /* For `lbctl apply`. NULL: a note is unsafe, or an error. */
     struct convert_note *notes; /* In the order of the input. */
     struct convert_local_file *local_files; /* Ordered by node. NULL without records. */
-    const char *check_scripts; /* That they run. Each is a blank and a word for a shell. */
     bool assumes_root; /* Some of them run as root what keepalived may have run as another user. */
     bool runs_check_scripts;   /* Some of them run the program of a vrrp_script. */
     bool loses_proxy_features; /* --keep-haproxy would keep a limit, a page or a PROXY header. */

@@ -562,6 +562,7 @@ static void set_check(struct conversion *c, struct server_pool *pool, struct rea
 void haproxy_set_checks(struct conversion *c, struct server_pool *pool, struct directive *backend)
 {
     struct directive *redispatch = directive_find(c, backend, "option redispatch");
+    struct directive *connect = directive_find(c, backend, "timeout connect, contimeout");
     struct probe probe = {0};
     bool has_probe = false;
 
@@ -575,6 +576,11 @@ void haproxy_set_checks(struct conversion *c, struct server_pool *pool, struct d
     if (!has_probe && redispatch != NULL && pool->n_servers > 1) {
         verdict_give(c, redispatch, CONVERT_LOST,
                      "Ports without a check have no second try. Set healthcheck=true.");
+    }
+    if (!has_probe && connect != NULL) {
+        verdict_note_once(c, connect,
+                          "At a port without a check, a client waits for a silent server until its "
+                          "own timeout ends. HAProxy closed the connection.");
     }
 }
 

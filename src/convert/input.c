@@ -133,3 +133,15 @@ int input_count_value(struct conversion *c, size_t size, struct place place, str
     }
     return ERROR_NONE;
 }
+
+const char *input_base_name(const char *path)
+{
+    return strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
+}
+
+void input_append_to_pattern(struct buffer *pattern, const char *text, size_t size)
+{
+    for (size_t i = 0; i < size; i++) {
+        buffer_printf(pattern, "%s%c", strchr("*?[{\\", text[i]) != NULL ? "\\" : "", text[i]);
+    }
+}

@@ -20,4 +20,10 @@ char *input_file_next(struct input_file *file);
 MUST_CHECK int input_count_value(struct conversion *c, size_t size, struct place place,
                                  struct error *error);
 
+/* Returns what follows the last slash of PATH. */
+const char *input_base_name(const char *path);
+
+/* Appends SIZE bytes of TEXT to a PATTERN of file names, so that they match only themselves. */
+void input_append_to_pattern(struct buffer *pattern, const char *text, size_t size);
+
 #endif

@@ -67,6 +67,11 @@ bool keepalived_notifies(const struct conversion *c, const struct vrrp_instance 
 /* keepalived_notify.c: translates the notify programs, after the tracking. */
 void keepalived_add_notify(struct conversion *c);
 
+/* keepalived_stops.c: gives D a loss if COMMAND or its script stops or starts keepalived, or if the
+ * script can't be read. */
+void keepalived_judge_stops(struct conversion *c, struct directive *d,
+                            const struct line_words *command);
+
 /* keepalived_ipvs.c: adds the listeners of the virtual servers. */
 void keepalived_add_listeners(struct conversion *c);
 

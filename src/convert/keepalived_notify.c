@@ -62,6 +62,20 @@ bool keepalived_notifies(const struct conversion *c, const struct vrrp_instance 
            directive_find(c, instance->group, NOTIFY_KEYWORDS) != NULL;
 }
 
+static void name_call_at_take_over(struct conversion *c, struct directive *d)
+{
+    if (directive_is(d, "notify_stop")) {
+        verdict_give(
+            c, d, CONVERT_LOST,
+            "keepalived runs it at the take-over, although the node goes on serving. If it "
+            "stops a service, first remove this line on the nodes, and reload keepalived.");
+    } else if (directive_is(d, "notify")) {
+        verdict_note_once(c, d,
+                          "At the take-over, keepalived calls it with STOP. Then lbstate calls it "
+                          "with MASTER on the active node.");
+    }
+}
+
 /* OWNER is an instance, or a group with the PRIORITY 0. STATE is NULL for `notify`. */
 static void add_call(struct conversion *c, struct buffer *calls, const struct directive *owner,
                      const char *keyword, const char *state, unsigned priority)
@@ -80,6 +94,8 @@ static void add_call(struct conversion *c, struct buffer *calls, const struct di
     if (!local_command_read(c, d, d, 1, LOSS_NOTIFY, &command)) {
         return;
     }
+    keepalived_judge_stops(c, d, &command.words);
+    name_call_at_take_over(c, d);
     if (state != NULL) {
         buffer_printf(calls, "[ \"$state\" != %s ] || ", state);
     }

@@ -221,7 +221,7 @@ static int read_statements(struct reader *r, const char *text, struct place plac
 
 static int read_include(struct reader *r, char *pattern, struct place place, struct error *error)
 {
-    const char *slash = strrchr(place.file, '/');
+    const size_t folder_size = (size_t)(input_base_name(place.file) - place.file);
     struct buffer paths = {0};
     struct buffer full = {0};
     int rv = add_own(r, "include", place, error);
@@ -230,9 +230,7 @@ static int read_include(struct reader *r, char *pattern, struct place place, str
         return rv;
     }
     pattern += strspn(pattern, " \"'");
-    for (const char *at = place.file; pattern[0] != '/' && slash != NULL && at <= slash; at++) {
-        buffer_printf(&full, "%s%c", strchr("*?[{\\", *at) != NULL ? "\\" : "", *at);
-    }
+    input_append_to_pattern(&full, place.file, pattern[0] != '/' ? folder_size : 0);
     buffer_append(&full, pattern, strcspn(pattern, "\"'"));
     r->c->io->match(r->c->io->data, xalloc_string(&full), &paths);
     xalloc_check_buffer(&paths);

@@ -329,11 +329,6 @@ static void judge_ranks(struct conversion *c, const struct vrrp_instance *instan
     }
 }
 
-static const char *base_name(const char *path)
-{
-    return strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
-}
-
 static bool only_tests_that_haproxy_runs(struct conversion *c, const struct tracked *t)
 {
     const struct directive *d = find_program(c, t);
@@ -344,17 +339,17 @@ static bool only_tests_that_haproxy_runs(struct conversion *c, const struct trac
     size_t i = 0;
 
     if (!directive_is(d, "script")) {
-        return strcmp(base_name(directive_arg(d, 0)), "haproxy") == 0;
+        return strcmp(input_base_name(directive_arg(d, 0)), "haproxy") == 0;
     }
     if (local_command_split(c, d, &words) != NULL) {
         return false;
     }
-    i += words.n_items > i + 1 && strcmp(base_name(words.items[i]), "sudo") == 0 ? 1 : 0;
-    i += words.n_items > i + 2 && strcmp(base_name(words.items[i]), "timeout") == 0 ? 2 : 0;
-    program = base_name(words.items[i]);
+    i += words.n_items > i + 1 && strcmp(input_base_name(words.items[i]), "sudo") == 0 ? 1 : 0;
+    i += words.n_items > i + 2 && strcmp(input_base_name(words.items[i]), "timeout") == 0 ? 2 : 0;
+    program = input_base_name(words.items[i]);
     tests = name_in_list(program, "pidof, pgrep");
     for (i++; i < words.n_items; i++) {
-        if (name_in_list(base_name(words.items[i]), "haproxy, haproxy.service")) {
+        if (name_in_list(input_base_name(words.items[i]), "haproxy, haproxy.service")) {
             names_haproxy = true;
         } else if (name_in_list(words.items[i], "-0, is-active, status")) {
             tests |= name_in_list(program, "killall, pkill, systemctl, service");
@@ -595,7 +590,8 @@ static const char *add_file(struct conversion *c, struct vrrp_instance *instance
         return NULL;
     }
     if (directive_is(t->definition, "vrrp_script")) {
-        local_command_note_script(c, t->entry, &command);
+        c->runs_check_scripts = true;
+        keepalived_judge_stops(c, t->entry, &command.words);
     }
     if (t->is_ignored && !ignore_result(c, &command, &times)) {
         verdict_give(c, t->entry, CONVERT_ERROR,
@@ -714,9 +710,7 @@ static void track(struct conversion *c, struct vrrp_instance *instance, struct t
                     c, t->entry, CONVERT_CARRIED,
                     "With the weight %d, its failure moves no VIP under keepalived. So it "
                     "still runs, but its check always passes. So a preferred node that returns "
-                    "gets the VIP even if the script fails there. If it gives the VIP up by "
-                    "stopping keepalived, add \"exit 1\" to the script after that stop, and remove "
-                    "\"; exit 0\" from the check's file.",
+                    "gets the VIP even if the script fails there.",
                     t->weight);
             } else if (c->replaces_haproxy && directive_is(t->definition, "vrrp_script")) {
                 verdict_give(c, t->entry, CONVERT_LOST,

@@ -12,10 +12,6 @@
 /* Words that only a shell understands. */
 #define SHELL_WORDS "|*, &&, &, >*, 2>*, &>*, <, `*, $(*"
 
-/* Programs that run one of their arguments, and programs that are no scripts. */
-#define RUNNERS "sh, bash, dash, ksh, zsh, perl, python, python2*, python3*, env, sudo, timeout"
-#define TOOLS   "killall, pkill, pidof, pgrep, systemctl, service, curl, wget, nc, ping, test, [, <*"
-
 struct local_path {
     const char *path;
     const char *texts[1 + CONVERT_NODES_MAX]; /* By node. */
@@ -225,48 +221,6 @@ void local_command_append_check(struct buffer *out, const struct local_command *
     buffer_printf(out, "\nUSER=%s\n", command->user);
     if (command->group[0] != '\0') {
         buffer_printf(out, "GROUP=%s\n", command->group);
-    }
-}
-
-/* Returns the first word that may name a script, or NULL. */
-static const char *find_script(struct conversion *c, const struct line_words *words)
-{
-    for (size_t i = 0; i < words->n_items; i++) {
-        const char *word = words->items[i];
-        const char *name;
-
-        if (i > 0 && strcmp(words->items[i - 1], "-c") == 0) {
-            word = conversion_copy(c, word, strcspn(word, " ;|&"));
-        }
-        name = strrchr(word, '/') != NULL && word[0] != '<' ? strrchr(word, '/') + 1 : word;
-        if (!name_in_list(name, RUNNERS ", -*") && word[strspn(word, "0123456789.s")] != '\0' &&
-            strchr(word, '=') == NULL) {
-            return name_in_list(name, TOOLS) ? NULL : word;
-        }
-    }
-    return NULL;
-}
-
-void local_command_note_script(struct conversion *c, struct directive *entry,
-                               const struct local_command *command)
-{
-    const char *script = find_script(c, &command->words);
-
-    c->runs_check_scripts = true;
-    for (size_t i = 0; i < command->words.n_items; i++) {
-        if (strstr(command->words.items[i], " keepalived") != NULL) {
-            verdict_give(c, entry, CONVERT_LOST,
-                         "Its command names keepalived, whose stop no longer moves the VIP. Let "
-                         "the command in the check's file exit with 1 instead.");
-        }
-    }
-    if (script != NULL && conversion_get(c, &c->check_scripts, script) == NULL) {
-        const bool is_path = strchr(script, '/') != NULL;
-
-        conversion_put(c, &c->check_scripts, script, entry);
-        buffer_append_string(&c->check_scripts, is_path ? "" : " \"$(command -v");
-        local_append_shell_word(&c->check_scripts, script);
-        buffer_append_string(&c->check_scripts, is_path ? "" : ")\"");
     }
 }
 

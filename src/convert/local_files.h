@@ -29,11 +29,6 @@ void local_command_append_shell(struct buffer *out, const struct local_command *
 /* Appends the lines PROGRAM, USER and GROUP of a check's file. */
 void local_command_append_check(struct buffer *out, const struct local_command *command);
 
-/* COMMAND is that of a vrrp_script, and may give the VIP up by stopping keepalived. If its words say
- * so, ENTRY gets a loss. The script that it runs is added to those that the user must search. */
-void local_command_note_script(struct conversion *c, struct directive *entry,
-                               const struct local_command *command);
-
 /* Gives NODE the file at the absolute PATH; the node 0 stands for all. If it has another TEXT there
  * already, ORIGIN gets an error. IS_PRIVATE: the text may have passwords. */
 void local_file_add(struct conversion *c, struct directive *origin, unsigned node, const char *path,

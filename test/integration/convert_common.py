@@ -62,7 +62,7 @@ class Converter:
         result = self.run(*arguments)
         assert result.returncode == 0, result.stderr
         assert sorted(result.stderr.splitlines()[:-1]) == sorted(
-            re.findall(r"(?m)^# ((?:\S+ (?:lost|stays|note)|Note|Warning): .*)", result.stdout))
+            re.findall(r"(?m)^# ((?:\S+ (?:lost|stays|note)|Note): .*)", result.stdout))
         applied = self.lbctl("--socket", self.server.socket, "apply", "--dry-run", "-",
                              stdin=result.stdout)
         assert applied.returncode == 0 and "no effect" not in applied.stderr, applied.stderr

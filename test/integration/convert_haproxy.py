@@ -350,6 +350,12 @@ def test_what_ends_with_haproxy_and_what_it_keeps(convert):
     assert "defaults" in result.noted("stays") and "timeout connect" not in result.noted("needless")
 
 
+@pytest.mark.parametrize("options, verdict", (("check", "needless"), ("", "note")))
+def test_only_a_check_ends_the_wait_for_a_silent_server(convert, options, verdict):
+    text = f"listen a\n bind {VIP}:80\n timeout connect 5s\n server a 192.0.2.4:80 {options}"
+    assert "timeout connect" in convert(text).noted(verdict)
+
+
 def test_a_proxy_with_statistics_is_no_mere_page(convert):
     text = f"listen a\n bind {VIP}:80\n stats enable\n dispatch 192.0.2.4:80"
     assert convert(text).record["kind"] == "address"

@@ -23,7 +23,10 @@ TRACKED = SCRIPT + INSTANCE % "track_script { up }"
 
 @pytest.fixture(scope="module")
 def convert(keep, tmp_path_factory):
-    return Converter(keep(running_cluster(CURRENT)).members[0], tmp_path_factory.mktemp("files"))
+    folder = tmp_path_factory.mktemp("files")
+    for script in "up", "b", "log":
+        (folder / script).write_text("")
+    return Converter(keep(running_cluster(CURRENT)).members[0], folder)
 
 
 def virtual(lines="", real="", address=f"{VIP} 80"):
@@ -477,7 +480,6 @@ def test_scripts_become_local_checks(convert, local, tmp_path):
             "INTERVAL=1\nTIMEOUT=0.25\nFALL=1\nRISE=4\n",
         "nodes/n2/etc/lbstate/checks/check.._a_b":
             "# This node has no such test.\nPROGRAM=true\nUSER=nobody\n"}
-    assert ": grep -HnI keepalived /bin/up /bin/b\n" in result.output
     assert (tmp_path / "local/etc/lbstate/checks/up").stat().st_mode & 0o777 == 0o600
     for folder in "etc", "nodes/n1/etc", "nodes/n2/etc":
         assert f"cp -ri {tmp_path}/local/{folder} /" in result.output
@@ -495,31 +497,45 @@ def test_a_check_that_fails_on_all_nodes_is_named(convert, local, entry, has_fil
     ("track_script { up }", True), ("track_script { up weight 50 }", False), ("", False)))
 def test_only_a_check_without_a_weight_has_a_note_on_fault(convert, local, lines, is_named):
     result = convert(SCRIPT + INSTANCE % f"notify /bin/n\n{lines}", local, "--other-priority=99")
-    assert ("notify" in result.noted("note"), "FAULT" in result.output) == (is_named, is_named)
+    assert ("FAULT" in result.output) == is_named
 
 
-@pytest.mark.parametrize("command, is_found", (
-    ("./stop a", True), ("stop", True), ("'./a b'", True), ("/bin/bash -e ./stop", True),
-    ("sudo timeout 2 ./stop", True), ("sh -c './stop a'", True), ("./sound", False)))
-def test_the_last_message_finds_scripts_that_stop_keepalived(convert, local, tmp_path, command,
-                                                             is_found):
-    for name in "stop", "a b", "sound":
-        (tmp_path / name).write_text("true\n" + "service keepalived stop\n" * (name != "sound"))
-        (tmp_path / name).chmod(0o755)
-    result = convert.run(TRACKED.replace("/bin/up", f'"{command}"'), local)
-    warning = result.stderr.splitlines()[-2]
-    assert warning.startswith("Warning: ") and result.stderr.endswith(" 0 with losses\n")
-    found = subprocess.run(["sh", "-c", warning.split(": ")[-1]], cwd=tmp_path, text=True,
-                           env={"PATH": f"{tmp_path}:{os.environ['PATH']}"}, capture_output=True)
-    assert (":2:service keepalived stop" in found.stdout, found.stderr) == (is_found, "")
+@pytest.mark.parametrize("line, action", (
+    ("systemctl stop keepalived", "stops"), ("pidof a || /usr/bin/killall keepalived", "stops"),
+    ("echo a; /etc/init.d/keepalived stop", "stops"), ("kill $(cat /run/keepalived.pid)", "stops"),
+    ('run(["systemctl", "stop", "keepalived.service"])', "stops"),
+    ("service keepalived restart", "starts"), ("systemctl stop keepalived lbtrafficd", None),
+    ("killall -0 keepalived", None), ("true # systemctl stop keepalived", None),
+    ("echo 'stop keepalived' >>/a", None), ("kill 1 2>/var/log/keepalived/a", None),
+    ("\0 killall keepalived", None)))
+def test_a_script_that_stops_keepalived_is_a_loss(convert, local, line, action):
+    (convert.folder / "it").write_text(f"#!/bin/sh\n{line}\nexit 0\n")
+    text = SCRIPT.replace("/bin/up", "/etc/it") + INSTANCE % (
+        "track_script { up weight 2 }\n notify_fault /etc/it")
+    result = convert(text, local, "--other-priority=50", "--prefer=a,b")
+    assert re.findall(r"lost: (\w+): Line 2 of it (\w+) keepalived", result.output) == (
+        [("up", action), ("notify_fault", action)] if action else [])
+    assert ('with "systemctl stop keepalived lbtrafficd"' in result.output) == (action == "stops")
 
 
-@pytest.mark.parametrize("command, lost", (
-    ("/usr/bin/killall -0 a", []), ("sh -c 'pidof a || systemctl stop keepalived'", ["up"])))
-def test_a_command_without_a_script_needs_no_search(convert, local, command, lost):
-    result = convert(*nodes("track_script { up }", "track_script { up }",
-                            head=SCRIPT.replace("/bin/up", f'"{command}"')), local)
-    assert (result.noted("lost"), "Warning" in result.output) == (lost * 2, False)
+@pytest.mark.parametrize("command, loss", (
+    ("'@/a [b]' c", "Line 1 of"), ("sudo timeout 2 /bin/bash -e @/it.sh", "Line 1 of"),
+    ("sh -c '@/it.sh a'", "Line 1 of"), ("@/missing", "Can't read"), ("@/pipe", "Can't read"),
+    ("sh -c 'pidof a || systemctl stop keepalived'", "The command stops"),
+    ("/missing/killall -0 a", None), ("true", None)))
+def test_where_a_script_is_found(convert, local, tmp_path, command, loss):
+    os.mkfifo(tmp_path / "pipe")
+    for name in "it.sh", "a [b]":
+        (tmp_path / name).write_text("killall keepalived")
+    text = TRACKED.replace("/bin/up", f'"{command}"'.replace("@", str(tmp_path)))
+    result = convert(text, local, "--prefer=a,b")
+    assert f"lost: up: {loss}" in result.output if loss else result.noted("lost") == []
+
+
+@pytest.mark.parametrize("keyword, verdict", (("notify_stop", "lost"), ("notify", "note")))
+def test_the_call_at_the_take_over_is_named(convert, local, keyword, verdict):
+    assert re.search(f"{verdict}: {keyword}: .* the take-over",
+                     convert(INSTANCE % f"{keyword} up", local).output)
 
 
 def run_check(convert, local, tmp_path, text):
@@ -593,14 +609,6 @@ def test_a_script_whose_weight_moves_nothing_runs_and_passes(convert, local, tmp
     assert result.noted("lost") == []
     program = re.search("PROGRAM=(.*)", written(tmp_path)["etc/lbstate/checks/up"])[1]
     assert subprocess.check_output(shlex.split(program), text=True, timeout=60) == "ran\n"
-
-
-def test_the_advice_lets_an_ignored_script_fail(convert, local, tmp_path):
-    text = SCRIPT.replace("/bin/up", "false") + INSTANCE % "track_script { up weight 2 }"
-    assert ('add "exit 1" to the script after that stop, and remove "; exit 0" from the check'
-            in convert(text, local, "--other-priority=50").output)
-    program = re.search("PROGRAM=(.*)", written(tmp_path)["etc/lbstate/checks/up"])[1]
-    assert subprocess.run(shlex.split(program.replace("; exit 0", ""))).returncode == 1
 
 
 def test_weights_that_only_move_the_vip_together_are_not_ignored(convert, local):
@@ -725,17 +733,20 @@ def test_notify_programs_get_the_arguments_of_keepalived(convert, local, tmp_pat
     assert calls("STOP") == sorted(["s", *told("STOP")])
     assert calls("BACKUP", "active") == calls("FAULT", "deactivating") == []
     assert calls("MASTER", "active") == calls("MASTER")
-    assert result.noted("lost") == ["priority", "notify_master"]  # The latter has a backslash.
+    assert result.noted("lost") == ["priority", "notify_master", "notify_stop"]
+    assert "lost: notify_master: The releases of keepalived differ" in result.output
     assert f"systemctl enable --now lbstate-notify@{VIP}" in result.output
 
 
 @pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="systemd-analyze is missing")
 def test_systemd_accepts_the_units(convert, local, tmp_path):
-    convert(INSTANCE % "notify_master /bin/a", local)
-    unit = tmp_path / f"lbstate-notify@{VIP}.service"
-    unit.write_text(written(tmp_path)["etc/systemd/system/lbstate-notify@.service"].replace(
-        "/usr/libexec/lbstate/follow-holder", "/bin/true"))
-    result = subprocess.run(["systemd-analyze", "verify", "--man=no", unit], text=True,
+    convert(INSTANCE % "notify_master /bin/a",
+            f"listen a\n bind {VIP}:80\n log stdout local0\n server a 192.0.2.4\n", local)
+    units = [tmp_path / f"lbstate-{name}.service" for name in (f"notify@{VIP}", "connection-log")]
+    for unit in units:
+        text = written(tmp_path)[f"etc/systemd/system/{unit.name.replace(VIP, '')}"]
+        unit.write_text(re.sub(r"(?m)^(Exec\w+=-?)/\S+", r"\1/bin/true", text))
+    result = subprocess.run(["systemd-analyze", "verify", "--man=no", *units], text=True,
                             capture_output=True)
     assert result.returncode == 0 and "lbstate-" not in result.stderr, result.stderr
 

@@ -222,24 +222,6 @@ static void print_installation(FILE *out, const char *lead, const char *folder,
     buffer_close(&units);
 }
 
-/* The converter doesn't see the text of the scripts. */
-static void print_script_warning(FILE *out, const char *lead, const struct convert_result *result)
-{
-    struct buffer escaped = {0};
-
-    if (result->local_files == NULL || result->check_scripts[0] == '\0') {
-        return;
-    }
-    text_escape(&escaped, result->check_scripts, strlen(result->check_scripts));
-    fprintf(out,
-            "%sWarning: If a check script fails over by stopping keepalived, a dead service now "
-            "keeps the VIP. Add \"exit 1\" after each such stop, and remove any \"; exit 0\" from "
-            "the check's file. To find the stops, run on each node: "
-            "grep -HnI keepalived%s\n",
-            lead, xalloc_string(&escaped));
-    buffer_close(&escaped);
-}
-
 /* These notes belong to no line. */
 static void print_general_notes(const struct ctl *ctl, FILE *out, const char *lead,
                                 const struct convert_result *result)
@@ -256,7 +238,6 @@ static void print_general_notes(const struct ctl *ctl, FILE *out, const char *le
                    "The records replace the network lan and its pool. To apply them beside other "
                    "VIPs, convert all files at once, or name a new network with --network.");
     }
-    print_script_warning(out, lead, result);
 }
 
 static void set_local_path(struct buffer *path, const char *folder,
