@@ -1,4 +1,4 @@
-/* The table at the end of doc/reference/convert.md. Mild losses and needless settings aren't in it: the
+/* The table at the end of doc/reference/convert.md. Losses and needless settings aren't in it: the
  * converter explains those where it meets them. */
 #include "describe/describe.h"
 
@@ -29,7 +29,7 @@ void describe_settings(FILE *out)
          row++) {
         const char *separator;
 
-        if (row->verdict == CONVERT_NEEDLESS || row->verdict == CONVERT_LOST) {
+        if (row->verdict != CONVERT_CARRIED && row->verdict != CONVERT_STAYS) {
             continue;
         }
         fputs("|", out);
@@ -38,7 +38,6 @@ void describe_settings(FILE *out)
         separator = print_keywords(out, row->keywords[DIALECT_HAPROXY], "", " ");
         print_keywords(out, row->keywords[DIALECT_OPTION], row->keywords[DIALECT_HAPROXY],
                        separator);
-        fprintf(out, " | %s%s |\n", row->verdict == CONVERT_UNSAFE ? "**Unsafe.** " : "",
-                row->text);
+        fprintf(out, " | %s |\n", row->text);
     }
 }
