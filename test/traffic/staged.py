@@ -14,7 +14,7 @@ from fixture import CHECKED, FAMILIES, await_text, running_site
 from holders import translates
 from lab import LIMIT_S, Failure, wait_for
 from needs import require
-from peers import Connections, Server, ask, await_outcomes, outcome, start_thread
+from peers import Connections, Server, ask, await_outcomes, exchange, outcome, start_thread
 
 PAUSE_S = 0.1
 ETH_P_ARP = 0x806
@@ -258,6 +258,43 @@ def test_the_same_node_takes_over_and_gives_back(site, prefixes, options, other_
             if prefixes[0] == "/32":  # It takes 5 s, so one case does it.
                 assert all(is_reset(client, LIMIT_S) for client in connections.clients)
         assert old.is_master(n2)
+
+
+def test_a_syn_that_passes_during_a_give_back_reaches_the_old_program(site):
+    """The VIP can leave the set `held` after a SYN's DNAT, so that the SYN gets no SNAT. The test's
+    rule has the same effect on one client port."""
+    n2, port = site.nodes[1], 20001
+    pairs = Pairs(site)
+    pairs.all, pairs.floating = pairs.balanced, []
+
+    def change_addresses(verb):
+        n2.ip(*(f"address {verb} {each} dev eth0" + " nodad" * (":" in each) for each in pairs.all))
+
+    def connect_without_snat(address):
+        client = undo.enter_context(site.client.make_socket(address))
+        client.bind(("", port + (":" in address)))
+        client.setblocking(False)
+        client.connect_ex((address, 80))
+        client.settimeout(LIMIT_S)
+        wait_for("the flow", lambda: "UNREPLIED" in n2.run(
+            "conntrack", "-L", "-f", FAMILIES[":" in address], "-d", address, "-p", "tcp",
+            "--sport", str(client.getsockname()[1])), PAUSE_S)
+        return client
+
+    with contextlib.ExitStack() as undo:
+        change_addresses("add")
+        pairs.create({"traffic.staged": "yield", "healthcheck": "false"})
+        pairs.await_left_to(n2)
+        change_addresses("delete")
+        pairs.await_served(n2)
+        n2.run("nft", "table inet late { chain c { type nat hook postrouting priority 80; "
+               f"tcp sport {port} snat ip to ip saddr; "
+               f"tcp sport {port + 1} snat ip6 to ip6 saddr; }}; }}")
+        undo.callback(n2.run, "nft", "delete table inet late")
+        clients = [connect_without_snat(each) for each in pairs.all]
+        change_addresses("add")
+        undo.callback(change_addresses, "delete")
+        assert [outcome(exchange, each) for each in clients] == ["n2"] * 2
 
 
 @pytest.mark.parametrize("is_node", (True, False), ids=("node", "foreign"))

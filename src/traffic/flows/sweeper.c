@@ -381,6 +381,15 @@ static bool is_carried(const struct sweeper *sweeper, const struct item *item,
            !is_own_address(sweeper, &flow->client);
 }
 
+/* True: the address has left SET_HELD between the DNAT and the SNAT of FLOW's first packet, so the
+ * target's answers miss this node. If another program of this node has the address now, the client's
+ * repeated packets would follow FLOW for minutes. */
+static bool has_missed_snat(const struct plan *plan, const struct flow *flow)
+{
+    return flow->is_unanswered && nat_get_source(plan->service) != SOURCE_CLIENT &&
+           ip_compare(&flow->source, &flow->client) == 0;
+}
+
 static bool is_taken_over(const struct sweeper *sweeper, const struct ip *address)
 {
     const struct item *item = bsearch(address, sweeper->items, sweeper->n_items,
@@ -412,8 +421,9 @@ static enum flow_verdict judge_flow(void *data, const struct flow *flow)
         return FLOWS_KEEP;
     }
     if (item->plan != NULL && !item->is_held) {
-        return flow->is_translated && (is_own_address(sweeper, &flow->client) ||
-                                       nat_supersedes_flow(item->plan, flow))
+        return flow->is_translated &&
+                       (is_own_address(sweeper, &flow->client) ||
+                        nat_supersedes_flow(item->plan, flow) || has_missed_snat(item->plan, flow))
                    ? FLOWS_DELETE_SILENTLY
                    : FLOWS_KEEP;
     }
