@@ -156,9 +156,6 @@ def test_several_nodes_serve_behind_bgp(site, mode, address, keep_for_test):
                    [(port_of(each), node.name) for each, node in zip(clients, nodes)],
                    network="routed")
 
-    # A standby may reset the connections that it gets in a new address's first moments.
-    await_text("the holder", lambda: site.node.lbctl("status"), f"routed {address}: n")
-    time.sleep(1)
     clients = []
     for node in site.nodes:
         site.client.ip(f"route replace {address} via {node.ipv4}")

@@ -477,23 +477,21 @@ static bool report_subnet(struct vip *vip, const struct catalog_record *record)
 
 /* When another node becomes the holder, schedules the deletion of this node's NAT flows for VIP.
  * Their connections are broken, but the flows would stay for days, and keep drains from ending.
- * A new address that this node hasn't offered yet has none. The deletion comes a moment later, and
- * would only hit its first clients. */
+ * The first holder of a new address causes no deletion. That would come a moment later, and reset
+ * the first clients that a router sends here. */
 static void note_holder(struct vip *vip, const struct catalog_record *record)
 {
     struct advertisement *advertisement = &vip->advertisement;
     uint64_t holder = record == NULL ? 0 : record->holder;
 
-    advertisement->may_have_flows |=
-        advertisement->holder != 0 || advertisement->rank != OFFER_NONE;
-    if (advertisement->knows_holder && advertisement->may_have_flows &&
-        holder != advertisement->holder && holder != 0 && vip->is_held && !vip->is_assigned &&
-        !record->is_whole && !record->service->is_direct) {
+    if (advertisement->has_had_holder && holder != advertisement->holder && holder != 0 &&
+        vip->is_held && !vip->is_assigned && !record->is_whole && !record->service->is_direct) {
         forwarding_note_loss(vip->vips->forwarding, &vip->address);
         vip->vips->needs_commit = true;
     }
     advertisement->holder = holder;
-    advertisement->knows_holder = record != NULL;
+    advertisement->has_had_holder =
+        record != NULL && (advertisement->has_had_holder || holder != 0);
 }
 
 /* Schedules an update of the VIP that offers the route. Skips UPDATED, whose update is running. */

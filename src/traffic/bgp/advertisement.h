@@ -45,8 +45,7 @@ struct advertisement {
     /* Private. */
     uint64_t n_reports; /* The record's count of health reports. A change shows a new one. */
     uint64_t holder;
-    bool knows_holder;
-    bool may_have_flows; /* The address has had a holder, or this node has offered it. */
+    bool has_had_holder;
     /* No leader confirms the node, and its link to one of the address's backends is dead. */
     bool is_cut_off;
     bool is_unserved; /* The VIP has health checks, and this node can't serve it. */

@@ -91,10 +91,14 @@ static void test_the_first_holder_ends_no_flows_of_a_new_standby(void **state)
     assert_int_equal(world.n_losses, 0);
 }
 
-static void test_the_first_holder_ends_the_flows_of_an_offered_standby(void **state)
+static void test_only_a_later_holder_ends_the_flows_of_an_offered_standby(void **state)
 {
     (void)state;
     name_first_holder(true);
+    assert_int_equal(world.n_losses, 0);
+    put("holder", "'member_id':3");
+    deliver(NULL);
+    expect(NULL);
     assert_int_equal(world.n_losses, 1);
 }
 
@@ -779,7 +783,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_an_unfit_standby_withdraws),
         TEST(test_the_first_holder_ends_no_flows_of_a_new_standby),
-        TEST(test_the_first_holder_ends_the_flows_of_an_offered_standby),
+        TEST(test_only_a_later_holder_ends_the_flows_of_an_offered_standby),
         TEST(test_an_unfit_holder_becomes_a_standby),
         TEST(test_an_evacuated_standby_withdraws),
         TEST(test_an_evacuated_holder_of_nat_keeps_its_rank),
