@@ -297,6 +297,24 @@ def test_a_drain_a_restart_and_a_move_are_no_fault(site):
         assert count_findings() > n_before
 
 
+def test_an_error_outlasts_the_edits_that_do_not_help(site):
+    b1, b2 = site.backends[:2]
+    address, has_changed = site.create([b1], "ipv4", str(PORT), str(PORT)), threading.Event()
+    with traffic(site, [Case(address, server=close, only_at=b1)], has_changed) as await_rounds:
+        await_rounds(12)
+        has_changed.set()
+        await_errors(site.node, {address: CLOSED})
+        for change in "user.note=urgent", "traffic.source=node":
+            site.node.lbctl("lb", "set", "lan", address, change)
+            for _ in range(5):
+                await_rounds(2)
+                result = attempt_lbctl(site.node, "status", "--check")
+                assert result.returncode == 1 and CLOSED in " ".join(result.stdout.split()), result
+        site.write("PATCH", f"networks/lan/load-balancers/{address}",
+                   site.targets([backend(b2, "ipv4", str(PORT))], str(PORT)))
+        await_errors(site.node, {})
+
+
 def test_a_hang_is_noticed_after_a_move_and_after_restarts(site, tmp_path):
     """The last address is changed to another backend, which never answers. That is no fault."""
     def await_judged():

@@ -35,7 +35,7 @@ struct answered_port {
         uint16_t protocol;
         uint16_t number;
     } key;
-    int64_t version; /* The record's version. A change resets the port's failures. */
+    int64_t version; /* The record's version. A change excuses the unreported failures. */
     struct port_history history;
 
     /* For client_watch.c. */

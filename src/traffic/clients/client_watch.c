@@ -252,13 +252,13 @@ static void claim_finding(const struct client_watch *watch, struct answered_port
 }
 
 static void judge_phase(const struct client_watch *watch, struct answered_port *port,
-                        enum phase phase, bool was_edited)
+                        enum phase phase, bool is_excused)
 {
     struct verdict verdict = {.level = VERDICT_NONE};
     const struct target *backend = NULL;
     struct watched watched;
 
-    if (was_edited || !find_watched(watch, &port->key, &watched) ||
+    if (is_excused || !find_watched(watch, &port->key, &watched) ||
         findings_explain(watched.vip->findings, client_findings_get_owner(&port->key, phase))) {
         port_history_forgive(&port->history, phase, watch->now_us);
     } else {
@@ -319,8 +319,11 @@ static void on_timer(uv_timer_t *timer)
             catalog_find(&watch->vips->catalog, &port->key.address, NULL);
         const bool is_over = is_obsolete(watch, port, record);
 
+        /* An edit excuses earlier failures, unless they are reported. Only the clients can show
+         * that the edit has repaired those. */
         for (enum phase phase = 0; phase < PHASES; phase++) {
-            judge_phase(watch, port, phase, is_over || record->version != port->version);
+            judge_phase(watch, port, phase,
+                        is_over || (record->version != port->version && !port->has_finding[phase]));
         }
         if (is_over) {
             answered_ports_remove(watch->ports, port);
