@@ -73,6 +73,16 @@ static void count(struct needed_rules *needed, const struct plan *plan, size_t s
     }
 }
 
+/* As set(), but keeps the rules once NEEDED_RULES_REMOVALS_MAX is reached. */
+static bool follow(struct needed_rules *needed, bool *has_rules, bool is_needed)
+{
+    if (needed->n_removals == NEEDED_RULES_REMOVALS_MAX) {
+        return add(has_rules, is_needed);
+    }
+    needed->n_removals += *has_rules && !is_needed;
+    return set(has_rules, is_needed);
+}
+
 bool needed_rules_replace(struct needed_rules *needed, const struct plan *before,
                           const struct plan *after)
 {
@@ -81,11 +91,11 @@ bool needed_rules_replace(struct needed_rules *needed, const struct plan *before
 
     count(needed, before, SIZE_MAX);
     count(needed, after, 1);
-    is_changed |= set(&extras->has_floating, needed->n_floating > 0);
+    is_changed |= follow(needed, &extras->has_floating, needed->n_floating > 0);
     /* Without any plan these rules stay, so that replacing the only record costs no rebuilds. */
     if (needed->n_plans > 0) {
-        is_changed |= set(&extras->has_watch, needed->n_watched > 0);
-        is_changed |= set(&extras->has_served, needed->n_with_evidence > 0);
+        is_changed |= follow(needed, &extras->has_watch, needed->n_watched > 0);
+        is_changed |= follow(needed, &extras->has_served, needed->n_with_evidence > 0);
     }
     return is_changed;
 }

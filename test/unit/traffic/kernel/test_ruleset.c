@@ -3,6 +3,7 @@
 #include "test/lib/cmocka_all.h"
 #include "test/unit/traffic/forwarding_fixture.h"
 #include "test/unit/traffic/plan_fixture.h"
+#include "traffic/kernel/needed_rules.h"
 #include "traffic/kernel/ruleset.h"
 
 #include <nftables/libnftables.h>
@@ -74,6 +75,25 @@ static void each_flag_loads_alone(void **state)
     ruleset_close(ruleset);
 }
 
+static void switching_the_watch_causes_a_limited_number_of_rebuilds(void **state)
+{
+    struct service service = {.address = lan_address(LISTEN_ADDRESS)};
+    const struct plan *watched = PLAN_OF(&service, .version = 1);
+    const struct plan *unwatched = PLAN_OF(&service, .version = 2, .is_unwatched = true);
+    struct needed_rules needed = {0};
+
+    (void)state;
+    assert_true(needed_rules_replace(&needed, NULL, watched));
+    for (unsigned i = 0; i < 100; i++) {
+        const bool rebuilds = i < 16;
+
+        assert_int_equal(needed_rules_replace(&needed, watched, unwatched), rebuilds);
+        assert_int_equal(needed.extras.has_watch, !rebuilds);
+        assert_int_equal(needed_rules_replace(&needed, unwatched, watched), rebuilds);
+        assert_true(needed.extras.has_watch);
+    }
+}
+
 static void assert_listed(const char *set, const char *client)
 {
     char command[128];
@@ -136,6 +156,7 @@ int main(void)
     int family = 4;
     const struct CMUnitTest tests[] = {
         TEST(each_flag_loads_alone),
+        cmocka_unit_test(switching_the_watch_causes_a_limited_number_of_rebuilds),
         TEST(a_kernel_without_nflog_or_limit_serves),
         TEST(a_kernel_without_labels_serves),
         TEST(a_kernel_without_both_serves),
