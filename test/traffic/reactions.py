@@ -312,7 +312,8 @@ def lose_large_frames(site, stalls):
             for case, key in zip(staying[1::2], ("traffic.source=node", "traffic.with")):
                 assert re.findall(r"traffic\.[\w=]+",
                                   found[case.address]["move_ruled_out"]["cause"]) == [key]
-            assert "MTUs" in found[healed[0].address]["moved_for_clients"]["remedy"]
+            assert re.search(r"MTUs.*set traffic\.react=false and unset it again",
+                             found[healed[0].address]["moved_for_clients"]["remedy"])
             wait_for("the former holder's discharge", lambda: "needs no repair" in read_problems(
                 site)[in_vain.address]["moved_for_clients"]["remedy"])
             move = await_history(site, healed[0], "moved_for_clients", "create")
