@@ -73,9 +73,14 @@ def has_bridge_netfilter() -> bool:
 
 
 @functools.cache
-def has_own_forwarding(program: pathlib.Path) -> bool:
-    """False for an lbtrafficd before 0.5.0, and for a build without one."""
-    return program.exists() and b"--forwarding" in subprocess.check_output([program, "--help"])
+def has_force_forwarding() -> bool:
+    """True from Linux 6.17 on, where single interfaces can forward IPv6."""
+    return os.path.exists("/proc/sys/net/ipv6/conf/all/force_forwarding")
+
+
+def read_usage(program: pathlib.Path) -> str:
+    """Returns "" for a build without PROGRAM."""
+    return subprocess.check_output([program, "--help"], text=True) if program.exists() else ""
 
 
 def open_namespace() -> int:
@@ -290,8 +295,8 @@ class Daemon(processes.Daemon):
 class Node(Host):
     """A host with lbstate. STORE is its lbstated, and TRAFFIC its lbtrafficd.
 
-    As with the packages, ip_forward is 0, and lbtrafficd forwards only its own IPv4 connections.
-    IPv6 forwarding is on, as the manual asks.
+    As with the packages, the host doesn't route, and lbtrafficd forwards only its own connections.
+    On a kernel without force_forwarding, the host routes IPv6.
 
     MEMBER is STORE as cluster.py knows it. Its lbctl() and get() repeat what fails. The methods of
     a node try once, because the caller may have cut the node off.
@@ -310,20 +315,24 @@ class Node(Host):
 
     def reset_forwarding(self) -> None:
         self.sysctl("net.ipv4.ip_forward", 0)
-        self.sysctl("net.ipv6.conf.all.forwarding", 1)
+        self.sysctl("net.ipv6.conf.all.forwarding", int(not has_force_forwarding()))
 
     def install_traffic(self, folder: pathlib.Path) -> None:
         """The next start uses the lbtrafficd in FOLDER.
 
-        As with the packages, an earlier release sets ip_forward to 1, and an upgrade keeps that.
+        The host routes IPv6 for a release before 0.6.0, and also IPv4 for one before 0.5.0. An
+        upgrade keeps these settings.
         """
         program = folder / "lbtrafficd"
         command = [program if str(word).endswith("/lbtrafficd") else word
                    for word in self.traffic.command if word != OWN_FORWARDING]
-        if has_own_forwarding(program):
+        usage = read_usage(program)
+        if "--forwarding" in usage:
             command.append(OWN_FORWARDING)
         else:
-            self.set_forwarding(True)
+            self.sysctl("net.ipv4.ip_forward", 1)
+        if "own-ipv6" not in usage:
+            self.sysctl("net.ipv6.conf.all.forwarding", 1)
         self.traffic.command = command
 
     def shut_down(self) -> None:

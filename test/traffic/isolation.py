@@ -29,7 +29,7 @@ def await_check(node, passes, *words):
 
 
 def test_address_without_checks_leaves_a_dead_back_link(site):
-    for node in site.nodes:  # Without this filter, the lab's IPv6 forwarding causes a warning.
+    for node in site.nodes:  # Before Linux 6.17, the lab's IPv6 forwarding causes a warning.
         node.run("nft", "table ip6 only_lbstate { chain c { type filter hook forward priority 0;"
                  " policy drop; ct status dnat accept; }; }")
     address = site.serve(site.backends, "ipv6", config=NODE_SOURCE)

@@ -459,6 +459,7 @@ def test_check_names_what_the_host_lacks(site):
         result = node.attempt(site.lab.build / "lbtrafficd", "--check", "--forwarding=host")
         return result.returncode, result.stdout + result.stderr
 
+    node.set_forwarding(True)
     assert check()[0] == 0, check()
     node.set_forwarding(False)
     node.run("nft", "add table inet wall; add chain inet wall pass "

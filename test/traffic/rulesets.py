@@ -170,6 +170,7 @@ def start_node(keep, name):
     """Returns a site whose node has the ruleset of the file for NAME."""
     require("nft")
     site = keep(running_site(1, back=name == "bridge"))
+    site.node.sysctl("net.ipv6.conf.all.forwarding", 1)  # So all kernels get the same rules.
     if not is_root():
         pytest.skip("in a user namespace, nft can't send so many rules")
     site.add_network()
