@@ -7,11 +7,9 @@
 /* Returns why no router can learn of any offer of FAMILY, or NULL. */
 static const char *get_fault(const struct vips *vips, int family, const char **ret_remedy)
 {
-    const char *failure = offers_get_failure(vips->advertisements.offers, family);
+    const char *failure = offers_get_failure(vips->advertisements.offers, family, ret_remedy);
 
     if (failure != NULL) {
-        *ret_remedy = "Let lbtrafficd have the interfaces lbstate0 and lbstate1: they need the "
-                      "module bridge, and net.ipv6.conf.default.disable_ipv6=0 for IPv6";
         return failure;
     }
     *ret_remedy = "Start BIRD or FRR, and check its session with the router; see doc/how-to/bgp.md";

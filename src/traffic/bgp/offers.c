@@ -271,13 +271,28 @@ void offers_lower_routes(struct offers *offers)
     offers_apply(offers);
 }
 
-const char *offers_get_failure(const struct offers *offers, int family)
+const char *offers_get_failure(const struct offers *offers, int family, const char **ret_remedy)
 {
     const struct error *failure = offers->of_bridges.code != ERROR_NONE
                                       ? &offers->of_bridges
                                       : &offers->of_family[family == 6];
 
-    return offers->n_offers > 0 && failure->code != ERROR_NONE ? failure->message : NULL;
+    if (offers->n_offers == 0 || failure->code == ERROR_NONE) {
+        return NULL;
+    }
+    if (failure->code == ERROR_CONFLICT) {
+        *ret_remedy = "Rename that interface, because lbtrafficd needs its name";
+    } else if (failure == &offers->of_bridges) {
+        *ret_remedy = "Load the module bridge";
+    } else if (family == 6) {
+        /* The setting `default` wouldn't change these bridges, but each later interface. */
+        *ret_remedy = "Run \"sysctl -w net/ipv6/conf/lbstate0/disable_ipv6=0 "
+                      "net/ipv6/conf/lbstate1/disable_ipv6=0\", and put the settings into "
+                      "/etc/sysctl.d";
+    } else {
+        *ret_remedy = "Look for another program that changes these bridges";
+    }
+    return failure->message;
 }
 
 /* Takes over the addresses that an earlier run has left on the bridges, each only once. */

@@ -31,8 +31,8 @@ void offers_lower_routes(struct offers *offers);
 /* Applies the changes of offers_set(): the first at once, the others soon. Cheap without any. */
 void offers_apply(struct offers *offers);
 
-/* Returns why the kernel refuses the offers of FAMILY, which is 4 or 6, or NULL. The text is valid
- * until the loop goes on. */
-const char *offers_get_failure(const struct offers *offers, int family);
+/* Returns why the kernel refuses the offers of FAMILY, which is 4 or 6, and sets *RET_REMEDY to a
+ * literal. Returns NULL if it doesn't refuse. The result is valid until the loop goes on. */
+const char *offers_get_failure(const struct offers *offers, int family, const char **ret_remedy);
 
 #endif

@@ -125,10 +125,11 @@ void offers_apply(struct offers *offers)
     (void)offers;
 }
 
-const char *offers_get_failure(const struct offers *offers, int family)
+const char *offers_get_failure(const struct offers *offers, int family, const char **ret_remedy)
 {
     (void)offers;
     (void)family;
+    (void)ret_remedy;
     return NULL;
 }
 
