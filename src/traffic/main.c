@@ -66,16 +66,27 @@ static const char *describe_success(const struct own_forwarding_terms *terms)
                            "--forwarding=own-ipv6.\n";
 }
 
+static void print_lines(struct buffer *lines)
+{
+    const char *text = buffer_string(lines);
+
+    fputs(text != NULL ? text : "Out of memory.\n", stdout);
+}
+
 static int check_host(const struct traffic_options *options)
 {
     struct buffer report = {0};
-    unsigned n_of_host = host_check(options->forwarding.has_ipv4, &report);
+    struct buffer notes = {0};
+    unsigned n_of_host = host_check(options->forwarding.has_ipv4, &report, &notes);
     unsigned n_lacks = n_of_host + check_notify(&report, options->notify);
-    const char *text = n_lacks == 0 && report.size == 0 ? describe_success(&options->forwarding)
-                                                        : buffer_string(&report);
 
-    fputs(text != NULL ? text : "Out of memory.\n", stdout);
+    if (n_lacks == 0 && report.size == 0) {
+        buffer_append_string(&report, describe_success(&options->forwarding));
+    }
+    print_lines(&report);
+    print_lines(&notes);
     buffer_close(&report);
+    buffer_close(&notes);
     return n_lacks == 0 ? END_DONE : END_REFUSED;
 }
 

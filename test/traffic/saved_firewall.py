@@ -96,3 +96,15 @@ def test_status_warns_of_saved_chains_that_name_interfaces(site):
     save_and_await_warning(with_direct_return)
     site.saved.write_text(with_nat)
     await_no_warning()
+
+
+def test_status_names_an_included_file(site, tmp_path):
+    serve_direct(site)
+    site.saved.write_text(f'include "{tmp_path}/*.nft"\n')
+    for name in "first.nft", "later.nft":
+        file = tmp_path / name
+        file.write_text(site.node.run("nft", "list ruleset"))
+        await_text("the status", lambda: site.node.lbctl("status"), f"{file} includes lbstate's")
+        follow_the_manual(site, REPAIR, file)
+        wait_for("no warning", lambda: "includes lbstate's" not in site.node.lbctl("status"),
+                 pause_s=0.2)

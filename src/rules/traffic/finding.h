@@ -116,6 +116,7 @@ struct finding_type {
     TEXT(packets)                                                                                  \
     TEXT(certainty)                                                                                \
     TEXT(setting)                                                                                  \
+    TEXT(file)                                                                                     \
     TEXT(check)                                                                                    \
     TEXT(command)                                                                                  \
     NUMBER(count)                                                                                  \

@@ -106,7 +106,7 @@ ROW(FOREIGN_NAT_TAKES_PORT, "foreign_nat_takes_port", FINDING_PASSAGE, SEVERITY_
     "dstnat")
 ROW(SAVED_FIREWALL_HAS_LBSTATE, "saved_firewall_has_lbstate", FINDING_PASSAGE, SEVERITY_WARNING, 0,
     "how-to/firewalls.md#save-the-firewall",
-    "The file /etc/nftables.conf includes lbstate's tables, which name interfaces. If an interface "
+    "The file {file} includes lbstate's tables, which name interfaces. If an interface "
     "is missing at boot, nftables.service may fail",
     "Delete the tables named lbstate from the file: \"Save the firewall\" in "
     "doc/how-to/firewalls.md has the command")
@@ -509,7 +509,8 @@ ROW(PORT_BACKENDS_OFFLINE, "port_backends_offline", FINDING_PORT, SEVERITY_ERROR
     "reference/load-balancers.md#states-and-health-of-a-backend",
     "Port {protocol}/{port_number} has no usable backend: {reason}",
     "`lbctl lb info` shows why each one fails its check. Unless another problem names the cause, "
-    "check the backends and the way to them")
+    "check the backends and the way to them. If a backend limits the rate of connections, as ufw "
+    "can, exempt the nodes and the listen address")
 ROW(PORT_BACKENDS_OTHER_ROLE, "port_backends_other_role", FINDING_PORT, SEVERITY_ERROR,
     TRAIT_CLOSES_PORT, "reference/health-checks.md#roles",
     "Port {protocol}/{port_number} has no usable backend: {reason}",
@@ -564,7 +565,7 @@ ROW(RELOAD_RESETS_CONNECTIONS, "reload_resets_connections", FINDING_TRANSLATION,
     0, "how-to/firewalls.md#reload-without-losing-packets",
     "A reload of the firewall has deleted all rules. That resets busy connections whose backends "
     "see the node's address",
-    "Add the table keep_nat of doc/how-to/firewalls.md to /etc/nftables.conf, and use `systemctl "
+    "Add the table keep_nat of doc/how-to/firewalls.md to the saved rules, and use `systemctl "
     "reload nftables` instead of a restart")
 ROW(BACKEND_IS_NO_HOST, "backend_is_no_host", FINDING_RECORD, SEVERITY_WARNING, 0,
     "how-to/backends.md#add-a-backend", "The backend {backend} {reason}",

@@ -18,8 +18,7 @@ struct candidates {
     size_t n;
 };
 
-/* True for a container or VM bridge. --check skips those: their rules accept any packet. */
-static bool is_for_guests(const char *name)
+bool firewall_check_is_for_guests(const char *name)
 {
     static const char *const patterns[] = {"docker[0-9]*", "br-????????????", "virbr[0-9]*",
                                            "podman[0-9]*"};
@@ -56,7 +55,8 @@ static int find_candidates(struct candidates *candidates, struct error *error)
         const struct sockaddr_in6 *address = (const void *)i->ifa_addr;
         struct hop_interface interface = {0};
 
-        if (address == NULL || (i->ifa_flags & IFF_LOOPBACK) != 0 || is_for_guests(i->ifa_name) ||
+        if (address == NULL || (i->ifa_flags & IFF_LOOPBACK) != 0 ||
+            firewall_check_is_for_guests(i->ifa_name) ||
             (i->ifa_addr->sa_family != AF_INET &&
              (i->ifa_addr->sa_family != AF_INET6 || address->sin6_scope_id != 0))) {
             continue;

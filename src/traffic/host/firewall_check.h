@@ -11,4 +11,7 @@
 MUST_CHECK int firewall_check(bool has_own_forwarding, struct buffer *report, unsigned *ret_n_lines,
                               struct error *error);
 
+/* True if NAME is a bridge for containers or virtual machines. Its rules accept any packet from it. */
+bool firewall_check_is_for_guests(const char *name);
+
 #endif

@@ -2,8 +2,9 @@
 
 #include "traffic/direct/barriers.h"
 #include "traffic/flows/flows.h"
+#include "traffic/host/boot_check.h"
 #include "traffic/host/firewall_check.h"
-#include "traffic/host/host_ipv6.h"
+#include "traffic/host/host_routing.h"
 #include "traffic/host/own_forwarding.h"
 #include "traffic/host/sysctl_files.h"
 #include "traffic/kernel/ruleset.h"
@@ -140,9 +141,25 @@ static void remark_on_timeouts(struct buffer *report)
     }
 }
 
-/* Reports what the host's IPv6 forwarding harms. --check still passes: VIPs work anyway. Returns 1 if
+/* A router does that on purpose, so it is no finding. */
+static void note_open_way(const struct interfaces *interfaces, const struct firewall *firewall,
+                          struct buffer *notes)
+{
+    struct firewall_way way;
+
+    if (host_routing_find_open_way(interfaces, firewall, 4, &way) ||
+        host_routing_find_open_way(interfaces, firewall, 6, &way)) {
+        buffer_printf(notes,
+                      "The host routes IPv%d from %s to %s for any neighbour. If it shouldn't, "
+                      "follow \"Forward only lbstate's connections\" in doc/how-to/firewalls.md.\n",
+                      way.family, way.front.name, way.back.name);
+    }
+}
+
+/* Reports what the host's forwarding harms. --check still passes: VIPs work anyway. Returns 1 if
  * that can't be found out. */
-static unsigned remark_on_ipv6(struct buffer *report)
+static unsigned remark_on_routing(bool has_own_forwarding, struct buffer *report,
+                                  struct buffer *notes)
 {
     struct interfaces *interfaces = NULL;
     struct firewall firewall = {0};
@@ -151,17 +168,38 @@ static unsigned remark_on_ipv6(struct buffer *report)
 
     if (interfaces_open(&interfaces, &error) != ERROR_NONE ||
         firewall_read(&firewall, false, &error) != ERROR_NONE) {
-        buffer_printf(report, "Can't judge IPv6 forwarding (%s): try again.\n", error.message);
-    } else if (host_ipv6_find_lost_router(interfaces, &text) ||
-               host_ipv6_find_open_way(interfaces, &firewall, &text)) {
-        buffer_printf(report, "%s. %s.\n", text.cause, text.remedy);
+        buffer_printf(report, "Can't judge the host's forwarding (%s): try again.\n",
+                      error.message);
+    } else {
+        if (has_own_forwarding && host_routing_find_lost_router(interfaces, &text)) {
+            buffer_printf(report, "%s. %s.\n", text.cause, text.remedy);
+        }
+        if (has_own_forwarding && host_routing_find_open_ipv6(interfaces, &firewall, &text)) {
+            buffer_printf(report, "%s. %s.\n", text.cause, text.remedy);
+        } else {
+            note_open_way(interfaces, &firewall, notes);
+        }
     }
     firewall_close(&firewall);
     interfaces_close(interfaces);
     return error.code != ERROR_NONE;
 }
 
-static unsigned check_netfilter(bool has_own_forwarding, struct buffer *report)
+/* On RHEL only root can read the saved rules, so the daemon can't warn of them. */
+static void note_saved_firewall(struct buffer *notes)
+{
+    struct saved_firewall saved;
+    struct finding_text text;
+
+    boot_check_read_firewall(&saved);
+    if (saved.culprit[0] != '\0') {
+        finding_describe(CODE_SAVED_FIREWALL_HAS_LBSTATE, FIELDS(.file = saved.culprit), &text);
+        buffer_printf(notes, "%s. %s.\n", text.cause, text.remedy);
+    }
+}
+
+static unsigned check_netfilter(bool has_own_forwarding, struct buffer *report,
+                                struct buffer *notes)
 {
     struct error error = ERROR_INIT;
     struct mnl_socket *socket = NULL;
@@ -188,7 +226,7 @@ static unsigned check_netfilter(bool has_own_forwarding, struct buffer *report)
     if (n == 0) {
         remark_on_direct(report);
         remark_on_timeouts(report);
-        n += has_own_forwarding ? remark_on_ipv6(report) : 0;
+        n += remark_on_routing(has_own_forwarding, report, notes);
     }
     if (socket != NULL && flows_check(&error) != ERROR_NONE) {
         buffer_printf(report, "Can't read flows (%s): load the module nf_conntrack_netlink.\n",
@@ -199,7 +237,7 @@ static unsigned check_netfilter(bool has_own_forwarding, struct buffer *report)
     return n + n_drops;
 }
 
-unsigned host_check(bool has_own_forwarding, struct buffer *report)
+unsigned host_check(bool has_own_forwarding, struct buffer *report, struct buffer *notes)
 {
     unsigned n = check_capability(report, CAP_NET_ADMIN, "CAP_NET_ADMIN");
 
@@ -207,8 +245,9 @@ unsigned host_check(bool has_own_forwarding, struct buffer *report)
     n += has_own_forwarding ? 0 : check_forwarding(report);
     n += check_next_boot(has_own_forwarding, report);
     if (has_capability(CAP_NET_ADMIN)) {
-        n += check_netfilter(has_own_forwarding, report);
+        n += check_netfilter(has_own_forwarding, report, notes);
     }
+    note_saved_firewall(notes);
     return n + check_tracking(report);
 }
 

@@ -6,9 +6,9 @@
 #include "base/error.h"
 
 /* Appends a line to REPORT for each thing that this host lacks, with the remedy. Returns the number
- * of problems, not counting what only direct return needs. Changes nothing. HAS_OWN_FORWARDING is
- * as in options.h. */
-unsigned host_check(bool has_own_forwarding, struct buffer *report);
+ * of problems, not counting what only direct return needs. NOTES gets lines about the host's own
+ * protection, which lbstate doesn't need. Changes nothing. HAS_OWN_FORWARDING is as in options.h. */
+unsigned host_check(bool has_own_forwarding, struct buffer *report, struct buffer *notes);
 
 /* Deletes lbstate's BGP offers, tables, translated flows, floating addresses, routes and barriers
  * (barriers.h). Restores the interfaces' forwarding. ERROR_FORBIDDEN: a capability is missing.

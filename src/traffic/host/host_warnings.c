@@ -5,7 +5,7 @@
 #include "rules/keys/idle_timeout.h"
 #include "rules/keys/udp_timeout.h"
 #include "traffic/core/vips.h"
-#include "traffic/host/host_ipv6.h"
+#include "traffic/host/host_routing.h"
 
 #include <string.h>
 
@@ -25,9 +25,9 @@ static void check_ipv6(struct host_warnings *warnings, const struct vips *vips,
     if (has_new_firewall || readings->started_us >= warnings->judged_us + JUDGE_AGAIN_US) {
         warnings->judged_us = readings->started_us;
         warnings->has_open_way =
-            host_ipv6_find_open_way(interfaces, &readings->firewall, &warnings->open_way);
+            host_routing_find_open_ipv6(interfaces, &readings->firewall, &warnings->open_way);
     }
-    if (host_ipv6_find_lost_router(interfaces, &lost_router)) {
+    if (host_routing_find_lost_router(interfaces, &lost_router)) {
         findings_put(vips->findings, OWNER_HOST_IPV6, &lost_router);
     } else if (warnings->has_open_way) {
         findings_put(vips->findings, OWNER_HOST_IPV6, &warnings->open_way);

@@ -12,7 +12,7 @@ struct vips;
 struct host_warnings {
     bool lacked_timeouts;
 
-    /* The result of host_ipv6_find_open_way(), which is slow with a large firewall. */
+    /* The result of host_routing_find_open_ipv6(), which is slow with a large firewall. */
     uint64_t judged_us;
     bool has_open_way;
     struct finding_text open_way;
