@@ -93,8 +93,8 @@ def test_docker(site):
     expect_working(site)
 
 
-def start_ufw(site):
-    """Returns a function that runs a script with the command ufw."""
+def start_ufw(site, host=None):
+    """Returns a function that runs a script with the command ufw, on HOST or else on the node."""
     root = site.lab.folder / "ufw"
     shutil.copytree(UNPACKED, root, ignore=shutil.ignore_patterns("firewall*", "locale", "man"))
     if not (root / "lib").exists():
@@ -104,12 +104,12 @@ def start_ufw(site):
         shutil.copy(path, root / "etc/ufw")
 
     def shell(script):
-        site.shell(site.node, f"""
+        site.shell(host or site.node, f"""
             ufw() {{
                 PYTHONPATH={root}/usr/lib/python3/dist-packages \\
                     {root}/usr/sbin/ufw --rootdir={root} --datadir={root} "$@"
             }}
-            {script.replace(" /etc/", f" {root}/etc/")}""")
+            {script.replace(" /etc/", f" {root}/etc/")}""", site.node)
 
     shell("ufw --force enable")
     return shell

@@ -4,9 +4,9 @@ The node has a firewall, an inner network, and a default route from router adver
 firewall has no forward filter, unless a row adds one. A row provokes a problem, and follows the
 printed remedy. That must end the problem, serve the clients, and open or break nothing else.
 """
-import concurrent.futures
 import contextlib
 import itertools
+import os
 import platform
 import re
 import socket
@@ -16,155 +16,17 @@ import sys
 import pytest
 
 import direct_lab
-from fixture import FAMILIES, ROUTES, TOP, blocks, running_site
-from ipv6_forwarding import (GUIDE, HIDE, PER_INTERFACE, SILENCE_S, advertising,
-                             has_default_route)
-from lab import Failure, has_bridge_netfilter, wait_for
-from passage import knock, repeating
-from peers import ATTEMPT_S, UDP, Server, ask, outcome
+from fixture import CHECKED, FAMILIES, ROUTES, TOP, await_text, blocks, running_site
+from ipv6_forwarding import GUIDE, PER_INTERFACE, advertising, has_default_route
+from lab import LIMIT_S, TWO_CAPABILITIES, Failure, has_bridge_netfilter, wait_for
+from passage import repeating
+from peers import Server
 from recipes import UNPACKED, start_firewalld, start_ufw
+from remedy_scene import BIND, NODE_SOURCE, WALL, Scene
 
 PAUSE_S = 0.3
-NODE_SOURCE = {"traffic.source": "node"}
 FILTER = "Forward only lbstate's connections"
-CLOSED_PORTS = 23, 80, 2222, 2223, 8080
-WALL = """table inet wall {
-    chain input {
-        type filter hook input priority 0; policy drop;
-        ct state established,related accept
-        iif lo accept
-        meta l4proto { icmp, icmpv6 } accept
-        tcp dport 8443 accept
-    }
-    chain forward {
-        type filter hook forward priority 0; policy accept;
-        tcp dport 25 drop
-    }
-}
-"""
-# Another program translates a port, and the firewall keeps that port closed.
-OTHER_NAT = """table inet other {
-    chain prerouting {
-        type nat hook prerouting priority dstnat;
-        tcp dport 2222 redirect to :23
-    }
-}
-"""
-
-
-class Scene(contextlib.ExitStack):
-    """The client of the site is also the neighbour that must stay outside."""
-
-    def __init__(self, site):
-        super().__init__()
-        self.site, self.node, self.b1 = site, site.node, site.backends[0]
-        self.clients = []  # Each is a host, a listen address, a port, and a source or None.
-        self.settings = site.lab.folder / "sysctl.d"
-        self.settings.mkdir()
-        self.check_options = []
-        for port in 23, 80, 8080:
-            self.enter_context(Server(self.node, port))
-        self.sink = self.enter_context(self.b1.make_socket("::", UDP))
-        self.sink.bind(("::", 9))
-        for host in self.node, site.client, *site.backends:
-            clear_rp_filter(host)
-        self.nft(WALL + OTHER_NAT)
-
-    def nft(self, text):
-        self.node.run("nft", "-f", "-", stdin=text + "\n")
-
-    def shell(self, script):
-        self.site.shell(self.node, script)
-
-    def sysctl(self, *settings):
-        self.node.run("sysctl", "-w", *settings)
-
-    def start(self, *options):
-        """Waits until lbtrafficd handles its signals."""
-        def count_starts():
-            return self.node.traffic.log.read_text().count('"Serving"')
-
-        n_before = count_starts()
-        self.node.traffic.start(*options)
-        wait_for("the start", lambda: count_starts() > n_before)
-
-    def restart(self, *options):
-        self.node.traffic.stop()
-        self.start(*options)
-
-    def hide_force_forwarding(self):
-        traffic = self.node.traffic
-        traffic.command = ("unshare", "--mount", "sh", "-c", HIDE, PER_INTERFACE, *traffic.command)
-        self.restart()
-
-    def create(self, family="ipv4", host=None, client=None, source=None, config=None):
-        address = self.site.create([host or self.b1], family, config=config or NODE_SOURCE)
-        self.clients.append((client or self.site.client, address, 80, source))
-        return address
-
-    def create_direct(self, family="ipv4", host=None, client=None, source=None):
-        address = direct_lab.create(self.site, [host or self.b1], family,
-                                    config={"healthcheck": "false"})
-        self.clients.append((client or self.site.client, address, direct_lab.PORT, source))
-        return address
-
-    def add_host(self, name, number, *links):
-        host = self.site.lab.add_router(name, number, *links)
-        clear_rp_filter(host)
-        return host
-
-    def knock(self):
-        for host, address, port, source in self.clients:
-            knock(host, address, port=port, source=source)
-
-    def await_served(self):
-        for host, address, port, source in self.clients:
-            wait_for(f"an answer at {address}", lambda: outcome(
-                ask, host, address, port, timeout_s=ATTEMPT_S, source=source) in ("b1", "n1"))
-
-    def read_status(self):
-        return [f"{each['code']}: {each['cause']}. {each['remedy']}"
-                for each in self.node.request("GET", "/internal/traffic/status")["problems"]]
-
-    def read_check(self):
-        return self.node.attempt(
-            "unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/sysctl.d && exec "$@"',
-            self.settings, self.site.lab.build / "lbtrafficd", "--check",
-            *self.check_options).stdout.splitlines()
-
-    def read_setup(self):
-        """Returns the node's routes and the other programs' rules."""
-        routes = "".join(self.node.run("ip", option, "route") for option in ("-4", "-6"))
-        rules = re.sub(r"(?ms)^table \w+ lbstate\w* {.*?^}", "",
-                       self.node.run("nft", "--stateless", "--terse", "list ruleset"))
-        return set(re.sub(r" expires \S+", "", routes + rules).splitlines())
-
-    def read_rp_filter(self, interface):
-        return max(map(int, self.node.run("sysctl", "-n", "net.ipv4.conf.all.rp_filter",
-                                          f"net.ipv4.conf.{interface}.rp_filter").split()))
-
-    def find_openings(self):
-        """A datagram shows a way into the inner network even if no answer comes back."""
-        def is_open(target):
-            return outcome(ask, self.site.client, *target, timeout_s=SILENCE_S) in ("b1", "n1")
-
-        def take_datagrams():
-            with contextlib.suppress(BlockingIOError):
-                return [self.sink.recvfrom(9, socket.MSG_DONTWAIT)]
-            return []
-
-        targets = []
-        for family in FAMILIES:
-            knock(self.site.client, getattr(self.b1, family), UDP, port=9)
-            targets += [(getattr(self.b1, family), 8080),
-                        *itertools.product([getattr(self.node, family)], CLOSED_PORTS)]
-        with concurrent.futures.ThreadPoolExecutor(len(targets)) as pool:
-            return [*itertools.compress(targets, pool.map(is_open, targets)), *take_datagrams()]
-
-
-def clear_rp_filter(host):
-    """A new namespace inherits the machine's values."""
-    host.run("sh", "-c", "for file in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 0 >$file; done")
+WITHOUT_RAW = "setpriv", "--inh-caps=-all", "--bounding-set=-all,+net_admin"
 
 
 def quoted(pattern, remedy):
@@ -190,18 +52,20 @@ def restart_with_option(scene, remedy):
     scene.restart(*scene.check_options)
 
 
-ROWS = []
+ROWS, SIGNS = [], set()
 
 
-def row(sign, *arguments, read=Scene.read_status):
-    """Adds a row. SIGN is a finding's code, or else words of the problem.
+def row(sign, *arguments, read=Scene.read_status, words=None):
+    """Adds a row. SIGN is a finding's code, or else words of the text that has the remedy.
 
     The row is a generator. It provokes the problem, gets the printed text from its `yield`, and
-    follows that.
+    follows that. WORDS stand for a code that READ doesn't show.
     """
     def add(steps):
-        name = "-".join([steps.__name__, *map(str, arguments)])
-        ROWS.append(pytest.param(sign, read, lambda scene: steps(scene, *arguments), id=name))
+        name = "-".join([steps.__name__, *map(str, arguments), read.__name__])
+        SIGNS.add(sign)
+        ROWS.append(pytest.param(words or sign, read, lambda scene: steps(scene, *arguments),
+                                 id=name.replace("-read_status", "")))
         return steps
     return add
 
@@ -220,22 +84,50 @@ def nftables(scene, chain, family):
                   rule.replace("VIPS", ROUTES[f"{each}.routes"]).replace(" ip ", word))
 
 
+@row("accept and track", read=Scene.read_check)
+def before_translation(scene):
+    scene.nft("add chain inet wall early { type filter hook prerouting priority raw; policy drop; }"
+              "\nadd rule inet wall early iif lo accept"
+              "\nadd rule inet wall early meta l4proto icmpv6 accept")
+    address = scene.create()
+    assert "listen addresses and backends" in (yield)
+    scene.nft(f"add rule inet wall early ip daddr {address} accept\n"
+              f"add rule inet wall early ip saddr {scene.b1.ipv4} accept")
+
+
 @row("firewall_drops_forwarded")
 def docker(scene):
     """The administrator keeps a published port from the neighbours."""
+    scene.node.ip("link add docker0 up type bridge", "address add 172.17.0.1/16 dev docker0")
     scene.node.run("iptables-nft-restore", stdin=(TOP / "test/traffic/docker.rules").read_text())
     scene.shell(f"iptables-nft -t nat -A DOCKER -p tcp --dport 2223 -j DNAT"
                 f" --to {scene.b1.ipv4}:8080; sysctl -w net.ipv4.ip_forward=1")
     scene.create()
     rule = quoted("-m ", (yield)).replace("VIPS", ROUTES["ipv4.routes"])
     scene.shell(f"iptables-nft -I FORWARD {rule}")
+    assert [line.startswith("This host lacks nothing") for line in scene.read_check()] == [True]
+
+
+def require_firewalls():
+    if not UNPACKED.exists():
+        pytest.skip(f"{UNPACKED} is missing: contrib/setup makes it")
+
+
+@row("port_backends_offline")
+def backend_limits_the_rate(scene):
+    require_firewalls()
+    shell = start_ufw(scene.site, scene.b1)
+    shell("ufw limit 8080/tcp; ufw allow 8080/udp")
+    scene.create(config={**NODE_SOURCE, **CHECKED})
+    assert "exempt the nodes" in (yield)
+    command, = section("Exempt the nodes from a backend's rate limit")
+    shell(command.replace("192.0.2.0/24", str(scene.site.back.ipv4)))
 
 
 @row("firewall_drops_service_requests", "ufw", "ipv4")
 @row("firewall_drops_service_requests", "firewall-cmd", "ipv6")
 def floating_address(scene, command, family):
-    if not UNPACKED.exists():
-        pytest.skip(f"{UNPACKED} is missing: contrib/setup makes it")
+    require_firewalls()
     scene.nft("delete table inet wall; delete table inet other")
     shell = (start_ufw if command == "ufw" else start_firewalld)(scene.site)
     address = scene.site.free_address(family)
@@ -254,6 +146,25 @@ def reload(scene):
     scene.nft("flush ruleset\n" + WALL + section("Reload without losing packets")[0])
 
 
+@row("saved_firewall_has_lbstate", "sysconfig/nftables.conf", read=Scene.read_check,
+     words="includes lbstate's tables")
+@row("saved_firewall_has_lbstate", "nftables/saved.nft", read=Scene.read_check,
+     words="includes lbstate's tables")
+def saved_on_rhel(scene, name):
+    for folder in "sysconfig", "nftables":
+        (scene.etc / folder).mkdir()
+    (scene.etc / "sysconfig/nftables.conf").write_text('include "/etc/nftables/*.nft"\n')
+    (scene.etc / name).write_text(
+        WALL + "table netdev lbstate {\n\tchain c {\n"
+        '\t\ttype filter hook ingress device "eth0" priority 0;\n\t}\n}\n')
+    scene.create()
+    remedy = yield
+    assert f"The file /etc/{name} " in remedy
+    scene.shell(section("Save the firewall", remedy)[-1].replace("/etc/nftables.conf",
+                                                                 str(scene.etc / name)))
+    assert (scene.etc / name).read_text() == WALL
+
+
 # -- Forwarding --------------------------------------------------------------------------------
 
 @row("does not forward IPv4")
@@ -265,6 +176,23 @@ def forwarding_left_to_the_host(scene):
     restart_with_option(scene, (yield))
 
 
+@row("for any neighbour", "ipv4", read=Scene.read_check)
+@row("for any neighbour", "ipv6", read=Scene.read_check)
+def host_routes(scene, family):
+    """A router is healthy. In the case for IPv6, the firewall filters only IPv4."""
+    scene.sysctl("net.ipv4.ip_forward=1")
+    if family == "ipv6":
+        scene.sysctl("net.ipv6.conf.eth0.accept_ra=2", "net.ipv6.conf.all.forwarding=1")
+        scene.nft(section(FILTER)[0].replace("table inet", "table ip"))
+    scene.create(family)
+    remedy = yield
+    assert f"routes IPv{family[-1]} from eth0 to eth1" in remedy
+    assert scene.read_check()[0].startswith("This host lacks nothing")
+    scene.await_served()
+    wait_for("a clean status", lambda: scene.read_status() == [])
+    scene.nft(section(FILTER, remedy)[0])
+
+
 @row("IPv4 VIPs with NAT fail", read=Scene.read_check)
 def ipv4_off_at_boot(scene):
     (scene.settings / "99-hardening.conf").write_text("net.ipv4.ip_forward = 0\n")
@@ -272,7 +200,11 @@ def ipv4_off_at_boot(scene):
 
 
 @row("does not forward IPv6")
+@row("IPv6 NAT needs", read=Scene.read_check)
 def old_kernel(scene):
+    if os.path.exists(PER_INTERFACE):
+        (empty := scene.etc / "empty").touch()
+        scene.check_wrapper = ["sh", "-c", BIND, empty, PER_INTERFACE]
     scene.hide_force_forwarding()
     scene.create("ipv6")
     restart_with_option(scene, (yield))
@@ -312,6 +244,7 @@ def vpn(scene):
 
 
 @row("ipv6_unfiltered")
+@row("ipv6_unfiltered", read=Scene.read_check, words="no firewall keeps")
 def ipv6_routes_for_all(scene):
     scene.hide_force_forwarding()
     scene.sysctl("net.ipv6.conf.eth0.accept_ra=2", "net.ipv6.conf.all.forwarding=1")
@@ -322,6 +255,7 @@ def ipv6_routes_for_all(scene):
 
 
 @row("ipv6_ignores_router")
+@row("ipv6_ignores_router", read=Scene.read_check, words="ignores router advertisements")
 def ipv6_without_advertisements(scene):
     scene.nft(section(FILTER)[0])
     scene.sysctl("net.ipv6.conf.all.forwarding=1")
@@ -435,6 +369,93 @@ def barrier(scene, setting):
     remedy = yield
     assert setting.rpartition(".")[2] in remedy and "/etc/sysctl.d" in remedy
     scene.sysctl(f"net.ipv4.{setting}=0")
+
+
+# -- Interfaces --------------------------------------------------------------------------------
+
+def create_far(scene, family, config):
+    """Creates a load balancer in a network outside the node's subnets."""
+    prefix, size = ("198.18.0.", 24) if family == "ipv4" else ("2001:db8:ff::", 64)
+    scene.site.write("POST", "networks", {"name": "far", "type": "lan", "config": {
+        f"{family}.routes": f"{prefix}0/{size}", **config}})
+    address = scene.site.create([scene.b1], family, config=NODE_SOURCE, address=f"{prefix}80",
+                                network="far")
+    scene.clients.append((scene.site.client, address, 80, None))
+
+
+@row("add an address")
+def other_subnet(scene):
+    scene.site.client.ip("route add 198.18.0.0/24 dev eth0")
+    create_far(scene, "ipv4", {})
+    assert "198.18.0.0/24" in (yield)
+    scene.node.ip("address add 198.18.0.11/24 dev eth0")
+
+
+@row("towards the router")
+def bgp_without_uplink(scene):
+    create_far(scene, "ipv4", {"traffic.announce": "bgp"})
+    assert "set the network's parent" in (yield)
+    scene.node.lbctl("network", "set", "far", "parent=eth0")
+
+
+@row("add any address")
+def floating_address_alone(scene):
+    link = scene.site.lab.add_link("bare")
+    cable, peer = scene.node.attach(link), scene.add_host("peer", 50, link)
+    scene.node.ip(f"address delete {cable.ipv4}/24 dev {cable.name}")
+    address = str(link.ipv4[200])
+    scene.nft(f"add rule inet wall input ip daddr {address} tcp dport 80 accept")
+    scene.site.write("POST", "networks", {"name": "bare", "type": "lan", "config": {
+        "ipv4.routes": f"{address}/32", "parent": cable.name}})
+    scene.site.write("POST", "networks/bare/addresses", {"listen_address": address})
+    scene.clients.append((peer, address, 80, None))
+    assert cable.name in (yield)
+    scene.node.ip(f"address add {cable.ipv4}/24 dev {cable.name}")
+
+
+@row("Rename that interface")
+def name_of_a_bridge_is_taken(scene):
+    scene.node.ip("link add lbstate0 type veth peer name other")
+    create_far(scene, "ipv4", {"traffic.announce": "bgp", "parent": "eth0"})
+    assert "The interface lbstate0 " in (yield)
+    scene.node.ip("link set lbstate0 name renamed")
+    await_text("the offers", lambda: scene.node.run("ip", "address"), "198.18.0.80/32")
+
+
+@row("disable_ipv6")
+def new_interfaces_lack_ipv6(scene):
+    scene.sysctl("net.ipv6.conf.default.disable_ipv6=1")
+    create_far(scene, "ipv6", {"traffic.announce": "bgp", "parent": "eth0"})
+    run_sysctl(scene, (yield))
+    await_text("the offers", lambda: scene.node.run("ip", "address"), "2001:db8:ff::80/128")
+    assert scene.node.run("sysctl", "-n", "net.ipv6.conf.default.disable_ipv6") == "1\n"
+
+
+# -- The process -------------------------------------------------------------------------------
+
+@row("run it as root", read=Scene.read_start)
+@row("run it as root", read=Scene.read_check)
+def without_capability(scene):
+    traffic = scene.node.traffic
+    as_root = traffic.command[len(TWO_CAPABILITIES):]
+    traffic.stop()
+    traffic.command, scene.check_wrapper = (*WITHOUT_RAW, *as_root), WITHOUT_RAW
+    scene.create()
+    assert "CAP_NET_RAW" in (yield)
+    traffic.command, scene.check_wrapper = as_root, []
+    scene.start()
+
+
+@row("stop it first", read=Scene.read_start)
+def started_twice(scene):
+    scene.node.traffic.stop()
+    stray = scene.node.spawn("stray", *scene.node.traffic.command)
+    scene.create()
+    scene.await_served()
+    assert f"as process {stray.pid}:" in (yield)
+    stray.terminate()
+    assert stray.wait(LIMIT_S) == 0
+    scene.start()
 
 
 # -- The kernel --------------------------------------------------------------------------------
@@ -567,8 +588,7 @@ def test_openings_are_noticed(scene):
     wait_for("the openings", lambda: set(scene.find_openings()) > expected)
 
 
-# The findings without a row, and why. For the first two reasons, the lines of --check about
-# nf_conntrack_max and about modules have none either.
+# The findings without a row, and why.
 WITHOUT_ROW = {
     "nf_conntrack_max belongs to the whole machine":
         "conntrack_full conntrack_filling_up share_of_flows_used_up",
@@ -579,13 +599,11 @@ WITHOUT_ROW = {
         "holder_lbtrafficd_silent holder_lbtrafficd_lost no_holder_without_lbtrafficd "
         "no_offer_without_lbtrafficd lbtrafficd_stopped",
     "it needs FRR; bgp.py provokes it, and serves clients with that route": "offer_hidden_by_lo",
-    "saved_firewall.py follows it, with a file in the place of /etc/nftables.conf":
-        "saved_firewall_has_lbstate",
 }
 # These only read, change records or the cluster, or are what the remedy advises against.
 HARMLESS = re.compile(r"`(lbctl|journalctl|lbtrafficd --check|lbtrafficd-check|ss|tc -s|nft list"
                       r"|nft monitor|iptables-save|ip route get|flush ruleset)\b[^`]*`"
-                      r'|"(ip rule|packet too big|A state directory is lost)"')
+                      r'|["`](ip rule|packet too big|A state directory is lost)["`]')
 CHANGES_HOST = re.compile(r'["`]|sysctl|\bnet\.|module|CONFIG_|--route-for|--forwarding|' + GUIDE)
 
 
@@ -596,8 +614,53 @@ def test_each_remedy_that_changes_the_host_has_a_row():
     assert len(remedies) == table.count("\nROW(")
     needed = {code for code, remedy in remedies.items()
               if CHANGES_HOST.search(HARMLESS.sub("", remedy.replace('\\"', '"')))}
-    tried = {each.values[0] for each in ROWS}
     excused = set(" ".join(WITHOUT_ROW.values()).split())
-    assert needed - tried == excused
+    assert needed - SIGNS == excused
     assert [code for code, remedy in remedies.items()
             if re.search(r"sysctl -w|\bnet\.", remedy) and "/etc/sysctl.d" not in remedy] == []
+
+
+# Words of the other texts without a row, and why.
+TEXTS_WITHOUT_ROW = {
+    "nf_conntrack_max belongs to the whole machine": ["The table of connection tracking has"],
+    "it needs another kernel, or one that can't load a module": [
+        "the modules nf_tables", "module nf_conntrack_netlink", "load the module nft_fwd_netdev",
+        "needs the module nft_fwd_netdev", "CONFIG_NF_CONNTRACK_TIMEOUT", "the module bridge"],
+    "it is a part of a text that has a row": [
+        "ufw allow", "firewall-cmd", "at each boot: %s", "the NFLOG group 27746"],
+    "it needs a router with BGP; offers.py pauses BIRD": ["Start BIRD or FRR"],
+    "it concerns the program that has an address before a take-over": [
+        "Start the other program", "Stop that program"],
+    "it concerns the backends or their service": [
+        "Run on the backend", "Raise that MTU", "interface-automatic"],
+    "it changes nothing on the host": [
+        "This host lacks nothing.", "then forwards only", "Can't judge the host's",
+        "Can't read the network", "Can't read the firewall's", "--notify can't run", "--help",
+        "Cleaning up without", "--check` there", "Add one with", "no NAT rule in"],
+    "it is input for nft": ["add table", "delete %s %s"],
+}
+CHECK_FILES = "main.c", "host_commands.c", "firewall_check.c"
+ORDER = re.compile(r"(?i)(^|[.:;] |, (and|or) )(run|(re)?start|stop|load|add|raise|lower|rename|"
+                   r"delete|remove|install|enable|disable|switch|bring) ")
+
+
+def read_texts():
+    """Yields the file's name and each sentence in the strings of lbtrafficd and of the status."""
+    token = re.compile(r"""(?s)/\*.*?\*/|'(?:[^'\\]|\\.)'|((?:"(?:[^"\\]|\\.)*"[\s\\]*)+)""")
+    for folder in "traffic", "status":
+        for path in (TOP / "src" / folder).rglob("*.[ch]"):
+            for strings in token.findall(path.read_text()):
+                text = "".join(re.findall(r'"((?:[^"\\]|\\.)*)"', strings)).replace('\\"', '"')
+                if text.count(" ") >= 3 and path.name != "options.c":
+                    yield path.name, text
+
+
+def test_each_line_of_check_and_each_refusal_has_a_row():
+    """These texts aren't in the table of findings. Each text of --check counts."""
+    texts = {text for name, text in read_texts() if name in CHECK_FILES or ORDER.search(text) or
+             CHANGES_HOST.search(HARMLESS.sub("", text))}
+    untried = {text for text in texts if not any(sign in text for sign in SIGNS)}
+    excuses = list(itertools.chain(*TEXTS_WITHOUT_ROW.values()))
+    assert {text for text in untried if not any(words in text for words in excuses)} == set()
+    assert [words for words in excuses if sum(words in text for text in untried) != 1] == []
+    assert [text for text in texts if "sysctl -w" in text and "/etc/sysctl.d" not in text] == []
