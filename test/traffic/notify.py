@@ -3,6 +3,7 @@ import os
 import re
 import shlex
 import signal
+import subprocess
 import time
 
 import pytest
@@ -234,6 +235,41 @@ class Follower:
     def runs(self):
         return lines(self.systemctl.with_suffix(".calls"))[-1:] == [
             f"--no-block start -- {self.units}"]
+
+
+def test_refused_rules_are_a_fault(site):
+    def await_faulty(*addresses):
+        wait_for(f"the faults {addresses}", lambda: [
+            call[1:] for call in program.calls() if call[0] == "faulty"][-1:] == [list(addresses)])
+
+    node = site.nodes[0]
+    program = Program(node, "faults")
+    site.lab.await_serving()
+    kept, deleted = [site.serve(site.backends) for _ in range(2)]
+    # The kernel lets only its owner change such a table, and deletes it with the owner.
+    with node.entered(), subprocess.Popen(["nft", "-i"], stdin=subprocess.PIPE, text=True) as owner:
+        print("delete table inet lbstate; add table inet lbstate { flags owner; }",
+              file=owner.stdin, flush=True)
+        wait_for("two faults", lambda: {"faulty", kept, deleted} in map(set, program.calls()))
+        site.write("DELETE", f"networks/lan/load-balancers/{deleted}")
+        await_faulty(kept)
+    await_faulty()
+    site.delete_all()
+
+
+def test_ended_fault_of_a_holder_is_forgotten(site):
+    """A restarted lbtrafficd doesn't tell that it has no fault."""
+    folder = site.lab.folder / "ended-fault"
+    program = install(folder / "program", f"#!/bin/sh\n{RECORD}")
+    calls, fifo = program.with_suffix(".calls"), folder / "fifo"
+    follower = site.nodes[0].spawn("follower", "env", f"RUNTIME_DIRECTORY={folder}",
+                                   TOP / "contrib/systemd/follow-holder", "600", "--call", program)
+    wait_for("the FIFO", fifo.is_fifo)
+    for n, words in enumerate(["held fault held held held", "lost", "fault lost"], 1):
+        fifo.write_text("".join(f"{word}\n" for word in words.split()))
+        wait_for("a call", lambda: len(lines(calls)) == n)
+        assert lines(calls) == ["MASTER", "BACKUP", "FAULT"][:n]
+    follower.kill()
 
 
 def test_stalled_machine_keeps_its_service(site):

@@ -583,7 +583,8 @@ static void update_refusal(struct vip *vip, const struct vip_facts *facts)
 static void tell_fault(const struct vip *vip, const struct vip_facts *facts)
 {
     const struct vips *vips = vip->vips;
-    const bool is_faulty = (vip->refusal != NULL && vip->refusal_code != REFUSAL_CHECK) ||
+    const bool is_faulty = (facts->record != NULL && vips->failure[0] != '\0') ||
+                           (vip->refusal != NULL && vip->refusal_code != REFUSAL_CHECK) ||
                            (vip->floating != NULL && floats_has_fault(vip));
 
     if (vips->on_fault != NULL) {
