@@ -408,7 +408,8 @@ def test_take_over_refuses_if_the_address_would_change_its_node(site):
         undo.callback(site.lab.await_serving)
         undo.callback(n1.traffic.start)
         pairs.await_staged(holder="n2", mac=n1.mac)
-        await_refusal(f"{n1.mac} has it. That may be n1, whose lbtrafficd doesn't serve")
+        await_refusal(f"{n1.mac} has it. That may be n1, whose lbtrafficd doesn't serve",
+                      "If that is only a witness")
 
 
 def test_an_unstaged_record_takes_no_address_that_keepalived_moves(site):

@@ -133,6 +133,30 @@ static bool is_serving(const json_t *member)
     return member_flag(lease, "fresh") && member_is(lease, "phase", "serving");
 }
 
+/* The status doesn't tell which member has MAC. Nor does it tell a witness from a node on which
+ * lbtrafficd has yet to be installed. So the operator must see all members that it may be. */
+static void explain_unknown_machine(struct buffer *out, const json_t *members, const char *mac)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (is_serving(member)) {
+            continue;
+        }
+        if (n++ == 0) {
+            buffer_printf(out, "The machine %s has it. That may be ", mac);
+        }
+        buffer_printf(out, "%s%s", n > 1 ? " or " : "", member_text(member, "name"));
+    }
+    if (n > 0) {
+        buffer_append_string(out, ", whose lbtrafficd doesn't serve, so another node would get it. "
+                                  "Start lbtrafficd there. If that is only a witness, and no other "
+                                  "check fails, use --force.");
+    }
+}
+
 /* Appends to the empty OUT why the node on which the other program has the address of OWNER wouldn't
  * serve it, if so. The clients of a database would then reach its replica, which may pass all checks. */
 static void explain_node_change(struct buffer *out, const json_t *members, const json_t *owner)
@@ -140,16 +164,14 @@ static void explain_node_change(struct buffer *out, const json_t *members, const
     const char *node = member_text(owner, "member");
     const char *mac = member_text(owner, "mac");
 
+    if (mac[0] != '\0') {
+        explain_unknown_machine(out, members, mac);
+    }
     for (size_t i = 0; i < json_array_size(members) && out->size == 0; i++) {
         const json_t *member = json_array_get(members, i);
         const char *name = member_text(member, "name");
 
-        if (mac[0] != '\0' && !is_serving(member)) {
-            buffer_printf(out,
-                          "The machine %s has it. That may be %s, whose lbtrafficd doesn't serve, "
-                          "so another node would get it. Start lbtrafficd there.",
-                          mac, name);
-        } else if (strcmp(name, node) == 0 && member_flag(member, "evacuated")) {
+        if (strcmp(name, node) == 0 && member_flag(member, "evacuated")) {
             buffer_printf(out,
                           "The other program has it on %s, which is evacuated, so another node "
                           "would get it. Run `lbctl cluster restore %s`.",
@@ -217,10 +239,10 @@ static int check_all(struct transfer *transfer, struct lbstate_error *error)
         struct buffer faults = {0};
 
         rv = traffic_check_append_faults(reader, &faults, error);
-        append_node_change(&faults, transfer, vip);
         if (faults.size == 0) {
             append_broken_checks(&faults, transfer->status, vip->address);
         }
+        append_node_change(&faults, transfer, vip);
         if (faults.size > 0) {
             text_print_line(transfer->ctl->err, "Check failed", vip->address);
             fputs(xalloc_string(&faults), transfer->ctl->err);
