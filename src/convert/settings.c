@@ -54,9 +54,8 @@ const struct convert_setting convert_settings[] = {
     CARRIED("real_server, weight", "server, server-template, default-server, disabled, enabled",
             "weight, disabled, enabled", "a backend; the weight 0 drains it"),
     CARRIED("sorry_server", "option allbackups", "backup",
-            "[backup servers](../how-to/backends.md#add-a-backup-server); `single` for one server "
-            "whose "
-            "backups serve in turn"),
+            "[backup servers](../how-to/backends.md#add-a-backup-server); `single` if one server "
+            "has several backups, of which only one serves at a time"),
     CARRIED("lb_algo, lvs_sched", "balance", "",
             "`traffic.balance`: `random` for round robin, `least-connections`, or "
             "[`single`](single-target.md) for `fo` and `first`. `traffic.affinity` "
@@ -73,10 +72,10 @@ const struct convert_setting convert_settings[] = {
             "`traffic.allow`, for rules about source addresses"),
     CARRIED("TCP_CHECK, connect_port, connect_ip", "", "check, port, addr",
             "`healthcheck`, `.port`; one check for all servers"),
-    CARRIED(
-        "delay_loop, delay_before_retry, interval, connect_timeout, timeout", "timeout check",
-        "inter, fastinter, downinter",
-        "`healthcheck.interval` (the mean of the delays until a server has failed), `.timeout`"),
+    CARRIED("delay_loop, delay_before_retry, interval, connect_timeout, timeout", "timeout check",
+            "inter, fastinter, downinter",
+            "`healthcheck.interval` (chosen so that a dead server is found about as early as "
+            "before), `.timeout`"),
     CARRIED("retry, nb_get_retry, fall, rise, alpha", "", "fall, rise, init-state",
             "`healthcheck.failure_count`, `.success_count`, `.initial`"),
     CARRIED("HTTP_GET, SSL_GET, url, path, status_code, virtualhost, regex",

@@ -16,9 +16,10 @@ static const char introduction[] =
     "change. A later release may add codes and topics.\n"
     "\n"
     "`lbctl status` prints each problem's cause and remedy. This page lists each code under its "
-    "topic and its highest severity, and links it to its explanation. The status shows an error as "
-    "a `warning` while clients are still served. It shows an error as `unknown` if it can't tell "
-    "whether they are served, as can happen without a quorum. *Unfit* marks a fault of a node that "
+    "topic and its highest severity, and links it to its explanation. A code that is listed under "
+    "*Error* appears as a `warning` while clients are still served. It appears as `unknown` if the "
+    "node can't tell whether they are served, as can happen without a quorum. *Unfit* marks a "
+    "fault of a node that "
     "makes the VIP move to another node. The status shows such a fault as an `error` until another "
     "node serves the clients, and then as a `warning`.\n";
 

@@ -97,9 +97,9 @@ static void write_problems(struct buffer *out, const struct traffic_problems *pr
         prometheus_sample(out, count, &label, 1,
                           problems->lists[i].n_listed + (uint64_t)problems->lists[i].n_omitted);
     }
-    prometheus_family(
-        out, each, PROMETHEUS_GAUGE,
-        "Listen addresses that have the problem; at most 100 problems of a severity.");
+    prometheus_family(out, each, PROMETHEUS_GAUGE,
+                      "Listen addresses that a problem affects; one series for each problem, and "
+                      "at most 100 of a severity.");
     for (enum problem_severity i = 0; problems != NULL && i < PROBLEM_SEVERITIES; i++) {
         for (size_t j = 0; j < problems->lists[i].n_listed; j++) {
             write_problem(out, each, i, problems->lists[i].listed[j]);

@@ -49,9 +49,8 @@ const struct config_rule keys_of_traffic[] = {
      .meaning = "The source address that backends see: the VIP (listen), the active node's address "
                 "(node), or the client's address without SNAT (client)."},
     {SOURCE_PRESERVE_KEY, OF_TRANSLATED, KEY_BOOL, .has_bare_message = true,
-     .meaning =
-         "An older key that must agree with traffic.source: true means traffic.source=client, and "
-         "false means listen if the network's default is client."},
+     .meaning = "An older form of traffic.source, which it must not contradict: with true, "
+                "backends see the client's address, and with false they don't."},
     {SOURCE_POOL_KEY, OF_LOAD_BALANCER,
      .values = "up to " KEY_TEXT(SOURCE_POOL_MAX) " addresses from the routes of its lan network, "
                                                   "with commas",
@@ -77,7 +76,8 @@ const struct config_rule keys_of_traffic[] = {
      .fallback = "false",
      .meaning =
          "With true, resets the connections of an offline backend, and of a backup server that is "
-         "no longer needed; with dead, resets only those of a backend that doesn't answer at all."},
+         "no longer needed; with dead, only if the backend times out or refuses while another one "
+         "works."},
     {KEEP_CONNECTIONS_KEY, OF_TRANSLATED, KEY_BOOL, .fallback = "true",
      .meaning = "Copies the open NAT connections to the other nodes (connection synchronisation), "
                 "so that they go on when the VIP moves; DSR doesn't need this key."},
@@ -103,7 +103,7 @@ const struct config_rule keys_of_traffic[] = {
      .meaning = "The prefix length of the VIP's subnet, for which the active node then adds a "
                 "direct route; it has no effect with BGP."},
     {CLIENT_PORTS_KEY, OF_FLOATING, KEY_CLIENT_PORTS,
-     .default_note = "the ports that have served clients",
+     .default_note = "the port of the health check",
      .meaning = "The ports that clients use, which the self-test tries and each node's firewall "
                 "must admit."},
     {LOCAL_CHECKS_KEY, OF_CHECKED, KEY_LOCAL_CHECKS,
@@ -130,7 +130,7 @@ const struct config_rule keys_of_traffic[] = {
      .meaning = "Lets another member connect to the VIP as a client, so that the status reports a "
                 "VIP that clients can't reach."},
     {WATCH_CLIENTS_KEY, OF_CHECKED, KEY_BOOL,
-     .default_note = "that of the network, or else as traffic.self_test",
+     .default_note = "that of the network, or else that of traffic.self_test",
      .meaning = "Lets the active node passively watch whether real clients are served."},
     {0},
 };
@@ -142,20 +142,21 @@ const struct config_rule keys_of_checks[] = {
     {"healthcheck", OF_FLOATING, KEY_BOOL, .fallback = "false",
      .meaning = "Switches the health check on: only a node whose own service passes gets the VIP."},
     {"healthcheck.type", OF_CHECKED, .words = "tcp http https udp dns",
-     .default_note = "the port's protocol; http for TCP with a path",
+     .default_note = "the port's protocol; http for a TCP port with healthcheck.http_path",
      .meaning = "The protocol of the probes."},
     {"healthcheck.port", OF_LOAD_BALANCER, KEY_PORT,
-     .default_note = "the target port; of a range, the first",
+     .default_note = "the backend's port, or the first port of a range",
      .meaning = "The port of the backends that is probed."},
     {"healthcheck.port", OF_FLOATING, KEY_PORT,
      .meaning = "The port of the service on the nodes, which the health check needs."},
     {"healthcheck.interval", OF_CHECKED, KEY_UINT32, .required = true, .has_bare_message = true,
      .unit = "seconds", .fallback = "2",
-     .default_note = "10 on an OVN network, or if a count is set",
+     .default_note = "10 on an OVN network, or if failure_count or success_count is set",
      .meaning = "The seconds between two probes."},
     {"healthcheck.timeout", OF_CHECKED, KEY_UINT32, .required = true, .has_bare_message = true,
      .unit = "seconds", .fallback = "30",
-     .default_note = "on a lan network with an interval up to 3, a backend is slow after 3",
+     .default_note =
+         "on a lan network with an interval up to 3 s, a backend counts as slow after 3 s",
      .meaning = "The seconds after which a probe has failed."},
     {"healthcheck.failure_count", OF_CHECKED, KEY_UINT32, .required = true,
      .has_bare_message = true, .fallback = "3",
@@ -169,11 +170,11 @@ const struct config_rule keys_of_checks[] = {
     {"healthcheck.initial", OF_FLOATING, .words = "offline", .fallback = "offline",
      .meaning = "A node never takes the VIP before its service has passed a probe."},
     {"healthcheck.second_try", OF_CHECKED, KEY_BOOL, .fallback = "true",
-     .meaning = "Gives a load balancer's TCP client another backend if the first refuses or is "
-                "silent (redispatch)."},
+     .meaning = "Gives a TCP client another backend if the first refuses or is silent "
+                "(redispatch); it has no effect on a floating address."},
     {"healthcheck.role", OF_CHECKED, KEY_BOOL, .fallback = "false",
      .meaning = "Makes the check ask for a role, such as primary: a backend with another answer "
-                "gets no clients, but has no fault."},
+                "gets no clients, but isn't reported as a problem."},
     {"healthcheck.http_path", OF_CHECKED, KEY_HTTP_PATH, .check_types = "http https",
      .has_bare_message = true, .fallback = CHECK_PATH_DEFAULT,
      .meaning = "The path that an http or https probe asks for."},

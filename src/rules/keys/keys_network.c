@@ -46,7 +46,8 @@ const struct config_rule keys_of_networks[] = {
     {SELF_TEST_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",
      .meaning = "Lets another member connect to each VIP as a client, for the records without "
                 "this key."},
-    {WATCH_CLIENTS_KEY, OF_SERVED, KEY_BOOL, .default_note = "as each record's traffic.self_test",
+    {WATCH_CLIENTS_KEY, OF_SERVED, KEY_BOOL,
+     .default_note = "that of each record's traffic.self_test",
      .meaning = "Lets the active nodes watch whether real clients are served, for the records "
                 "without this key."},
     {TENANT_TARGETS_KEY, OF_SERVED, KEY_TARGETS,
@@ -75,11 +76,11 @@ const struct config_rule keys_of_ovn[] = {
      .default_note = "a new network gets a random subnet",
      .meaning = "The IPv6 address and subnet of the bridge."},
     {"ipv4.nat", OF_VIRTUAL, KEY_BOOL, .fallback = "false",
-     .default_note = "a random subnet comes with true",
+     .default_note = "true with a random subnet",
      .meaning = "Says that the IPv4 subnet is behind SNAT; the subnet of an OVN network without "
                 "SNAT must be in the routes of its uplink."},
     {"ipv6.nat", OF_VIRTUAL, KEY_BOOL, .fallback = "false",
-     .default_note = "a random subnet comes with true",
+     .default_note = "true with a random subnet",
      .meaning = "Says that the IPv6 subnet is behind SNAT; the subnet of an OVN network without "
                 "SNAT must be in the routes of its uplink."},
     {"parent", OF_PHYSICAL, KEY_INTERFACE, .required = true,

@@ -76,9 +76,8 @@ static void write_source_ports(struct buffer *out, const struct counts *counts)
 {
     static const char name[] = "lbtraffic_source_ports_used";
 
-    prometheus_family(
-        out, name, PROMETHEUS_GAUGE,
-        "Source ports, of 64512, that are in use for the busiest port of the target.");
+    prometheus_family(out, name, PROMETHEUS_GAUGE,
+                      "Source ports in use, of 64512, for the busiest port of a backend host.");
     for (size_t i = 0; i < counts->n_ports; i++) {
         const struct port_use *use = &counts->ports[i];
         const struct prometheus_label labels[] = {
