@@ -152,6 +152,7 @@ fi
 %dir /usr/lib/systemd/system/nftables.service.d
 
 %files ansible
+%license lbctl/share/doc/lbctl/Apache-2.0
 %doc ansible/CHANGELOG.md
 %{namespace}
 
