@@ -21,6 +21,7 @@ def released():
 @pytest.fixture(scope="module")
 def shared_site(released, keep):
     site = keep(running_site(1))
+    site.node.sysctl("net.ipv6.conf.all.forwarding", 1)  # The previous release needs it for IPv6.
     site.add_network()
     return site
 

@@ -761,11 +761,13 @@ static void a_refused_service_stops_no_other(void **state)
 static void assert_report(const char *command, unsigned n_lines, const char *part)
 {
     struct buffer report = {0};
+    struct buffer notes = {0};
 
     assert_true(lan_run(NODE, command));
-    assert_int_equal(host_check(false, &report), n_lines);
+    assert_int_equal(host_check(false, &report, &notes), n_lines);
     assert_non_null(strstr(buffer_string(&report), part));
     buffer_close(&report);
+    buffer_close(&notes);
 }
 
 static void the_check_names_what_the_host_lacks(void **state)
