@@ -358,6 +358,22 @@ const void *db_image_page(const struct db_image *image, size_t number)
     return page == NULL ? NULL : page->data;
 }
 
+size_t db_image_next_change(const struct db_image *image, const struct db_image *other,
+                            size_t number)
+{
+    while (number < image->n_pages) {
+        const size_t i = number / LEAF_PAGES; /* That of the next page. */
+
+        if (i < other->n_leaves && image->leaves[i] == other->leaves[i]) {
+            number = (i + 1) * LEAF_PAGES;
+        } else if (++number > other->n_pages ||
+                   find_page(image, number) != find_page(other, number)) {
+            return number;
+        }
+    }
+    return 0;
+}
+
 uint64_t db_image_digest(const struct db_image *image)
 {
     return image->digest;

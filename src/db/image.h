@@ -39,6 +39,11 @@ size_t db_image_used_size(const struct db_image *image); /* Without free pages. 
  * image, so that SQLite notices when a connection moves to another image. */
 const void *db_image_page(const struct db_image *image, size_t number);
 
+/* Returns the first page of IMAGE after page NUMBER that it doesn't share with OTHER; 0: there is none.
+ * NUMBER may be 0. Reads no page, and skips the shared ones in groups. */
+size_t db_image_next_change(const struct db_image *image, const struct db_image *other,
+                            size_t number);
+
 /* Returns a checksum of all pages. It is equal on all members whose databases are, whatever their
  * engines and the ways by which they got the pages. A commit updates it from its own pages only. */
 uint64_t db_image_digest(const struct db_image *image);

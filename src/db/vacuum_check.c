@@ -6,7 +6,7 @@
  * - Each such pointer then leads to a formerly free page. That page equals the one that is cut off,
  *   again except for such pointers.
  * - So each used page that is cut off is reached.
- * - The new freelist has each other free page that stays, once.
+ * - The new freelist has each other free page that stays, once (freelist.h).
  *
  * A pointer that this file overlooks makes it refuse a right step, and not accept a wrong one. */
 #include "db/vacuum_check.h"
@@ -18,8 +18,6 @@
 enum {
     FILE_RESERVED_SIZE = 20,
     FILE_N_PAGES = 28,
-    FILE_FREELIST = 32,
-    FILE_N_FREE = 36,
     FILE_COOKIE = 40,
     FILE_HEADER_END = 100,
 };
@@ -33,22 +31,7 @@ enum {
     TABLE_LEAF = 13
 };
 
-/* What is known of a page. */
-enum {
-    WAS_FREE = 1,
-    IS_TAKEN = 2,  /* It is on the new freelist, or takes part in a move. */
-    IS_TRUNK = 4,  /* Of the new freelist. */
-    IN_SCHEMA = 8, /* A page of the b-tree of sqlite_schema. */
-    IS_WRITTEN = 16,
-};
-
 #define SCHEMA_DEPTH_MAX 20
-
-/* A page of the step. */
-struct written {
-    uint32_t number;
-    const uint8_t *data;
-};
 
 /* The used page FROM of the image is page TO after the step. */
 struct pair {
@@ -62,18 +45,19 @@ struct check {
     size_t usable_size;
     uint32_t n_before; /* Pages. */
     uint32_t n_after;
-    uint8_t *marks;          /* By the numbers of the image. */
-    struct written *written; /* Sorted by their numbers. */
+    struct db_freelist *freelist;    /* Of the image. */
+    struct buffer schema;            /* The numbers of the pages of sqlite_schema, as uint32_t. */
+    bool *is_moved;                  /* For each page that is cut off. */
+    struct db_written_page *written; /* Sorted by their numbers. */
     size_t n_written;
     struct pair *pairs; /* To be compared: at most one for each written page. */
     size_t n_pairs;
-    uint32_t n_free_kept; /* Formerly free pages that aren't cut off. */
-    uint32_t n_to_move;   /* Used pages that are cut off. */
     uint32_t n_moved;
     bool has_moved_root;
 
     /* The comparison of one pair. */
-    uint32_t number;       /* In the image. */
+    uint32_t number; /* In the image. */
+    bool is_in_schema;
     uint8_t *expected;     /* That page, which gets the new pointers. */
     const uint8_t *actual; /* What the step has. */
 
@@ -119,27 +103,23 @@ static uint64_t read_varint(const struct check *check, size_t *offset)
 
 static int compare_numbers(const void *a, const void *b)
 {
-    const uint32_t x = ((const struct written *)a)->number;
-    const uint32_t y = ((const struct written *)b)->number;
+    const uint32_t x = ((const struct db_written_page *)a)->number;
+    const uint32_t y = ((const struct db_written_page *)b)->number;
 
     return (x > y) - (x < y);
 }
 
-/* Returns page NUMBER as it is after the step. NULL: it has no content. */
-static const uint8_t *page_after(const struct check *check, uint32_t number)
+/* NULL: the step doesn't write page NUMBER. */
+static struct db_written_page *find_written(const struct check *check, uint32_t number)
 {
-    const struct written key = {.number = number};
-    const struct written *found =
-        bsearch(&key, check->written, check->n_written, sizeof key, compare_numbers);
-
-    return found != NULL ? found->data : db_image_page(check->image, number);
+    return db_written_page_find(check->written, check->n_written, number);
 }
 
 static int read_step(struct check *check, const struct buffer *step)
 {
     for (size_t i = 0; i < check->n_written; i++) {
         const uint8_t *at = (const uint8_t *)step->data + i * (sizeof(uint32_t) + check->page_size);
-        struct written *page = &check->written[i];
+        struct db_written_page *page = &check->written[i];
 
         memcpy(&page->number, at, sizeof page->number);
         page->data = at + sizeof page->number;
@@ -149,67 +129,18 @@ static int read_step(struct check *check, const struct buffer *step)
                 return refuse(check, 1, "isn't the first of the step, or states no smaller size");
             }
         }
-        if (page->number == 0 || page->number > check->n_after ||
-            (check->marks[page->number] & IS_WRITTEN) != 0) {
-            return refuse(check, page->number, "is written twice, or beyond the end");
+        if (page->number == 0 || page->number > check->n_after) {
+            return refuse(check, page->number, "is beyond the end");
         }
-        check->marks[page->number] |= IS_WRITTEN;
+        page->is_used = !db_freelist_has(check->freelist, page->number);
     }
     qsort(check->written, check->n_written, sizeof *check->written, compare_numbers);
+    for (size_t i = 1; i < check->n_written; i++) {
+        if (check->written[i].number == check->written[i - 1].number) {
+            return refuse(check, check->written[i].number, "is written twice");
+        }
+    }
     return ERROR_NONE;
-}
-
-/* -- The freelists ---------------------------------------------------------- */
-
-/* Notes that page NUMBER is on the freelist before or after the step. False: it can't be. */
-static bool mark_free(struct check *check, bool is_after, uint32_t number)
-{
-    if (number < 2 || number > (is_after ? check->n_after : check->n_before) ||
-        (check->marks[number] & (WAS_FREE | IS_TAKEN)) != (is_after ? WAS_FREE : 0)) {
-        return false;
-    }
-    check->marks[number] |= is_after ? IS_TAKEN : WAS_FREE;
-    if (!is_after && number <= check->n_after) {
-        check->n_free_kept++;
-    } else if (!is_after) {
-        check->n_to_move--;
-    }
-    return true;
-}
-
-static int read_freelist(struct check *check, bool is_after)
-{
-    static const char not_free[] = "is on the freelist, but is used, missing or listed twice";
-    const uint8_t *first = is_after ? page_after(check, 1) : db_image_page(check->image, 1);
-    uint32_t number = read_integer(first + FILE_FREELIST, 4);
-    uint32_t n_free = 0;
-
-    while (number != 0) {
-        const uint8_t *trunk;
-        uint32_t n_leaves;
-
-        if (!mark_free(check, is_after, number)) {
-            return refuse(check, number, not_free);
-        }
-        check->marks[number] |= is_after ? IS_TRUNK : 0;
-        trunk = is_after ? page_after(check, number) : db_image_page(check->image, number);
-        n_leaves = trunk == NULL ? UINT32_MAX : read_integer(trunk + 4, 4);
-        if (trunk == NULL || n_leaves > check->usable_size / 4 - 2) {
-            return refuse(check, number, "is no trunk of a freelist");
-        }
-        for (size_t i = 0; i < n_leaves; i++) {
-            const uint32_t leaf = read_integer(trunk + 8 + 4 * i, 4);
-
-            if (!mark_free(check, is_after, leaf)) {
-                return refuse(check, leaf, not_free);
-            }
-        }
-        n_free += 1 + n_leaves;
-        number = read_integer(trunk, 4);
-    }
-    return n_free == read_integer(first + FILE_N_FREE, 4)
-               ? ERROR_NONE
-               : refuse(check, 1, "states a wrong number of free pages");
 }
 
 /* -- The used pages --------------------------------------------------------- */
@@ -228,7 +159,17 @@ static size_t cell_at(const struct check *check, const uint8_t *page, size_t hea
     return place + 2 <= check->usable_size ? read_integer(page + place, 2) : check->usable_size;
 }
 
-/* False: the tree is malformed. */
+static bool is_in_schema(const struct check *check, uint32_t number)
+{
+    for (size_t at = 0; at < check->schema.size; at += sizeof number) {
+        if (memcmp(check->schema.data + at, &number, sizeof number) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* False: the tree is malformed, or check->schema has no memory. */
 static bool mark_schema(struct check *check, uint32_t number, unsigned depth)
 {
     const size_t header = tree_header_at(number);
@@ -236,10 +177,10 @@ static bool mark_schema(struct check *check, uint32_t number, unsigned depth)
     size_t n_cells;
 
     if (number == 0 || number > check->n_before || depth > SCHEMA_DEPTH_MAX ||
-        (check->marks[number] & IN_SCHEMA) != 0) {
+        is_in_schema(check, number) || buffer_failed(&check->schema)) {
         return false;
     }
-    check->marks[number] |= IN_SCHEMA;
+    buffer_append(&check->schema, &number, sizeof number);
     page = db_image_page(check->image, number);
     if (page == NULL || page[header] != TABLE_INTERIOR) {
         return page != NULL && page[header] == TABLE_LEAF;
@@ -260,6 +201,7 @@ static bool mark_schema(struct check *check, uint32_t number, unsigned depth)
  * pointer is accepted, and both pages will be compared. */
 static int check_pointer(struct check *check, size_t offset, size_t size)
 {
+    struct db_written_page *target;
     struct pair pair;
 
     if (offset + size > check->usable_size) {
@@ -270,14 +212,16 @@ static int check_pointer(struct check *check, size_t offset, size_t size)
     if (pair.from <= check->n_after) {
         return ERROR_NONE;
     }
-    if (pair.from > check->n_before || (check->marks[pair.from] & (WAS_FREE | IS_TAKEN)) != 0) {
+    if (pair.from > check->n_before || db_freelist_has(check->freelist, pair.from) ||
+        check->is_moved[pair.from - check->n_after - 1]) {
         return refuse(check, check->number, "is malformed");
     }
-    if (pair.to > check->n_after || check->marks[pair.to] != (WAS_FREE | IS_WRITTEN)) {
+    target = find_written(check, pair.to);
+    if (target == NULL || target->is_used) {
         return refuse(check, check->number, "doesn't point to the new place of its child");
     }
-    check->marks[pair.from] |= IS_TAKEN;
-    check->marks[pair.to] |= IS_TAKEN;
+    check->is_moved[pair.from - check->n_after - 1] = true;
+    target->is_used = true;
     check->pairs[check->n_pairs++] = pair;
     check->n_moved++;
     memcpy(check->expected + offset, check->actual + offset, size);
@@ -324,7 +268,7 @@ static int check_payload(struct check *check, uint8_t type, size_t offset)
     if (end > u) {
         return refuse(check, check->number, "is malformed");
     }
-    if ((check->marks[check->number] & IN_SCHEMA) != 0) {
+    if (check->is_in_schema) {
         rv = check_root(check, offset, end);
     }
     return rv == ERROR_NONE && p > x ? check_pointer(check, end, 4) : rv;
@@ -364,7 +308,8 @@ static int compare_pair(struct check *check, struct pair pair)
     int rv;
 
     check->number = pair.from;
-    check->actual = page_after(check, pair.to);
+    check->is_in_schema = is_in_schema(check, pair.from);
+    check->actual = find_written(check, pair.to)->data;
     db_image_copy_page(check->image, pair.from, (char *)check->expected);
     rv = check_pointers(check);
     if (pair.from == 1) { /* These four numbers are checked elsewhere. */
@@ -380,10 +325,13 @@ static int compare_used_pages(struct check *check)
 {
     int rv = mark_schema(check, 1, 1) ? ERROR_NONE : refuse(check, 1, "has a malformed schema");
 
+    if (buffer_failed(&check->schema)) {
+        return error_no_memory(check->error);
+    }
     for (size_t i = 0; i < check->n_written; i++) {
         const uint32_t number = check->written[i].number;
 
-        if ((check->marks[number] & WAS_FREE) == 0) {
+        if (check->written[i].is_used) {
             check->pairs[check->n_pairs++] = (struct pair){number, number};
         }
     }
@@ -393,20 +341,16 @@ static int compare_used_pages(struct check *check)
     return rv;
 }
 
-static int check_totals(const struct check *check)
+static int check_totals(const struct check *check, size_t lock_page)
 {
-    const uint8_t *first = page_after(check, 1);
-    size_t n_trunks = 0;
+    const uint8_t *first = check->written[0].data;
+    uint32_t n_to_move = 0;
 
-    for (size_t i = 0; i < check->n_written; i++) {
-        n_trunks += (check->marks[check->written[i].number] & IS_TRUNK) != 0;
+    for (uint32_t number = check->n_after + 1; number <= check->n_before; number++) {
+        n_to_move += number != lock_page && !db_freelist_has(check->freelist, number);
     }
-    if (check->n_moved != check->n_to_move) {
+    if (check->n_moved != n_to_move) {
         return refuse(check, check->n_after, "would be the last one, but a later one is in use");
-    }
-    if (check->n_pairs + n_trunks != check->n_written ||
-        check->n_moved + read_integer(first + FILE_N_FREE, 4) != check->n_free_kept) {
-        return refuse(check, 1, "has a freelist that doesn't fit the moves");
     }
     /* Without a new cookie, connections would go on using the former root. */
     if (read_integer(first + FILE_COOKIE, 4) !=
@@ -426,18 +370,20 @@ static int check_step(struct check *check, const struct buffer *step)
         return rv;
     }
     if (lock_page <= check->n_after &&
-        (lock_page == check->n_after || (check->marks[lock_page] & IS_WRITTEN) != 0)) {
+        (lock_page == check->n_after || find_written(check, (uint32_t)lock_page) != NULL)) {
         return refuse(check, (uint32_t)lock_page, "is reserved");
     }
-    check->n_to_move = check->n_before - check->n_after -
-                       (lock_page > check->n_after && lock_page <= check->n_before);
-    rv = read_freelist(check, false);
-    rv = rv != ERROR_NONE ? rv : read_freelist(check, true);
-    rv = rv != ERROR_NONE ? rv : compare_used_pages(check);
-    return rv != ERROR_NONE ? rv : check_totals(check);
+    check->is_moved = calloc(check->n_before - check->n_after, sizeof *check->is_moved);
+    rv = check->is_moved == NULL ? error_no_memory(check->error) : compare_used_pages(check);
+    rv = rv != ERROR_NONE ? rv : check_totals(check, lock_page);
+    return rv != ERROR_NONE
+               ? rv
+               : db_freelist_check_step(check->freelist, check->written, check->n_written,
+                                        check->n_after, check->error);
 }
 
-int db_vacuum_check(const struct db_image *image, const struct buffer *step, struct error *error)
+int db_vacuum_check(struct db_freelist *freelist, struct db_image *image, const struct buffer *step,
+                    struct error *error)
 {
     const size_t page_size = db_image_page_size(image);
     const uint8_t *first = db_image_page(image, 1);
@@ -445,6 +391,7 @@ int db_vacuum_check(const struct db_image *image, const struct buffer *step, str
                           .page_size = page_size,
                           .usable_size = page_size - first[FILE_RESERVED_SIZE],
                           .n_before = (uint32_t)(db_image_size(image) / page_size),
+                          .freelist = freelist,
                           .n_written = step->size / (sizeof(uint32_t) + page_size),
                           .error = error};
     int rv;
@@ -452,17 +399,20 @@ int db_vacuum_check(const struct db_image *image, const struct buffer *step, str
     if (check.n_written == 0 || step->size % (sizeof(uint32_t) + page_size) != 0) {
         return error_set(error, ERROR_CORRUPT, "The step doesn't consist of whole pages");
     }
-    check.marks = calloc((size_t)check.n_before + 1, sizeof *check.marks);
+    rv = db_freelist_update(freelist, image, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
     check.written = calloc(check.n_written, sizeof *check.written);
     check.pairs = calloc(check.n_written, sizeof *check.pairs);
     check.expected = malloc(page_size);
-    if (check.marks == NULL || check.written == NULL || check.pairs == NULL ||
-        check.expected == NULL) {
+    if (check.written == NULL || check.pairs == NULL || check.expected == NULL) {
         rv = error_no_memory(error);
     } else {
         rv = check_step(&check, step);
     }
-    free(check.marks);
+    buffer_close(&check.schema);
+    free(check.is_moved);
     free(check.written);
     free(check.pairs);
     free(check.expected);

@@ -33,6 +33,7 @@ static bool is_running(const struct vacuum *vacuum)
 void vacuum_stop(struct vacuum *vacuum)
 {
     page_map_close(&vacuum->map);
+    db_freelist_close(&vacuum->freelist);
 }
 
 uint64_t vacuum_schedule(struct vacuum *vacuum, struct store *store, int64_t schema)
@@ -99,7 +100,7 @@ static int step_on(struct vacuum *vacuum, struct worker *worker, struct db_image
         rv = db_vacuum_step(&vacuum->map, MOVES_MAX, &step, error);
     }
     if (rv == ERROR_NONE) {
-        rv = db_vacuum_check(image, &step, error);
+        rv = db_vacuum_check(&vacuum->freelist, image, &step, error);
         if (rv == ERROR_NONE) {
             rv = commit(worker, image, &step, error);
         } else if (rv == ERROR_CORRUPT) {

@@ -5,6 +5,7 @@
 #ifndef LBSTATE_STORE_VACUUM_H
 #define LBSTATE_STORE_VACUUM_H
 
+#include "db/freelist.h"
 #include "db/page_map.h"
 #include "store/internal.h"
 
@@ -15,7 +16,8 @@
 
 /* To create it, zero it. */
 struct vacuum {
-    struct page_map map; /* Of the last step; empty: no vacuum runs. */
+    struct page_map map;         /* Of the last step; empty: no vacuum runs. */
+    struct db_freelist freelist; /* For the check of the next step. */
     uint64_t size_before;
     uint64_t next_us; /* No step is made before this time. */
 };

@@ -10,10 +10,10 @@ int __real_db_vacuum_step(const struct page_map *map, uint32_t n_moves_max, stru
                           struct error *error);
 int __wrap_db_vacuum_step(const struct page_map *map, uint32_t n_moves_max, struct buffer *ret_step,
                           struct error *error);
-int __real_db_vacuum_check(const struct db_image *image, const struct buffer *step,
-                           struct error *error);
-int __wrap_db_vacuum_check(const struct db_image *image, const struct buffer *step,
-                           struct error *error);
+int __real_db_vacuum_check(struct db_freelist *freelist, struct db_image *image,
+                           const struct buffer *step, struct error *error);
+int __wrap_db_vacuum_check(struct db_freelist *freelist, struct db_image *image,
+                           const struct buffer *step, struct error *error);
 
 int __wrap_db_vacuum_step(const struct page_map *map, uint32_t n_moves_max, struct buffer *ret_step,
                           struct error *error)
@@ -31,9 +31,10 @@ int __wrap_db_vacuum_step(const struct page_map *map, uint32_t n_moves_max, stru
     return rv;
 }
 
-int __wrap_db_vacuum_check(const struct db_image *image, const struct buffer *step,
-                           struct error *error)
+int __wrap_db_vacuum_check(struct db_freelist *freelist, struct db_image *image,
+                           const struct buffer *step, struct error *error)
 {
-    return getenv("LBSTATE_TEST_UNCHECKED") != NULL ? ERROR_NONE
-                                                    : __real_db_vacuum_check(image, step, error);
+    return getenv("LBSTATE_TEST_UNCHECKED") != NULL
+               ? ERROR_NONE
+               : __real_db_vacuum_check(freelist, image, step, error);
 }

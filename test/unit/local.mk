@@ -138,7 +138,7 @@ test_unit_test_daemon_port_conflict_SOURCES = test/unit/test_daemon_port_conflic
 test_unit_test_daemon_settings_SOURCES = test/unit/test_daemon_settings.c $(daemon_settings_sources)
 test_unit_test_db_memory_LINK = $(LINK) $(wrap_allocations)
 test_unit_test_directory_LINK = $(LINK) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
-test_unit_test_db_vacuum_LINK = $(LINK) -Wl,--wrap=malloc,--wrap=calloc
+test_unit_test_db_vacuum_LINK = $(LINK) -Wl,--wrap=malloc,--wrap=calloc,--wrap=db_image_page
 test_unit_test_engine_files_LINK = $(LINK) -Wl,--wrap=linkat
 test_unit_test_entity_SOURCES = test/unit/test_entity.c $(mapper_fixture)
 test_unit_test_entity_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_FILE='"$(abs_top_srcdir)/src/schema/schema.sql"'

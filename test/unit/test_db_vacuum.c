@@ -28,11 +28,23 @@
     " (SELECT group_concat(name || sql) FROM sqlite_schema)"
 
 static unsigned n_allocations_left = UINT_MAX;
+static size_t n_page_reads;
+
+/* The check's list goes from image to image, as in the store. It is emptied when a map is. */
+static struct db_freelist freelist;
 
 void *__real_malloc(size_t size);
 void *__wrap_malloc(size_t size);
 void *__real_calloc(size_t n, size_t size);
 void *__wrap_calloc(size_t n, size_t size);
+const void *__real_db_image_page(const struct db_image *image, size_t number);
+const void *__wrap_db_image_page(const struct db_image *image, size_t number);
+
+const void *__wrap_db_image_page(const struct db_image *image, size_t number)
+{
+    n_page_reads++;
+    return __real_db_image_page(image, number);
+}
 
 void *__wrap_malloc(size_t size)
 {
@@ -158,10 +170,15 @@ static int plan(struct page_map *map, struct db_image *image, uint32_t n_moves_m
                 struct buffer *ret_step)
 {
     struct error error;
-    int rv = page_map_update(map, image, &error);
+    int rv;
 
+    if (map->image == NULL) {
+        db_freelist_close(&freelist);
+    }
+    rv = page_map_update(map, image, &error);
     rv = rv != ERROR_NONE ? rv : db_vacuum_step(map, n_moves_max, ret_step, &error);
-    rv = rv != ERROR_NONE ? rv : db_vacuum_check(image, ret_step, &error);
+    n_page_reads = 0;
+    rv = rv != ERROR_NONE ? rv : db_vacuum_check(&freelist, image, ret_step, &error);
     if (rv != ERROR_NONE) {
         buffer_close(ret_step);
     }
@@ -224,6 +241,10 @@ static void vacuum_under_writes(unsigned page_size, uint32_t n_moves_max)
         sqlite3 *db;
 
         assert_int_equal(plan(&map, image, n_moves_max, &step), ERROR_NONE);
+        for (uint32_t number = 1; number <= map.n_pages; number++) {
+            assert_int_equal(db_freelist_has(&freelist, number),
+                             map.entries[number].use == PAGE_FREE);
+        }
         assert_in_range(apply(&image, &step), 1, 1 + 2 * n_moves_max + n_trunks);
         check_equal(image, twin);
         db = open_image(image);
@@ -369,7 +390,7 @@ static int free_sample(void **state)
 static bool is_refused(const struct sample *sample, const struct buffer *step)
 {
     struct error error;
-    const int rv = db_vacuum_check(sample->image, step, &error);
+    const int rv = db_vacuum_check(&freelist, sample->image, step, &error);
     struct buffer copy = {0};
     struct db_image *image;
 
@@ -445,7 +466,7 @@ static bool is_step_of_map_refused(const struct sample *sample)
     bool refused;
 
     assert_int_equal(db_vacuum_step(&sample->map, SAMPLE_MOVES, &step, &error), ERROR_NONE);
-    refused = db_vacuum_check(sample->image, &step, &error) == ERROR_CORRUPT;
+    refused = db_vacuum_check(&freelist, sample->image, &step, &error) == ERROR_CORRUPT;
     buffer_close(&step);
     return refused;
 }
@@ -487,6 +508,145 @@ static void the_step_of_a_wrong_map_is_refused(void **state)
     }
     assert_true(is_step_of_map_refused(sample));
 }
+
+/* -- A long freelist ------------------------------------------------------------- */
+
+/* Three of four rows are deleted, in all parts of the file. The first step sorts the freelist. */
+static struct db_image *create_with_long_freelist(unsigned n_rows, struct page_map *map)
+{
+    sqlite3 *db = create(SMALL_PAGE);
+    struct buffer step = {0};
+    struct db_image *image;
+
+    run(db,
+        "CREATE TABLE t (id INTEGER PRIMARY KEY, data); WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL"
+        " SELECT i + 1 FROM n WHERE i < %u) INSERT INTO t SELECT i, zeroblob(5000) FROM n;"
+        "DELETE FROM t WHERE id %% 4 > 0",
+        n_rows);
+    image = image_of(db);
+    sqlite3_close(db);
+    assert_int_equal(plan(map, image, SAMPLE_MOVES, &step), ERROR_NONE);
+    apply(&image, &step);
+    assert_int_equal(plan(map, image, SAMPLE_MOVES, &step), ERROR_NONE);
+    apply(&image, &step);
+    return image;
+}
+
+/* Returns the most pages that the check of one step reads. Writes use and free trunks meanwhile. */
+static size_t count_page_reads(unsigned n_rows)
+{
+    struct page_map map = {0};
+    struct db_image *image = create_with_long_freelist(n_rows, &map);
+    size_t n_most = 0;
+
+    for (unsigned i = 0; i < 6; i++) {
+        sqlite3 *db = open_image(image);
+        struct buffer step = {0};
+
+        run(db, i % 2 == 0 ? "INSERT INTO t VALUES (1, zeroblob(90000))"
+                           : "DELETE FROM t WHERE id = 1");
+        take_changes(&image, db);
+        sqlite3_close(db);
+        assert_int_equal(plan(&map, image, SAMPLE_MOVES, &step), ERROR_NONE);
+        n_most = n_page_reads > n_most ? n_page_reads : n_most;
+        /* One step isn't committed. */
+        if (i != 3) {
+            apply(&image, &step);
+        }
+        buffer_close(&step);
+    }
+    page_map_close(&map);
+    db_image_unref(image);
+    return n_most;
+}
+
+/* The freelists have 40 and 400 trunks. The margin is for a step that touches two more of them. */
+static void a_tenfold_database_needs_no_more_reads(void **state)
+{
+    const size_t n_small = count_page_reads(500);
+
+    (void)state;
+    assert_in_range(count_page_reads(5000), 1, n_small + 8);
+}
+
+static const uint8_t *next_trunk(const struct db_image *image, const uint8_t *trunk,
+                                 uint32_t *ret_number)
+{
+    *ret_number = (uint32_t)page_get_number(trunk, PAGE_NUMBER_SIZE);
+    return db_image_page(image, *ret_number);
+}
+
+/* Appends page NUMBER of IMAGE to STEP, with VALUE at OFFSET. */
+static void append_edited(struct buffer *step, const struct db_image *image, uint32_t number,
+                          size_t offset, uint32_t value)
+{
+    uint8_t page[SMALL_PAGE];
+
+    db_image_copy_page(image, number, (char *)page);
+    page_set_number(page + offset, PAGE_NUMBER_SIZE, value);
+    buffer_append(step, &number, sizeof number);
+    buffer_append(step, page, sizeof page);
+}
+
+/* Returns the check's result for STEP, and cuts STEP back to SIZE. */
+static int check_and_cut(struct db_image *image, struct buffer *step, size_t size)
+{
+    struct error error;
+    const int rv = db_vacuum_check(&freelist, image, step, &error);
+
+    step->size = size;
+    return rv;
+}
+
+/* The right step writes none of these trunks, so its check doesn't read them. */
+static void mistakes_in_the_middle_of_the_freelist_are_refused(void **state)
+{
+    struct page_map map = {0};
+    struct db_image *image = create_with_long_freelist(500, &map);
+    const uint8_t *trunk = (const uint8_t *)db_image_page(image, 1) + PAGE_HEADER_FIRST_TRUNK;
+    struct buffer step = {0};
+    uint32_t trunks[13];
+    uint32_t leaf;
+    size_t size;
+
+    (void)state;
+    for (size_t i = 0; i < 13; i++) {
+        trunk = next_trunk(image, trunk, &trunks[i]);
+    }
+    leaf = (uint32_t)page_get_number(trunk + PAGE_TRUNK_LEAVES, PAGE_NUMBER_SIZE);
+    assert_int_equal(plan(&map, image, SAMPLE_MOVES, &step), ERROR_NONE);
+    size = step.size;
+
+    /* In the place of a leaf: one of another trunk, another trunk, a used page, and a cut one. */
+    const uint32_t wrong_leaves[] = {leaf, trunks[12], 2, map.n_pages};
+    for (size_t i = 0; i < sizeof wrong_leaves / sizeof wrong_leaves[0]; i++) {
+        append_edited(&step, image, trunks[8], PAGE_TRUNK_LEAVES, wrong_leaves[i]);
+        assert_int_equal(check_and_cut(image, &step, size), ERROR_CORRUPT);
+    }
+    /* The chain ends early, leads back, or skips a trunk. */
+    const uint32_t wrong_successors[] = {0, trunks[7], trunks[10]};
+    for (size_t i = 0; i < sizeof wrong_successors / sizeof wrong_successors[0]; i++) {
+        append_edited(&step, image, trunks[8], 0, wrong_successors[i]);
+        assert_int_equal(check_and_cut(image, &step, size), ERROR_CORRUPT);
+    }
+    /* Each page is listed once, but three trunks are a circle of their own. */
+    append_edited(&step, image, trunks[8], 0, trunks[12]);
+    append_edited(&step, image, trunks[11], 0, trunks[9]);
+    assert_int_equal(check_and_cut(image, &step, size), ERROR_CORRUPT);
+
+    /* A leaf is written, as if it were a parent. */
+    append_edited(&step, image, leaf, 0, 0);
+    assert_int_equal(check_and_cut(image, &step, size), ERROR_CORRUPT);
+
+    /* Writing a trunk as it is does no harm. */
+    append_edited(&step, image, trunks[8], 0, trunks[9]);
+    assert_int_equal(check_and_cut(image, &step, size), ERROR_NONE);
+    buffer_close(&step);
+    page_map_close(&map);
+    db_image_unref(image);
+}
+
+/* -- The structure --------------------------------------------------------------- */
 
 static void sqlite_finds_a_malformed_image(void **state)
 {
@@ -596,6 +756,8 @@ int main(void)
                                         make_sample, free_sample),
         cmocka_unit_test_setup_teardown(the_step_of_a_wrong_map_is_refused, make_sample,
                                         free_sample),
+        cmocka_unit_test(a_tenfold_database_needs_no_more_reads),
+        cmocka_unit_test(mistakes_in_the_middle_of_the_freelist_are_refused),
         cmocka_unit_test(sqlite_finds_a_malformed_image),
         cmocka_unit_test(a_very_long_name_is_refused),
         cmocka_unit_test(each_allocation_may_fail),
