@@ -1,5 +1,7 @@
 """What the Ansible role decides and edits, without Ansible and without daemons."""
+import json
 import pathlib
+import subprocess
 import sys
 
 import pytest
@@ -113,6 +115,15 @@ def test_an_error_names_its_record(line, start):
     ("db", {"lbstate_records": ["b"], "lbstate_set": "web"}, True, "owner")])
 def test_the_origin_of_a_list(set_name, inventory, is_own_playbook, expected):
     assert origin(["a"], set_name, inventory, is_own_playbook) == expected
+
+
+def test_a_repeated_cause_is_told_once(monkeypatch):
+    steps = [{"subject": subject, "detail": "refused", "result": result} for subject, result in (
+        ("a", "failed"), ("tcp/80", "failed"), ("b", "ok"), ("tcp/80", "warning"))]
+    monkeypatch.setattr(records, "attempt", lambda *words: subprocess.CompletedProcess(
+        words, 1, json.dumps({"steps": steps}), ""))
+    vip = {"kind": "lb", "project": "default", "network": "lan", "name": "::1"}
+    assert records.try_vip(vip) == "a: refused; tcp/80: refused"
 
 
 def test_a_running_member_knows_its_name():

@@ -192,8 +192,10 @@ def try_vip(vip: Any) -> str:
     if result.returncode == 0 or "doesn't serve this network" in result.stdout:
         return ""
     steps = json.loads(result.stdout)["steps"] if result.stdout.strip() else []
-    return "; ".join(": ".join(filter(None, [step["subject"], step["detail"]])) for step in steps
-                     if step["result"] in ("failed", "warning")) or result.stderr.strip()
+    # Several steps may fail in the same words.
+    causes = dict.fromkeys(": ".join(filter(None, [step["subject"], step["detail"]]))
+                           for step in steps if step["result"] in ("failed", "warning"))
+    return "; ".join(causes) or result.stderr.strip()
 
 
 def find_failing(tried: list[Any]) -> dict[str, str]:
