@@ -32,12 +32,12 @@ const ACTIONS = {
     },
 };
 
-function patch({project, network, name}, record, backendName, fields) {
+function patch({project, network, name}, record, backendName, fields, headers) {
     const backends = record.backends.map(
         backend => backend.name === backendName ? {...backend, ...fields} : backend);
     return request(url`/2.0/networks/${network}/load-balancers/${name}?project=${project}`, {
         method: "PATCH",
-        headers: {"Content-Type": "application/json", "If-Match": `"${record.revision}"`},
+        headers: {...headers, "If-Match": `"${record.revision}"`},
         body: JSON.stringify({backends}),
     });
 }
@@ -60,11 +60,11 @@ export function changeBackend(actionName, entry, backend, onDone) {
             lost => lost.length > 0 && `It is the last usable backend of ${
                 listText(lost.map(({port}) => portName(port)))}. New clients will be refused.`),
         button: action.button,
-        write: inputs => {
+        write: (inputs, headers) => {
             const fields = action.fields(inputs);
-            return patch(entry, record, backend.name, fields).then(
+            return patch(entry, record, backend.name, fields, headers).then(
                 () => ({done: action.done(`${backend.name} of ${entry.name}`, fields)}),
-                error => ({failure: explain(error, "this load balancer")}));
+                error => ({failure: explain(error, "this load balancer"), status: error.status}));
         },
     }, onDone);
 }

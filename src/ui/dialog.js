@@ -2,6 +2,9 @@
 import {byId, h, render} from "./dom.js";
 import {sentence} from "./words.js";
 
+const SCHEMA_WARNING = "This change updates the schema. No node can return to the previous " +
+    "release afterwards. Press the button again to make the change.";
+
 // Returns the text for the RequestError of a write. SUBJECT is what it had a condition on.
 export function explain({status, message}, subject) {
     if (status === 412) {
@@ -14,11 +17,13 @@ export function explain({status, message}, subject) {
 }
 
 // BODY describes elements. WARNS is false, or the promise of a warning or of false. WRITE gets the
-// form's elements, and returns a sentence as `done` or as `failure`. ONDONE gets that if the dialog
+// form's elements and the headers of its requests. It returns a sentence as `done` or as `failure`,
+// and the `status` of a failure that has changed nothing. ONDONE gets the sentence if the dialog
 // can't show it.
 export function openDialog({title, body, warns, button, write}, onDone) {
     const dialog = byId("change");
     let isBusy = false;
+    let keepsSchema = true; // Until the user has seen SCHEMA_WARNING.
     let warning; // Undefined until it is known.
 
     async function submit(event) {
@@ -35,9 +40,16 @@ export function openDialog({title, body, warns, button, write}, onDone) {
             refresh();
             return;
         }
-        const {done, failure} = await write(form.elements);
+        const {done, failure, status} = await write(form.elements, {
+            "Content-Type": "application/json", ...keepsSchema && {"Lbstate-Keep-Schema": "1"}});
         const isOpen = isShown();
         isBusy = false;
+        if (isOpen && status === 428) {
+            keepsSchema = false;
+            warning = warning ? `${warning} ${SCHEMA_WARNING}` : SCHEMA_WARNING;
+            show("");
+            return;
+        }
         if (isOpen && failure) {
             show(failure);
             return;

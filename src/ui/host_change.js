@@ -23,17 +23,14 @@ function makeOperations(uses, records, state) {
 
 // Takes one transaction, unless that would exceed a limit. Returns `nDone` operations, and the
 // `error` that stopped the others.
-async function commit(operations) {
+async function commit(operations, headers) {
     let size = Math.min(operations.length, OPERATIONS_MAX);
     let nDone = 0;
     while (nDone < operations.length) {
         const part = operations.slice(nDone, nDone + size);
         try {
-            await request("/2.0/transactions", {
-                method: "POST",
-                headers: {"Content-Type": "application/json"},
-                body: JSON.stringify({operations: part}),
-            });
+            await request("/2.0/transactions",
+                          {method: "POST", headers, body: JSON.stringify({operations: part})});
             nDone += part.length;
         } catch (error) {
             if (error.status !== 413 || part.length === 1) {
@@ -45,17 +42,19 @@ async function commit(operations) {
     return {nDone};
 }
 
-async function write(operations, done) {
-    const {nDone, error} = await commit(operations);
+async function write(operations, headers, done) {
+    const {nDone, error} = await commit(operations, headers);
     if (!error) {
         return {done: `${done} in ${count(nDone, "load balancer")}.`};
     }
     if (error.status === 404 && error.isPlainText) {
         return {failure: "This lbctl is older than the page, and can't change a host. Upgrade it."};
     }
+    if (nDone === 0) {
+        return {failure: explain(error, "one of its load balancers"), status: error.status};
+    }
     const part = `${number(nDone)} of ${count(operations.length, "load balancer")}`;
-    return {failure: nDone === 0 ? explain(error, "one of its load balancers")
-        : `Only ${part} were changed. For the others: ${explain(error, "one of them")}`};
+    return {failure: `Only ${part} were changed. For the others: ${explain(error, "one of them")}`};
 }
 
 // Returns "b1 of 192.0.2.80" for each use.
@@ -81,8 +80,8 @@ function drainDialog({address, summary: {all, disabled}}, records) {
             `It has the last usable backend of ${shortList(lost.map(placeName))}. ` +
                 "New clients will be refused."),
         button: "Drain",
-        write: () => write(makeOperations(active.uses, records, "drain"),
-                           `${address} gets no new connections`),
+        write: (_, headers) => write(makeOperations(active.uses, records, "drain"), headers,
+                                     `${address} gets no new connections`),
     };
 }
 
@@ -102,9 +101,9 @@ function enableDialog({address, summary}, records) {
         ],
         warns: false,
         button: "Enable",
-        write: ({all}) => write(
+        write: ({all}, headers) => write(
             makeOperations(all && all.checked ? [...drained, ...disabled] : drained, records,
-                           "active"), `${address} is enabled`),
+                           "active"), headers, `${address} is enabled`),
     };
 }
 

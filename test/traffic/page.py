@@ -309,6 +309,31 @@ def test_changes_hosts_by_keyboard(site, page):
     await_addresses(page, alone)
 
 
+@pytest.mark.parametrize("view", ["backend", "host"])
+def test_asks_before_a_change_updates_the_schema(site, page, view):
+    """The site has the newest schema, so the page gets a stand-in for lbstated's refusal."""
+    address = site.create(site.backends[:2])
+    label = f"Drain: b1 of {address}"
+    if view == "host":
+        page.click("#tabs a[href*=hosts]")
+        label = f"Drain: {site.backends[0].ipv4}"
+    page.run("""window.realFetch = window.realFetch || fetch;
+        window.fetch = async (target, options) => "Lbstate-Keep-Schema" in (options.headers || {})
+            ? new Response("{}", {status: 428}) : realFetch(target, options)""")
+    for agrees in False, True:
+        open_dialog(page, label)
+        equal(page.texts("dialog .fault"), [])
+        tab_to(page, "Drain")
+        page.press("Enter")
+        page.await_text("dialog[open]", "No node can return to the previous release")
+        equal(settings(site, address), [("active", 1), ("active", 1)])
+        if not agrees:
+            page.press("Escape")
+    equal(submit(page), "")
+    equal(settings(site, address), [("drain", 1), ("active", 1)])
+    page.run("window.fetch = realFetch")
+
+
 def test_shows_roles_checks_and_rates(site, page):
     def rows():
         return page.run(

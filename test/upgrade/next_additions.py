@@ -11,6 +11,7 @@ from damage import lbctl
 from leases import LEASE, LEVEL, Node
 from programs import NEXT
 from remote_common import Remote, enable_https, make_certificate, trust
+from ui import command as ui_command, running_proxy
 
 KEY = "traffic.failover_ms"
 LAN = {"name": "lan", "type": "lan", "config": {"ipv4.routes": "198.18.0.0/24",
@@ -200,6 +201,20 @@ def test_lbctl_asks_on_a_terminal(keep_for_test, n_members):
     code, shown = answer_on_terminal(member, b"yes\n", *change)
     assert code == 0 and is_updated(member), shown
     assert member.get("/2.0/networks/lan")["config"][KEY] == "801"
+
+
+def test_the_web_page_can_keep_the_schema(keep_for_test):
+    _, member = upgraded(keep_for_test, 1)
+    backend = {"name": "a", "target_address": "10.0.0.1"}
+    assert send(member, "POST", BALANCERS, {"listen_address": "198.18.0.1"}) == 201
+    patch = "PATCH", f"{BALANCERS}/198.18.0.1"
+    with running_proxy(ui_command(member)) as proxy:
+        proxy.expect(200, *patch, {"backends": [backend | {"state": "drain", "weight": 2}]},
+                     Lbstate_Keep_Schema="1")
+        proxy.expect(428, *patch, {"config": SWITCHED["config"]}, Lbstate_Keep_Schema="1")
+        assert not is_updated(member)
+        proxy.expect(200, *patch, {"config": SWITCHED["config"]})
+        assert is_updated(member)
 
 
 def test_an_order_needs_no_answer(keep_for_test):

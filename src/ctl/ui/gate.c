@@ -59,7 +59,8 @@ static const struct {
     {"POST", "/2.0/transactions", only_patches_load_balancers},
 };
 
-static const char *const passed_headers[] = {"Content-Type", "If-Match", "Lbstate-Timeout-Ms"};
+static const char *const passed_headers[] = {"Content-Type", "If-Match", "Lbstate-Keep-Schema",
+                                             "Lbstate-Timeout-Ms"};
 
 void gate_write_link(const struct gate *gate, struct buffer *out)
 {
