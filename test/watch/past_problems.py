@@ -230,6 +230,11 @@ def test_filters_pages_and_formats(past):
     rows = list(csv.reader(io.StringIO(past.lbctl("history", "--format", "csv"))))
     assert ["create", "problem", f"default/lan/{FIRST}", "cause", "", HANGS] in [
         row[4:] for row in rows], rows
+    starts = [item["problem"]["since"] for item in problems]
+    assert [row[-1] for row in rows if row[7] == "since"] == [str(each) for each in starts]
+    lines = [line.split() for line in past.lbctl("history", "--format", "compact").splitlines()]
+    assert [words[-1] for words in lines if words[-2] == "since"] == [
+        time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(each)) for each in starts]
 
     components = past.get("/2.0/openapi.json")["components"]
     components["schemas"]["history_problem"]["additionalProperties"] = False

@@ -9,6 +9,7 @@
 #include "ctl/io/json_text.h"
 #include "ctl/io/text.h"
 #include "entity/kinds.mapper.h"
+#include "rules/text.h"
 
 #include <arpa/inet.h>
 #include <stdlib.h>
@@ -210,14 +211,15 @@ static void append_cause(const json_t *item, struct buffer *line)
                   cause[0] != '\0' ? cause : "Only an administrator sees the cause");
 }
 
-static void append_time(struct buffer *line, const char *lead, json_int_t time_s)
+/* IS_CELL: in the format of the column TIME. */
+static void append_time(struct buffer *line, const char *lead, json_int_t time_s, bool is_cell)
 {
     const time_t seconds = (time_t)time_s;
     char text[64];
     struct tm parts;
 
     if (gmtime_r(&seconds, &parts) != NULL &&
-        strftime(text, sizeof text, "%F %T UTC", &parts) > 0) {
+        strftime(text, sizeof text, is_cell ? "%FT%TZ" : "%F %T UTC", &parts) > 0) {
         buffer_printf(line, "%s%s", lead, text);
     }
 }
@@ -227,9 +229,9 @@ static void append_period(const json_t *item, struct buffer *line)
     const json_t *problem = json_object_get(item, "problem");
     const bool is_end = member_is(item, "type", "delete");
 
-    append_time(line, is_end ? "    From " : "    Since ", member_integer(problem, "since"));
+    append_time(line, is_end ? "    From " : "    Since ", member_integer(problem, "since"), false);
     if (is_end) {
-        append_time(line, " to ", member_integer(problem, "until"));
+        append_time(line, " to ", member_integer(problem, "until"), false);
     }
     if (member_integer(problem, "times") > 1) {
         buffer_printf(line, ", %lld times", member_integer(problem, "times"));
@@ -322,6 +324,21 @@ static char *new_cell(const json_t *value)
     return xalloc_check(json_text(value, JSON_ENCODE_ANY));
 }
 
+/* As new_cell(), for the FIELD of a problem. CSV is for programs, so it keeps the seconds since 1970. */
+static char *new_problem_cell(const json_t *problem, const char *field, enum format format)
+{
+    struct buffer text = {0};
+    char *cell;
+
+    if (format == FORMAT_CSV || !text_in_words(field, "since until")) {
+        return new_cell(json_object_get(problem, field));
+    }
+    append_time(&text, "", member_integer(problem, field), true);
+    cell = xstrdup(xalloc_string(&text));
+    buffer_close(&text);
+    return cell;
+}
+
 /* CELLS has the columns before FIELD. CHANGE may be NULL. */
 static void add_row(struct table *table, const char **cells, const json_t *change)
 {
@@ -337,14 +354,15 @@ static void add_row(struct table *table, const char **cells, const json_t *chang
 }
 
 /* Adds a row for each field of the problem in ITEM. A begin has the values after it, and an end before. */
-static void add_problem_rows(struct table *table, const char **cells, const json_t *item)
+static void add_problem_rows(struct table *table, const char **cells, const json_t *item,
+                             enum format format)
 {
     const bool is_end = member_is(item, "type", "delete");
     json_t *problem = json_object_get(item, "problem");
 
     for (void *at = json_object_iter(problem); at != NULL;
          at = json_object_iter_next(problem, at)) {
-        char *value = new_cell(json_object_iter_value(at));
+        char *value = new_problem_cell(problem, json_object_iter_key(at), format);
 
         cells[FIELD] = json_object_iter_key(at);
         cells[BEFORE] = is_end ? value : "";
@@ -355,7 +373,7 @@ static void add_problem_rows(struct table *table, const char **cells, const json
 }
 
 /* Adds a row for each changed field, and at least one. */
-static void add_rows(struct table *table, const json_t *item)
+static void add_rows(struct table *table, const json_t *item, enum format format)
 {
     const json_t *fields = json_object_get(item, "fields");
     const bool is_record = json_object_get(item, "kind") != NULL;
@@ -379,7 +397,7 @@ static void add_rows(struct table *table, const json_t *item)
     cells[USER] = xalloc_string(&user);
     cells[RECORD] = xalloc_string(&record);
     if (member_is(item, "kind", "problem")) {
-        add_problem_rows(table, cells, item);
+        add_problem_rows(table, cells, item, format);
     } else {
         for (size_t i = 0; i == 0 || i < json_array_size(fields); i++) {
             add_row(table, cells, json_array_get(fields, i));
@@ -401,7 +419,7 @@ static int print_table(struct listing *listing, struct lbstate_error *error)
 
     format_table_init(ctl, &table, headers, N_COLUMNS);
     while ((rv = take(listing, &item, error)) == LBSTATE_OK && item != NULL) {
-        add_rows(&table, item);
+        add_rows(&table, item, ctl->arguments->format);
         json_decref(item);
     }
     if (rv != LBSTATE_OK) {
