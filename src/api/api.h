@@ -157,6 +157,7 @@ struct api_call {
      * content; its type has all else. */
     int64_t min_schema; /* The request can't run before this version (relay/relay_schema.c). */
     bool has_additions; /* The body has something of rules/keys/additions.h. */
+    unsigned extra_ms;  /* Added to the daemon's time limit for requests. */
     unsigned topic;     /* Of a cached response that only some changes outdate (answer_cache.h). */
     const char
         *relay_target; /* The leader gets this target instead of the client's; may be NULL. */

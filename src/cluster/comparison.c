@@ -11,8 +11,7 @@
 
 #define TARGET "/internal/cluster/copy"
 
-/* How long a member that lacks the entry waits for it, and how long its answer may take. A check
- * reads the whole database three times. */
+/* How long a member that lacks the entry waits for it, and how long its answer may take. */
 #define ENTRY_WAIT_US       UINT64_C(1000000)
 #define ANSWER_TIMEOUT_US   (2 * UINT64_C(1000000))
 #define CHECK_ENTRY_WAIT_US (5 * UINT64_C(1000000))
@@ -151,7 +150,8 @@ static void ask(struct asking *asking, size_t i)
     struct cluster_comparison *m = comparison_of(asking);
     struct peer_request *request = &asking->requests[i];
     const uint64_t end_us =
-        clock_monotonic_us() + (m->checks ? CHECK_TIMEOUT_US : ANSWER_TIMEOUT_US);
+        clock_monotonic_us() +
+        (m->checks ? CHECK_TIMEOUT_US + m->extra_ms * UINT64_C(1000) : ANSWER_TIMEOUT_US);
 
     peer_request_init(request);
     request->data = asking;

@@ -27,6 +27,7 @@ struct cluster_comparison {
     struct cluster_task task;
     /* Set by the caller. */
     bool checks;       /* Each member also checks its own memory, files and structure. */
+    unsigned extra_ms; /* The members have so much longer for their checks. */
     uint64_t begin_us; /* Monotonic; 0: at once. */
 
     /* Read-only in DONE, after success. One copy for each member, or for a standalone node. */

@@ -1,10 +1,12 @@
 """What keeps a mistake in the shrinking of the database from the records (vacuum_mistakes.c)."""
 import json
+import signal
 import subprocess
+import time
 
 from api_v2_common import LBS, expect, lb_op, make_networks, transact
 from cluster import CURRENT, Release, running_cluster, wait_for
-from vacuum_common import FREE, FREE_MIN, OPTIONS, SIZE, STEPS, await_shrunk, metric
+from vacuum_common import FREE, FREE_MIN, MIB, OPTIONS, SIZE, STEPS, await_shrunk, create, metric
 
 MISTAKEN = Release("test/integration/mistaken-lbstated", CURRENT.lbctl)
 BALLAST = [f"198.19.0.{number + 1}" for number in range(30)]
@@ -69,6 +71,24 @@ def test_a_setting_stops_the_shrinking():
         server.restart(CURRENT)
         await_shrunk(server, size + FREE_MIN // 2)
         check_intact(server)
+
+
+def test_verify_waits_longer_for_a_large_database():
+    """A stopped member stands for one with a slow disk."""
+    with running_cluster(CURRENT, CURRENT, CURRENT) as cluster:
+        n1, n2, n3 = cluster.members
+        restart(cluster, CURRENT)
+        make_networks(n1)
+        create(n1, "198.18.0", 100, 400000)
+        restart(cluster, CURRENT, "--request-timeout", "13000")
+        assert "All copies are intact and equal" in n2.lbctl("cluster", "verify")
+        assert metric(n2, SIZE) > 32 * MIB
+        n3.daemon.running_process().send_signal(signal.SIGSTOP)
+        begun = time.monotonic()
+        result = lbctl(n2, "cluster", "verify")
+        waited_s = time.monotonic() - begun
+        n3.daemon.running_process().send_signal(signal.SIGCONT)
+        assert result.returncode != 0 and waited_s >= 12 + 2, result
 
 
 def test_verify_finds_equal_copies_that_are_malformed(monkeypatch, tmp_path):

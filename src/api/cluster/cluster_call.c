@@ -43,7 +43,8 @@ void cluster_call_raft_roles(const struct cluster_status *status,
 
 uint64_t cluster_call_deadline_us(const struct api_call *call)
 {
-    return call->http->received_us + (uint64_t)call->api->timeout_ms * UINT64_C(1000);
+    return call->http->received_us +
+           ((uint64_t)call->api->timeout_ms + call->extra_ms) * UINT64_C(1000);
 }
 
 static void submit(struct api_call *call, struct cluster_call_task *task);

@@ -45,6 +45,10 @@ void handle_internal_cluster_copy(struct api_call *call)
 
 /* -- GET /internal/cluster/verify ------------------------------------------------ */
 
+/* A member reads its database twice in memory, and once in its files. Its regular check may have to end
+ * first. The time limits grow by one second for so many bytes, which suffices for a slow disk. */
+#define CHECKED_SIZE_PER_S (UINT64_C(16) * 1024 * 1024)
+
 struct verification {
     struct store_member_request request; /* Only brings the call to the leader. */
     struct cluster_comparison comparison;
@@ -110,6 +114,7 @@ static void compare(struct api_call *call, struct store_request *done)
     struct cluster_comparison *comparison = &((struct verification *)done)->comparison;
 
     comparison->checks = true;
+    comparison->extra_ms = call->extra_ms;
     comparison->task = (struct cluster_task){
         .data = call, .deadline_us = cluster_call_deadline_us(call), .done = on_compared};
     cluster_compare_copies(call->api->cluster, comparison);
@@ -119,11 +124,13 @@ static void compare(struct api_call *call, struct store_request *done)
 void handle_internal_cluster_verify_get(struct api_call *call)
 {
     static const struct request_type type = {.run = store_member_get_all, .finish = compare};
+    const struct store_size size = store_size(call->api->store);
     struct verification *v = api_alloc(call, sizeof *v);
 
     if (v == NULL) {
         return;
     }
+    call->extra_ms = (unsigned)((size.size + size.free) * 1000 / CHECKED_SIZE_PER_S);
     if (relay_other_leader(call->api) != 0 &&
         store_schema_version(call->api->store) >= SCHEMA_WITH_CHECKS) {
         api_submit(call, &v->request.base, "cluster_verify", &type);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* Maximum size of a client's key. The rest of an id is for the name of the client's user or
  * member, or for so many digits of its certificate's fingerprint. */
@@ -49,7 +50,7 @@ static int read_deadline(struct api_call *call, struct relay_terms *terms, struc
 {
     const char *text = http_header_get(call->http, "Lbstate-Timeout-Ms");
     unsigned long min_ms = terms->is_relayed ? 0 : API_TIMEOUT_MS_MIN;
-    unsigned long ms = call->api->timeout_ms;
+    unsigned long ms = MIN(call->api->timeout_ms + call->extra_ms, (unsigned)API_TIMEOUT_MS_MAX);
 
     if (text != NULL && (!parse_ms(text, &ms) || ms < min_ms || ms > API_TIMEOUT_MS_MAX)) {
         return error_set(error, ERROR_INVALID, "Lbstate-Timeout-Ms must be from %d to %d",

@@ -8,6 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Longer than the daemon waits for the checks of the largest database. */
+#define VERIFY_TIMEOUT_MS (180 * 1000)
+
 /* The daemon's verdicts on a copy. The last row stands for those of later versions. */
 static const struct status_text {
     const char *name;
@@ -137,8 +140,12 @@ int verb_cluster_verify(struct ctl *ctl, struct lbstate_error *error)
 {
     const enum format format = ctl->arguments->format;
     const bool is_record = format == FORMAT_JSON || format == FORMAT_YAML;
+    const struct lbstate_request request = {
+        .method = "GET",
+        .path = "/internal/cluster/verify",
+        .timeout_ms = ctl->arguments->timeout_ms == 0 ? VERIFY_TIMEOUT_MS : 0};
     json_t *result = NULL;
-    int rv = record_get(ctl, "/internal/cluster/verify", &result, NULL, error);
+    int rv = record_call(ctl, &request, &result, error);
     const json_t *members = json_object_get(result, "members");
 
     if (rv == LBSTATE_OK) {

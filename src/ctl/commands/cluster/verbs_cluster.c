@@ -327,7 +327,7 @@ const struct verb verbs_cluster[] = {
      .run = verb_cluster_verify,
      .words = "",
      .notes = "Exits with 1 unless all copies are intact and equal. Needs no leader, and also\n"
-              "checks a server without a cluster.",
+              "checks a server without a cluster. The default of --timeout is 180.",
      .example = "lbctl cluster verify"},
     {.name = NULL},
 };
