@@ -288,14 +288,16 @@ def test_node_serves_if_the_kernel_refuses_timeouts(site):
     site.node.run("nft", "flush ruleset; add table inet lbstate;"
                   " add chain inet lbstate timeouts_ip { type filter hook input priority 0; }")
     report = check()  # The daemon deletes that chain when it loads the rules without timeouts.
+    # So the records come first: a later timeout would load the rules again, and succeed.
+    plain, asking = (site.create(site.backends[:1], config=config) for config in ({}, idle(60)))
     site.node.traffic.start()
     try:
         assert "at most 530 short connections" in report
-        assert gets_timeout(site, serve(site), 80, TCP, 120, closes=True)
+        await_answer(site.client, plain, 80)
+        assert gets_timeout(site, plain, 80, TCP, 120, closes=True)
         await_text("the log", site.node.traffic.log.read_text, "Can't set the timeouts of flows")
-        assert "has no effect" not in site.node.lbctl("status")
-        address = site.serve(site.backends[:1], config={"traffic.idle_timeout": "60"})
-        await_text("the status", lambda: site.node.lbctl("status"),
-                   f"Warning: lan {address}", "traffic.idle_timeout has no effect")
+        status = await_text("the status", lambda: site.node.lbctl("status"),
+                            f"Warning: lan {asking}", "traffic.idle_timeout has no effect")
+        assert status.count("has no effect") == 1 and f"Warning: lan {plain}" not in status
     finally:
         site.node.run("nft", "flush ruleset")
