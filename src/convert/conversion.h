@@ -28,7 +28,8 @@ struct conversion {
 
     struct vrrp_instance *instances;
     struct local_path *local_paths;
-    bool assumes_root; /* A local file runs a program for which no user is named. */
+    struct directive *stopping_script; /* The first that stops keepalived, or NULL. */
+    bool assumes_root;                 /* A local file runs a program for which no user is named. */
     bool runs_check_scripts;
     bool loses_proxy_features; /* See struct convert_result. */
     bool replaces_haproxy;     /* HAProxy has frontends, and keeps none. */

@@ -32,6 +32,9 @@
 #define CONVERT_PROGRAM_FOLDER "/usr/libexec/lbstate/"
 #define CONVERT_NOTIFY_FOLDER  "/etc/lbstate/notify/"
 
+/* The local files in this folder are programs. */
+#define CONVERT_SCRIPT_FOLDER "/etc/lbstate/scripts/"
+
 /* The service that logs connections, and its local file. */
 #define CONVERT_LOG_SERVICE "lbstate-connection-log"
 #define CONVERT_LOG_UNIT    "/etc/systemd/system/" CONVERT_LOG_SERVICE ".service"

@@ -3,6 +3,7 @@
 #define LBSTATE_CONVERT_KEEPALIVED_H
 
 #include "convert/input.h"
+#include "convert/local_files.h"
 #include "convert/vip_table.h"
 
 #include <assert.h>
@@ -16,6 +17,9 @@
 #define KEEPALIVED_READER_LINES "include, $, @"
 
 #define VRRP_PRIORITY_OWNER 255
+
+/* While this file exists, the node gets no VIP, as if keepalived were stopped. A reboot removes it. */
+#define KEEPALIVED_STOP_MARKER "/run/lbstate-stopped"
 
 /* The VIPs of an instance. */
 struct vip_list {
@@ -67,10 +71,14 @@ bool keepalived_notifies(const struct conversion *c, const struct vrrp_instance 
 /* keepalived_notify.c: translates the notify programs, after the tracking. */
 void keepalived_add_notify(struct conversion *c);
 
-/* keepalived_stops.c: gives D a loss if COMMAND or its script stops or starts keepalived, or if the
- * script can't be read. */
-void keepalived_judge_stops(struct conversion *c, struct directive *d,
-                            const struct line_words *command);
+/* keepalived_stops.c: if the script of COMMAND stops or starts keepalived, lets COMMAND run a copy
+ * that changes the marker instead, and returns true. If that is impossible, or the script can't be
+ * read, D gets a loss. */
+bool keepalived_adapt_stops(struct conversion *c, struct directive *d,
+                            struct local_command *command);
+
+/* keepalived_track.c: gives all VIPs the check of the marker, after all scripts have been read. */
+void keepalived_add_stop_check(struct conversion *c);
 
 /* keepalived_ipvs.c: adds the listeners of the virtual servers. */
 void keepalived_add_listeners(struct conversion *c);

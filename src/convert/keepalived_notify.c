@@ -46,6 +46,10 @@ static const char script_head[] =
     "MASTER-*) ;;\n"
     "*-active | *activating | *-reloading) exit 0 ;;\n"
     "esac\n";
+
+static const char stop_by_script[] =
+    "# A script has created this file instead of stopping keepalived.\n"
+    "[ \"$state\" != FAULT ] || [ ! -e " KEEPALIVED_STOP_MARKER " ] || state=STOP\n";
 /* clang-format on */
 
 /* The programs that one node calls for a group of tied VIPs. */
@@ -94,7 +98,7 @@ static void add_call(struct conversion *c, struct buffer *calls, const struct di
     if (!local_command_read(c, d, d, 1, LOSS_NOTIFY, &command)) {
         return;
     }
-    keepalived_judge_stops(c, d, &command.words);
+    keepalived_adapt_stops(c, d, &command);
     name_call_at_take_over(c, d);
     if (state != NULL) {
         buffer_printf(calls, "[ \"$state\" != %s ] || ", state);
@@ -266,7 +270,9 @@ static void add_files(struct conversion *c, struct notify_script *script)
 
     local_file_add(c, script->origin, script->origin->node,
                    conversion_printf(c, CONVERT_NOTIFY_FOLDER "%s", vip),
-                   conversion_printf(c, "%s\n%swait\n", script_head, calls), true);
+                   conversion_printf(c, "%s%s\n%swait\n", script_head,
+                                     c->stopping_script != NULL ? stop_by_script : "", calls),
+                   true);
     local_file_add(c, script->origin, 0, "/etc/systemd/system/lbstate-notify@.service", notify_unit,
                    false);
 }

@@ -1,26 +1,53 @@
-/* Finds the check and notify scripts that fail over by stopping keepalived. */
+/* Scripts that fail over by stopping keepalived. The node then gives up all VIPs, until it reboots or
+ * an administrator acts. A marker file and a local check do the same. */
 #include "convert/keepalived.h"
 
 #include "base/xalloc.h"
 #include "convert/name_list.h"
+#include "convert/shell_reader.h"
 #include "convert/verdict.h"
 
 #include <string.h>
 
 /* Programs that run one of their arguments, and programs that are no scripts. */
-#define RUNNERS "sh, bash, dash, ksh, zsh, perl, python, python2*, python3*, env, sudo, timeout"
+#define SHELLS  "sh, bash, dash, ksh, zsh"
+#define RUNNERS SHELLS ", perl, python, python2*, python3*, env, sudo, timeout"
 #define TOOLS   "killall, pkill, pidof, pgrep, systemctl, service, curl, wget, nc, ping, test, [, <*"
 
 #define PROGRAM_FOLDERS "{/usr/local,/usr,}/{s,}bin/"
 #define SEPARATORS      " \t\r\"'`;&|()[]{}<>,"
 
-enum action { ACTION_NONE, ACTION_STOP, ACTION_START, ACTION_UNKNOWN };
+#define CREATE_MARKER "touch " KEEPALIVED_STOP_MARKER
+#define REMOVE_MARKER "rm -f " KEEPALIVED_STOP_MARKER
 
-/* The first line of a script that acts on keepalived. */
-struct finding {
-    enum action action;
-    const char *path;
-    unsigned line;
+/* The commands that a copy replaces, without the folders of programs and without DECORATIONS. */
+#define COMMANDS(verb)                                                                             \
+    "systemctl " verb " keepalived, systemctl " verb                                               \
+    " keepalived.service, service keepalived " verb ", /etc/init.d/keepalived " verb               \
+    ", /etc/rc.d/init.d/keepalived " verb
+#define KILLS                                                                                      \
+    "killall keepalived, pkill keepalived, kill $(pidof keepalived), kill `pidof keepalived`, "    \
+    "kill $(cat /run/keepalived.pid), kill $(cat /var/run/keepalived.pid)"
+#define DECORATIONS                                                                                \
+    "sudo, -q, --quiet, --no-block, -f, -x, -s, -9, -15, -KILL, -TERM, -SIGKILL, -SIGTERM, KILL, " \
+    "TERM, SIGKILL, SIGTERM"
+
+/* Of several in a pipeline, the last of this list counts. */
+enum action {
+    ACTION_NONE,
+    ACTION_EXCLUDE, /* `grep -v keepalived` hides the script itself, but wouldn't hide a copy. */
+    ACTION_TEST,
+    ACTION_STOP,
+    ACTION_START,
+    ACTION_MAX
+};
+
+struct script {
+    const char *path;           /* Where it was read. NULL: it can't be read. */
+    unsigned lines[ACTION_MAX]; /* One with each action, or 0. */
+    bool has_marker;            /* Its author has followed the advice. */
+    const char *copy;           /* With the marker in place of keepalived, or NULL. */
+    const char *obstacle;       /* Why there is no copy. */
 };
 
 /* Returns the first word that may name a script, or NULL. */
@@ -42,118 +69,311 @@ static const char *find_script(struct conversion *c, const struct line_words *wo
     return NULL;
 }
 
-/* It only looks at the words, so that it also fits other languages than the shell. Changes LINE. */
-static enum action read_line(char *line)
+static enum action read_word(const char *word)
+{
+    return name_in_list(word, "start, restart")              ? ACTION_START
+           : name_in_list(word, "stop, kill*, pkill, --now") ? ACTION_STOP
+           : name_in_list(word, "pidof, pgrep, ps, status, is-active, keepalived.pid")
+               ? ACTION_TEST
+               : ACTION_NONE;
+}
+
+/* Reads the pipeline at *REST, changes it, and advances *REST. It only looks at the words, so that it
+ * also fits other languages than the shell. */
+static enum action read_pipeline(char **rest)
 {
     enum action action = ACTION_NONE;
+    const char *previous = "";
     bool names_keepalived = false;
+    bool only_tests = false;
     bool is_output = false;
+    bool has_ended = false;
+    bool excludes = false;
 
-    while (*line != '\0' && *line != '#') {
-        const size_t size = strcspn(line, SEPARATORS);
-        const char separator = line[size];
+    while (!has_ended && **rest != '\0' && **rest != '#') {
+        char *text = *rest;
+        const size_t size = strcspn(text, SEPARATORS);
+        const char separator = text[size];
         const char *word;
 
-        line[size] = '\0';
-        word = is_output ? "" : input_base_name(line);
-        if (name_in_list(word, "-0, lbtrafficd, lbtrafficd.service")) {
-            return ACTION_NONE;
+        has_ended = name_in_list(text + size, ";*, &&*, ||*");
+        text[size] = '\0';
+        word = is_output ? "" : input_base_name(text);
+        action = read_word(word) > action ? read_word(word) : action;
+        only_tests |= strcmp(word, "-0") == 0;
+        if (strcmp(previous, "-v") == 0 && action <= ACTION_TEST) {
+            excludes |= strstr(text, "keepalived") != NULL;
+        } else {
+            names_keepalived |=
+                name_in_list(word, "keepalived, keepalived.service, keepalived.pid");
         }
-        if (name_in_list(word, "start, restart")) {
-            action = ACTION_START;
-        } else if (action == ACTION_NONE && name_in_list(word, "stop, kill*, pkill, --now")) {
-            action = ACTION_STOP;
-        }
-        names_keepalived |= name_in_list(word, "keepalived, keepalived.service, keepalived.pid");
-        is_output = (is_output || name_in_list(word, "echo, printf, logger")) &&
-                    strchr(";&|", separator) == NULL;
-        line += size + (separator != '\0');
+        is_output = (is_output || name_in_list(word, "echo, printf, logger")) && separator != '|';
+        previous = size > 0 ? word : previous;
+        *rest += size + (separator != '\0');
     }
-    return names_keepalived ? action : ACTION_NONE;
+    if (!names_keepalived) {
+        return excludes ? ACTION_EXCLUDE : ACTION_NONE;
+    }
+    return only_tests ? ACTION_TEST : action;
 }
 
-static void read_text(struct buffer *text, struct finding *finding)
+/* Sets LINES as in struct script. Returns the first line with any action, or 0. */
+static unsigned search(struct conversion *c, const char *text, unsigned *lines)
 {
-    /* A compiled program has NUL bytes. */
-    char *rest = strlen(xalloc_string(text)) == text->size ? text->data : NULL;
+    char *rest = conversion_copy(c, text, strlen(text));
+    unsigned first = 0;
 
-    finding->action = ACTION_NONE;
-    while (rest != NULL && finding->action == ACTION_NONE) {
-        finding->line++;
-        finding->action = read_line(strsep(&rest, "\n"));
+    for (unsigned number = 1; rest != NULL; number++) {
+        for (char *line = strsep(&rest, "\n"); *line != '\0' && *line != '#';) {
+            const enum action action = read_pipeline(&line);
+
+            lines[action] = lines[action] != 0 ? lines[action] : number;
+            first = first == 0 && action != ACTION_NONE ? number : first;
+        }
+    }
+    return first;
+}
+
+/* Returns what the simple command with WORDS certainly does. */
+static enum action read_command(struct conversion *c, const struct line_words *words)
+{
+    struct buffer plain = {0};
+    const char *text;
+
+    for (size_t i = 0; i < words->n_items; i++) {
+        const char *word = words->items[i];
+
+        if (plain.size == 0 && word[0] == '/' && strcmp(input_base_name(word), "keepalived") != 0) {
+            word = input_base_name(word);
+        }
+        if (!name_in_list(word, DECORATIONS)) {
+            buffer_printf(&plain, "%s%s", plain.size > 0 ? " " : "", word);
+        }
+    }
+    text = conversion_take(c, &plain);
+    return name_in_list(text, COMMANDS("stop") ", " KILLS) ? ACTION_STOP
+           : name_in_list(text, COMMANDS("start"))         ? ACTION_START
+                                                           : ACTION_NONE;
+}
+
+/* A text without #! goes to sh. */
+static bool is_for_shell(struct conversion *c, const char *text)
+{
+    char *rest = conversion_copy(c, text, strcspn(text, "\n"));
+    bool is_shell = !name_in_list(text, "#!*");
+
+    while (rest != NULL && !is_shell) {
+        is_shell = name_in_list(input_base_name(strsep(&rest, " \t")), SHELLS);
+    }
+    return is_shell;
+}
+
+static unsigned find_line(const char *text, const char *at)
+{
+    unsigned line = 1;
+
+    for (; text < at; text++) {
+        line += *text == '\n';
+    }
+    return line;
+}
+
+/* Sets all of SCRIPT but its path. */
+static void read_text(struct conversion *c, const char *text, struct script *script)
+{
+    struct shell_reader reader = {.at = text};
+    struct shell_command command = {.start = text};
+    unsigned lines[ACTION_MAX] = {0};
+    const char *rest = text;
+    struct buffer out = {0};
+    const char *copy;
+    unsigned line;
+
+    script->has_marker = strstr(text, CREATE_MARKER) != NULL;
+    while (shell_reader_next(c, &reader, &command)) {
+        const enum action action = read_command(c, &command.words);
+
+        if (action != ACTION_NONE) {
+            buffer_printf(&out, "%.*s%s", (int)(command.start - rest), rest,
+                          action == ACTION_STOP ? CREATE_MARKER : REMOVE_MARKER);
+            rest = command.end;
+        }
+        if (script->lines[action] == 0) {
+            script->lines[action] = find_line(text, command.start);
+        }
+    }
+    search(c, text, script->lines);
+    buffer_append_string(&out, rest);
+    copy = conversion_take(c, &out);
+    line = search(c, copy, lines);
+    if (!is_for_shell(c, text)) {
+        script->obstacle = "it is no shell script";
+    } else if (reader.is_unclear) {
+        script->obstacle = "its quotes or here-documents are too complex";
+    } else if (reader.uses_own_path) {
+        script->obstacle = "it uses its own path";
+    } else if (line != 0) {
+        script->obstacle = conversion_printf(c, "line %u isn't a plain stop or start", line);
+    } else if (rest != text) {
+        script->copy = copy;
     }
 }
 
-/* Reads a copy of SCRIPT beside the configuration FILE, or else SCRIPT itself. */
-static const struct finding *read_script(struct conversion *c, const char *file, const char *script)
+/* Reads the file with the base name of NAME beside the configuration FILE, or else NAME itself. */
+static const struct script *read_script(struct conversion *c, const char *file, const char *name)
 {
-    const char *key = conversion_printf(c, "%s\n%s", file, script);
-    struct finding *finding = conversion_get(c, &c->runs_check_scripts, key);
-    const char *name = input_base_name(script);
+    const char *key = conversion_printf(c, "%s\n%s", file, name);
+    struct script *script = conversion_get(c, &c->runs_check_scripts, key);
+    const char *base = input_base_name(name);
     struct error ignored = ERROR_INIT; /* The verdict says that the script can't be read. */
     struct buffer identity = {0};
     struct buffer pattern = {0};
     struct buffer paths = {0};
     struct buffer text = {0};
+    const char *path;
 
-    if (finding != NULL) {
-        return finding;
+    if (script != NULL) {
+        return script;
     }
-    finding = conversion_alloc(c, sizeof *finding);
-    finding->action = ACTION_UNKNOWN;
-    conversion_put(c, &c->runs_check_scripts, key, finding);
+    script = conversion_alloc(c, sizeof *script);
+    conversion_put(c, &c->runs_check_scripts, key, script);
     input_append_to_pattern(&pattern, file, (size_t)(input_base_name(file) - file));
+    input_append_to_pattern(&pattern, base, strlen(base));
+    c->io->match(c->io->data, conversion_take(c, &pattern), &paths);
+    buffer_append_string(&pattern, base == name ? PROGRAM_FOLDERS : "");
     input_append_to_pattern(&pattern, name, strlen(name));
     c->io->match(c->io->data, conversion_take(c, &pattern), &paths);
-    buffer_append_string(&pattern, name == script ? PROGRAM_FOLDERS : "");
-    input_append_to_pattern(&pattern, script, strlen(script));
-    c->io->match(c->io->data, conversion_take(c, &pattern), &paths);
-    finding->path = conversion_take(c, &paths); /* The first of them. */
-    if (finding->path[0] != '\0' &&
-        c->io->read(c->io->data, finding->path, &text, &identity, &ignored) == ERROR_NONE) {
-        read_text(&text, finding);
+    path = conversion_take(c, &paths); /* The first of them. */
+    if (path[0] != '\0' &&
+        c->io->read(c->io->data, path, &text, &identity, &ignored) == ERROR_NONE) {
+        /* A compiled program has NUL bytes. The end of a longer text wasn't read. */
+        const bool is_text = strlen(xalloc_string(&text)) == text.size;
+
+        script->path = is_text && text.size > CONVERT_SIZE_MAX ? NULL : path;
+        if (is_text && script->path != NULL) {
+            read_text(c, text.data, script);
+        }
     }
     buffer_close(&identity);
     buffer_close(&text);
-    return finding;
+    return script;
 }
 
-static void judge(struct conversion *c, struct directive *d, enum action action, const char *place)
+static const char *name_place(struct conversion *c, const struct script *script, enum action action)
 {
-    if (action == ACTION_STOP) {
+    return script->path == NULL
+               ? "The command"
+               : conversion_printf(c, "Line %u of %s", script->lines[action], script->path);
+}
+
+/* The advice leaves the stop in, because keepalived runs the same script until the take-over. */
+static void name_losses(struct conversion *c, struct directive *d, const struct script *script,
+                        const char *obstacle)
+{
+    if (script->lines[ACTION_STOP] != 0 && !script->has_marker) {
+        verdict_give(
+            c, d, CONVERT_LOST,
+            "%s stops keepalived, which no longer moves the VIP. There is no adapted copy, "
+            "because %s. Make each such stop also run \"" CREATE_MARKER "\" as root. The "
+            "node then gives up its VIPs until you remove that file.",
+            name_place(c, script, ACTION_STOP), obstacle);
+    }
+    if (script->lines[ACTION_START] != 0) {
         verdict_give(c, d, CONVERT_LOST,
-                     "%s stops keepalived, which no longer moves the VIP. Replace each such stop "
-                     "with \"systemctl stop keepalived lbtrafficd\".",
-                     place);
-    } else if (action == ACTION_START) {
+                     "%s starts keepalived, which would then take the VIP, too. Before the "
+                     "take-over, replace each such start with \"" REMOVE_MARKER "\".",
+                     name_place(c, script, ACTION_START));
+    }
+    if (script->lines[ACTION_TEST] != 0) {
         verdict_give(c, d, CONVERT_LOST,
-                     "%s starts keepalived, which would then take the VIP, too. Remove each such "
-                     "start before the take-over.",
-                     place);
+                     "%s tests keepalived, which won't run after the take-over. Replace each such "
+                     "test with \"test ! -e " KEEPALIVED_STOP_MARKER "\".",
+                     name_place(c, script, ACTION_TEST));
     }
 }
 
-void keepalived_judge_stops(struct conversion *c, struct directive *d,
-                            const struct line_words *command)
+/* Returns why COMMAND can't run a copy of the script NAME, or NULL. */
+static const char *find_obstacle(struct conversion *c, const struct directive *d,
+                                 const struct local_command *command, const char *name)
 {
-    const char *script = find_script(c, command);
-    const struct finding *finding;
+    const char *key = conversion_printf(c, "%u %s", d->node, input_base_name(name));
+    const char *other = conversion_get(c, &c->stopping_script, key);
+    const struct line_words *words = &command->words;
+
+    if (strcmp(command->user, "root") != 0) {
+        return "it doesn't run as root";
+    }
+    if (words->items[0] != name &&
+        (words->items[1] != name || !name_in_list(input_base_name(words->items[0]), SHELLS))) {
+        return "another program calls it";
+    }
+    if (other != NULL) {
+        return strcmp(other, name) != 0 ? "another script has the same name" : NULL;
+    }
+    conversion_put(c, &c->stopping_script, key, conversion_copy(c, name, strlen(name)));
+    return NULL;
+}
+
+static void run_copy(struct conversion *c, struct directive *d, const struct script *script,
+                     const char **word)
+{
+    *word = conversion_printf(c, CONVERT_SCRIPT_FOLDER "%s", input_base_name(*word));
+    local_file_add(c, d, d->node, *word, script->copy, true);
+    if (script->lines[ACTION_STOP] != 0) {
+        verdict_give(c, d, CONVERT_CARRIED,
+                     "%s stops keepalived. lbstate runs the copy %s, which creates a file instead. "
+                     "The node then gives up all VIPs, until it reboots or you run "
+                     "\"rm " KEEPALIVED_STOP_MARKER
+                     "\". A VIP only moves to a node that passes its checks.",
+                     name_place(c, script, ACTION_STOP), *word);
+    } else {
+        verdict_give(c, d, CONVERT_CARRIED,
+                     "%s starts keepalived. lbstate runs the copy %s, which has \"" REMOVE_MARKER
+                     "\" instead.",
+                     name_place(c, script, ACTION_START), *word);
+    }
+}
+
+/* SCRIPT may be NULL. A lost stop needs the check for its advice. */
+static bool needs_check(const struct script *script)
+{
+    return script != NULL && (script->lines[ACTION_STOP] != 0 || script->has_marker);
+}
+
+bool keepalived_adapt_stops(struct conversion *c, struct directive *d,
+                            struct local_command *command)
+{
+    struct line_words *words = &command->words;
+    const char *name = find_script(c, words);
+    const struct script *script = name != NULL ? read_script(c, d->place.file, name) : NULL;
+    struct script own = {.path = NULL};
     struct buffer line = {0};
+    const char *obstacle;
 
-    for (size_t i = 0; i < command->n_items; i++) {
-        buffer_printf(&line, "%s ", command->items[i]);
+    for (size_t i = 0; i < words->n_items; i++) {
+        buffer_printf(&line, "%s ", words->items[i]);
     }
-    judge(c, d, read_line(conversion_take(c, &line)), "The command");
+    own.has_marker = strstr(xalloc_string(&line), CREATE_MARKER) != NULL;
+    search(c, conversion_take(c, &line), own.lines);
+    name_losses(c, d, &own, "it is no script");
+    if (c->stopping_script == NULL && (needs_check(&own) || needs_check(script))) {
+        c->stopping_script = d;
+    }
     if (script == NULL) {
-        return;
+        return false;
     }
-    finding = read_script(c, d->place.file, script);
-    if (finding->action == ACTION_UNKNOWN) {
+    if (script->path == NULL) {
         verdict_give(c, d, CONVERT_LOST,
                      "Can't read %s. If it stops keepalived, that no longer moves the VIP. To find "
                      "out, copy it into the folder of %s, and convert again.",
-                     script, d->place.file);
+                     name, d->place.file);
+        return false;
     }
-    judge(c, d, finding->action,
-          conversion_printf(c, "Line %u of %s", finding->line, finding->path));
+    obstacle = script->copy != NULL ? find_obstacle(c, d, command, name) : script->obstacle;
+    if (script->copy == NULL || obstacle != NULL) {
+        name_losses(c, d, script, obstacle);
+        return false;
+    }
+    run_copy(c, d, script, &words->items[words->items[0] != name]);
+    return true;
 }

@@ -25,6 +25,14 @@
 #define CHECK_FILE_SIZE_MAX 8192
 #define CHECK_TIME_MAX_MS   86400000
 
+#define CLOSED_PORTS "A load balancer that closes its other ports has no local checks."
+
+#define STOP_CHECK "stopped-by-script"
+#define FAIL_IF_STOPPED                                                                            \
+    "if [ -e " KEEPALIVED_STOP_MARKER                                                              \
+    " ]; then echo 'A script has given up the VIPs. To allow them "                                \
+    "again, run: rm " KEEPALIVED_STOP_MARKER "'; exit 1; fi"
+
 struct local_times {
     unsigned interval_ms;
     unsigned timeout_ms;
@@ -554,26 +562,15 @@ static const char *path_of_check(struct conversion *c, const char *name)
     return conversion_printf(c, LOCAL_CHECKS_FOLDER "/%s", name);
 }
 
-/* Lets COMMAND succeed, also when it takes too long. False: it has too many words for that. */
-static bool ignore_result(struct conversion *c, struct local_command *command,
-                          struct local_times *times)
+/* Lets COMMAND succeed, also when it takes too long. */
+static void ignore_result(struct conversion *c, const struct tracked *t,
+                          struct local_command *command, struct local_times *times)
 {
-    struct line_words words = {0};
-
-    add_words(&words, "sh", "-c");
-    add_words(&words,
-              conversion_printf(c, "timeout -k 2 %.8g \"$@\"; exit 0", times->timeout_ms / 1e3),
-              "sh");
-    if (words.n_items + command->words.n_items > CONVERT_WORDS_MAX) {
-        return false;
-    }
-    for (size_t i = 0; i < command->words.n_items; i++) {
-        words.items[words.n_items++] = command->words.items[i];
-    }
-    command->words = words;
+    local_command_wrap(
+        c, t->entry, command,
+        conversion_printf(c, "timeout -k 2 %.8g \"$@\"; exit 0", times->timeout_ms / 1e3));
     times->timeout_ms = MIN(times->timeout_ms + OWN_TIMEOUT_MS, CHECK_TIME_MAX_MS);
     times->rise = 1;
-    return true;
 }
 
 /* Returns the name of the check. NULL: T can't run, and has a note. */
@@ -591,11 +588,13 @@ static const char *add_file(struct conversion *c, struct vrrp_instance *instance
     }
     if (directive_is(t->definition, "vrrp_script")) {
         c->runs_check_scripts = true;
-        keepalived_judge_stops(c, t->entry, &command.words);
+        /* A stopped keepalived runs no script, which might restart a service or send an alarm. */
+        if (keepalived_adapt_stops(c, t->entry, &command)) {
+            local_command_wrap(c, t->entry, &command, FAIL_IF_STOPPED "; exec \"$@\"");
+        }
     }
-    if (t->is_ignored && !ignore_result(c, &command, &times)) {
-        verdict_give(c, t->entry, CONVERT_ERROR,
-                     "Its command has too many words. Put it into a script.");
+    if (t->is_ignored) {
+        ignore_result(c, t, &command, &times);
     }
     name = name_check(c, t);
     local_command_append_check(&text, &command);
@@ -642,7 +641,7 @@ static bool replace(struct conversion *c, struct vip_entry *vip, const struct tr
 {
     const char *program = directive_arg(find_program(c, t), 0);
     const char *advice = vip->listeners != NULL && !vip_entry_may_reach_node(vip)
-                             ? "A load balancer that closes its other ports has no local checks."
+                             ? CLOSED_PORTS
                              : "To run it, give --local-files DIR.";
 
     if (is_link(t)) {
@@ -756,6 +755,39 @@ void keepalived_add_tracking(struct conversion *c)
     for (const struct vrrp_instance *i = c->instances; i != NULL; i = i->next) {
         for (const struct vip_list *item = i->vips; item != NULL; item = item->next) {
             complete_node(c, i, item->vip);
+        }
+    }
+}
+
+void keepalived_add_stop_check(struct conversion *c)
+{
+    const struct local_command command = {{{"sh", "-c", FAIL_IF_STOPPED}, 3}, "root", ""};
+    struct buffer text = {0};
+
+    if (c->stopping_script == NULL) {
+        return;
+    }
+    local_command_append_check(&text, &command);
+    buffer_printf(&text, "TIMEOUT=%d\n", OWN_TIMEOUT_MS / 1000);
+    local_file_add(c, c->stopping_script, 0, path_of_check(c, STOP_CHECK),
+                   conversion_take(c, &text), false);
+    for (size_t i = 0; i < c->n_vips; i++) {
+        struct vip_entry *vip = c->vips[i];
+        const char *rest = string_map_get_or_empty(&vip->config, LOCAL_CHECKS_KEY);
+        const bool is_closed = vip->listeners != NULL && !vip_entry_may_reach_node(vip);
+        size_t n = 0;
+
+        while (name_list_next(&rest) > 0) {
+            n++;
+        }
+        if (vip->n_instances > 0 && (is_closed || n == LOCAL_CHECKS_MAX)) {
+            verdict_give(c, c->stopping_script, CONVERT_LOST,
+                         "%s stays on a node that has " KEEPALIVED_STOP_MARKER ". %s", vip->text,
+                         is_closed ? CLOSED_PORTS
+                                   : "It has no room for the check " STOP_CHECK
+                                     ". Merge two of its scripts.");
+        } else if (vip->n_instances > 0) {
+            add_to_key(c, vip, STOP_CHECK);
         }
     }
 }

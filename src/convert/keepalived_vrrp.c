@@ -590,4 +590,5 @@ void keepalived_add_failover(struct conversion *c)
     set_parent(c);
     keepalived_add_tracking(c);
     keepalived_add_notify(c);
+    keepalived_add_stop_check(c);
 }

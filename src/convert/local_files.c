@@ -164,6 +164,21 @@ bool local_command_read(struct conversion *c, struct directive *d, struct direct
     return true;
 }
 
+void local_command_wrap(struct conversion *c, struct directive *d, struct local_command *command,
+                        const char *text)
+{
+    struct line_words words = {{"sh", "-c", text, "sh"}, 4};
+
+    if (words.n_items + command->words.n_items > CONVERT_WORDS_MAX) {
+        verdict_give(c, d, CONVERT_ERROR, "Its command has too many words. Put it into a script.");
+        return;
+    }
+    for (size_t i = 0; i < command->words.n_items; i++) {
+        words.items[words.n_items++] = command->words.items[i];
+    }
+    command->words = words;
+}
+
 void local_append_shell_word(struct buffer *out, const char *word)
 {
     if (is_plain(word, LETTERS_AND_DIGITS "_.-/:,+@")) {

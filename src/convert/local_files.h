@@ -20,6 +20,11 @@ const char *local_command_split(struct conversion *c, const struct directive *d,
 bool local_command_read(struct conversion *c, struct directive *d, struct directive *user,
                         size_t first, enum loss loss, struct local_command *ret_command);
 
+/* Lets COMMAND run the shell's TEXT, which gets the former words as "$@". If they are too many, D gets
+ * an error. */
+void local_command_wrap(struct conversion *c, struct directive *d, struct local_command *command,
+                        const char *text);
+
 /* Appends a blank and WORD, in quotes for a shell. */
 void local_append_shell_word(struct buffer *out, const char *word);
 

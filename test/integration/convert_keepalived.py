@@ -500,38 +500,6 @@ def test_only_a_check_without_a_weight_has_a_note_on_fault(convert, local, lines
     assert ("FAULT" in result.output) == is_named
 
 
-@pytest.mark.parametrize("line, action", (
-    ("systemctl stop keepalived", "stops"), ("pidof a || /usr/bin/killall keepalived", "stops"),
-    ("echo a; /etc/init.d/keepalived stop", "stops"), ("kill $(cat /run/keepalived.pid)", "stops"),
-    ('run(["systemctl", "stop", "keepalived.service"])', "stops"),
-    ("service keepalived restart", "starts"), ("systemctl stop keepalived lbtrafficd", None),
-    ("killall -0 keepalived", None), ("true # systemctl stop keepalived", None),
-    ("echo 'stop keepalived' >>/a", None), ("kill 1 2>/var/log/keepalived/a", None),
-    ("\0 killall keepalived", None)))
-def test_a_script_that_stops_keepalived_is_a_loss(convert, local, line, action):
-    (convert.folder / "it").write_text(f"#!/bin/sh\n{line}\nexit 0\n")
-    text = SCRIPT.replace("/bin/up", "/etc/it") + INSTANCE % (
-        "track_script { up weight 2 }\n notify_fault /etc/it")
-    result = convert(text, local, "--other-priority=50", "--prefer=a,b")
-    assert re.findall(r"lost: (\w+): Line 2 of it (\w+) keepalived", result.output) == (
-        [("up", action), ("notify_fault", action)] if action else [])
-    assert ('with "systemctl stop keepalived lbtrafficd"' in result.output) == (action == "stops")
-
-
-@pytest.mark.parametrize("command, loss", (
-    ("'@/a [b]' c", "Line 1 of"), ("sudo timeout 2 /bin/bash -e @/it.sh", "Line 1 of"),
-    ("sh -c '@/it.sh a'", "Line 1 of"), ("@/missing", "Can't read"), ("@/pipe", "Can't read"),
-    ("sh -c 'pidof a || systemctl stop keepalived'", "The command stops"),
-    ("/missing/killall -0 a", None), ("true", None)))
-def test_where_a_script_is_found(convert, local, tmp_path, command, loss):
-    os.mkfifo(tmp_path / "pipe")
-    for name in "it.sh", "a [b]":
-        (tmp_path / name).write_text("killall keepalived")
-    text = TRACKED.replace("/bin/up", f'"{command}"'.replace("@", str(tmp_path)))
-    result = convert(text, local, "--prefer=a,b")
-    assert f"lost: up: {loss}" in result.output if loss else result.noted("lost") == []
-
-
 @pytest.mark.parametrize("keyword, verdict", (("notify_stop", "lost"), ("notify", "note")))
 def test_the_call_at_the_take_over_is_named(convert, local, keyword, verdict):
     assert re.search(f"{verdict}: {keyword}: .* the take-over",

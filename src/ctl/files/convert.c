@@ -273,6 +273,9 @@ static bool is_taken(struct ctl *ctl, const char *path, const char *text)
 static int create_file(char *path, const struct convert_local_file *file)
 {
     const size_t size = strlen(file->text);
+    const bool is_program =
+        strncmp(file->path, CONVERT_SCRIPT_FOLDER, strlen(CONVERT_SCRIPT_FOLDER)) == 0;
+    const mode_t mode = is_program ? 0700 : file->is_private ? 0600 : 0644;
     int cause = 0;
     ssize_t n;
     int fd;
@@ -285,7 +288,7 @@ static int create_file(char *path, const struct convert_local_file *file)
     if (cause != 0) {
         return cause;
     }
-    fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file->is_private ? 0600 : 0644);
+    fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     if (fd < 0) {
         return errno == EEXIST ? 0 : errno;
     }
