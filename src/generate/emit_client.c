@@ -91,8 +91,7 @@ static const char header_start[] =
     " *\n"
     " * A field that is zero or NULL gets the daemon's default. Text from the library is never "
     "NULL.\n"
-    " * The library ignores the fields of a newer daemon, so an update gives them their defaults. "
-    "An\n"
+    " * The library ignores the fields of a newer daemon, and an update keeps their values. An\n"
     " * enum is UNKNOWN if a newer daemon has sent a new value; writing that is LBSTATE_INVALID.\n"
     " * types.h says how the structs grow, and what an error means for a write. */\n" CLIENT_NOTICE
     "#ifndef LBSTATE_RECORDS_H\n"

@@ -47,17 +47,26 @@ virtual_servers() {
     # With direct return, the port of a real server only counts for its check.
     virtual 136 'b1 b2,b2,b2' 'lb_algo wrr; lb_kind DR' \
         "real_server 192.0.2.31 81 {; $page; }; }" "real_server 192.0.2.32 81 {; $page; }; }"
+    # While b1 lacks its page, the page at port 82 of b3 takes 6 s.
+    short="$page; connect_port 82; connect_timeout 3; }"
+    long="$page; connect_port 82; connect_timeout 30; }"
+    virtual 139 'b2 b3,b2,b2' 'lb_algo rr' "$(real $b2 1 "$short"; real $b3 1 "$short")"
+    virtual 140 'b2 b3,b2 b3,b2 b3' 'lb_algo rr' "$(real $b2 1 "$long"; real $b3 1 "$long")"
 
     protocol=UDP port=53
     dns='DNS_CHECK {; type A; name up.example; retry 1; }' udp='UDP_CHECK {; }'
     virtual 137 'b1 b2,b2,b2' 'lb_algo rr' "$(real $b1 1 "$dns"; real $b2 1 "$dns")"
     virtual 138 'b1,b1,b3' 'lb_algo wlc' "sorry_server $b3 53" "$(real $b1 1 "$udp")"
+    # For go_through_timeouts(). IPVS' wrr begins with the last server.
+    virtual 141 any,any,any 'lb_algo wrr; persistence_timeout 30' \
+        "$(real $b2 1 "$dns"; real $b1 1000 "$dns")"
 }
 
 # write_file NODE PRIORITY
 write_file() {
     : >/run/outcomes
     {
+        echo 'global_defs {; lvs_timeouts tcp 30 udp 5; }'
         virtual_servers
         echo "vrrp_instance A {; interface eth0; virtual_router_id 1; priority $2"
         echo "virtual_ipaddress {; $(cut -d , -f 1 /run/outcomes); 10.0.1.1 dev eth1; }; }"
@@ -99,6 +108,12 @@ add_hosts() {
         on $name httpd -p 81 -h /run/$name
         start_backend $name
     done
+    on b2 httpd -p 82 -h /run/b2
+    # shellcheck disable=SC2016 # The inner shell expands it.
+    nsenter -n/run/netns/b3 nc -ll -p 82 -e sh -c '
+        while read -r line && [ ${#line} -gt 1 ]; do :; done
+        [ -e /run/b1/up ] || sleep 6
+        printf "HTTP/1.0 200 OK\r\nContent-Length: 2\r\n\r\nup"' >/dev/null 2>&1 &
     address=192.0.2.136
     prepare_backends
 }
@@ -147,6 +162,7 @@ queries_reach() {
 
 gets() {
     case $protocol,$1 in
+    *,any) ;;
     UDP,*) queries_reach "$1" ;;
     TCP,one) reaches b1 || reaches b2 ;;
     *) reaches "$1" ;;
@@ -166,6 +182,35 @@ is_on_n1() {
         on client ip neighbour show "$address" | grep -q 02:00:00:00:00:11
 }
 
+b1_has_returned() {
+    address=192.0.2.141 && queries_reach b2 && address=192.0.2.137 && queries_reach 'b1 b2'
+}
+
+go_through_timeouts() {
+    say "a client stays with b2 when b1 returns"
+    address=192.0.2.141
+    mv /run/b1/up /run/b1/down
+    kill -HUP "$(cat /run/b1-dns.pid)"
+    await queries_reach b2
+    mv /run/b1/down /run/b1/up
+    kill -HUP "$(cat /run/b1-dns.pid)"
+    await b1_has_returned
+    address=192.0.2.133
+    await reaches b1
+    open_connection
+    check_connection b1
+    sleep 10
+    check_connection b1
+    address=192.0.2.141
+    queries_reach b2 || fail "the client has left b2 before persistence_timeout"
+    say "persistence_timeout and lvs_timeouts end"
+    sleep 50
+    queries_reach b1 || fail "the client has kept b2 after persistence_timeout"
+    echo >&3
+    [ -z "$(timeout 10 head -n 1 <&4)" ] || fail "a connection has outlasted lvs_timeouts"
+    exec 3>&- 4<&-
+}
+
 go_through_faults() {
     say "$1 serves"
     await_outcomes 1
@@ -174,6 +219,7 @@ go_through_faults() {
     check_connection b1
     on b1 ss -Htn "sport = :80" | grep -q $client || fail "b1 does not see the client"
     exec 3>&- 4<&-
+    go_through_timeouts
     say "b1 loses its page and its name"
     rm /run/b1/up
     kill -HUP "$(cat /run/b1-dns.pid)"
@@ -193,11 +239,13 @@ go_through_faults() {
 # hand_over COMMAND ACTION: as in doc/how-to/migrate.md, ACTION follows on n1 while lbctl waits.
 hand_over() {
     say "lbctl $1"
-    lbctl "$1" >"/tmp/$1.log" 2>&1 &
-    command=$!
-    await grep -q "^Waiting" "/tmp/$1.log"
-    "$2" n1
-    wait $command || fail "lbctl $1 has failed"
+    { lbctl "$1" --timeout $limit_s && touch "/run/$1.done"; } 2>&1 | while read -r line; do
+        say "  $line"
+        case $line in
+        *"Waiting until"*) "$2" n1 </dev/null ;;
+        esac
+    done
+    [ -e "/run/$1.done" ] || fail "lbctl $1 has failed"
 }
 
 modprobe ip_vs
