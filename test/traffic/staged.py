@@ -334,6 +334,37 @@ def test_the_key_comes_and_goes_on_a_served_record(site):
     assert [find_answering(site, each) for each in pairs.all[::2]] == [set()] * 2
 
 
+def test_a_single_target_is_chosen_anew_before_the_take_over(site):
+    n1, n2 = site.nodes
+    b1, b2 = site.backends[:2]
+    address = site.create([b1, b2], config=CHECKED | {"traffic.balance": "single",
+                                                      "traffic.staged": "true"})
+
+    def take_over():
+        with Keepalived([address]) as old:
+            old.start(n2)
+            await_outcomes(site.client, address, 80, {"n2"})
+            await_lbctl(n1, f"lb check lan {address}", "exit=0", "another program of this node",
+                        f"{b1.ipv4} tcp/8080 (n2): It answers the holder's own address.")
+            with (Connections(site.client, [address], 80, 2) as connections,
+                  connecting(site, [address]) as seen):
+                n1.lbctl("lb", "set", "lan", address, "traffic.staged=yield")
+                await_lbctl(n1, "status", "traffic.staged=yield")
+                await_lbctl(n1, f"lb check lan {address}", "exit=0")
+                connections.check()
+                old.stop(n2)
+                wait_for("b1 to answer", lambda: "b1" in seen[address], PAUSE_S)
+        assert seen[address] - {"reset"} == {"n2", "b1"}
+        n1.lbctl("lb", "unset", "lan", address, "traffic.staged")
+
+    take_over()
+    n1.lbctl("lb", "backend", "drain", "lan", address, b1.name)
+    await_outcomes(site.client, address, 80, {"b2"})
+    n1.lbctl("lb", "backend", "enable", "lan", address, b1.name)
+    n1.lbctl("lb", "set", "lan", address, "traffic.staged=true")
+    take_over()
+
+
 def test_direct_return_forwards_and_source_pools_are_staged(site):
     n2, b1 = site.nodes[1], site.backends[0]
     pairs = Pairs(site, ())

@@ -196,10 +196,9 @@ void single_group_advise(struct single_group *group, struct single_member *membe
     }
     sort(group);
     for (size_t i = 0; i < group->n; i++) {
-        const enum single_state state = group->members[i]->single->state;
         const struct target *targets[SINGLE_GROUP_MAX];
 
-        if (state != SINGLE_SEARCHING && state != SINGLE_WAITING && spread(group, i, targets) &&
+        if (!single_port_is_undecided(group->members[i]->single) && spread(group, i, targets) &&
             targets[index_of(group, member)] != get_chosen(member)) {
             member->facts.preferred = &targets[index_of(group, member)]->address;
             return;

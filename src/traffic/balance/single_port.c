@@ -92,6 +92,22 @@ static uint64_t rank_of(const struct target *target, const struct ip *preferred)
     return (uint64_t)is_other << 33 | (uint64_t)target->is_backup << 32 | target->backend;
 }
 
+const struct target *single_port_find_first(const struct service_port *port,
+                                            const uint8_t *conditions)
+{
+    const struct target *first = NULL;
+
+    for (size_t i = 0; i < port->n_targets; i++) {
+        const struct target *target = &port->targets[i];
+
+        if (target_is_usable(conditions, target) &&
+            (first == NULL || rank_of(target, NULL) < rank_of(first, NULL))) {
+            first = target;
+        }
+    }
+    return first;
+}
+
 /* Returns the best-ranked target that hasn't failed. NULL: there is none, or its probe is pending;
  * the caller waits for that probe, or the fastest answer would decide instead of the rank. */
 static const struct target *find_successor(const struct single_facts *facts,
@@ -141,6 +157,9 @@ static enum single_state judge(enum single_state state, const struct target *cho
 {
     enum single_probe probe;
 
+    if (facts->is_staged || (state == SINGLE_STAGED && facts->may_choose)) {
+        return SINGLE_STAGED;
+    }
     if (!facts->may_choose) {
         return SINGLE_FOLLOWING;
     }
@@ -204,7 +223,7 @@ enum single_action single_port_advance(struct single_port *single, const struct 
     if (single->state == SINGLE_SERVING && before != SINGLE_SERVING) {
         single->serving_us = facts->now_us;
     }
-    if (single->state == SINGLE_FOLLOWING || single->state == SINGLE_SERVING ||
+    if (facts->is_staged || single->state == SINGLE_FOLLOWING || single->state == SINGLE_SERVING ||
         single->state == SINGLE_WAITING) {
         return SINGLE_NOTHING;
     }

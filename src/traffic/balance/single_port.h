@@ -2,8 +2,8 @@
  * (doc/reference/single-target.md). Pure functions.
  *
  *     following <--> serving <--> verifying <-> searching --> closing --> following
- *                                     ^             |
- *                                     +-- waiting <-+
+ *                                     ^             |           ^
+ *                                     +-- waiting <-+         staged
  *
  * Every node runs this machine, but only the one that has the address chooses. The others learn its
  * choice. Each way to another target leads through `closing`. */
@@ -22,6 +22,8 @@ enum single_state {
     SINGLE_SEARCHING, /* No target is chosen, or the chosen one has failed or is drained. */
     SINGLE_WAITING,   /* No target answers. The network may be at fault, so the choice is kept. */
     SINGLE_CLOSING,   /* The port refuses clients until the flows of other targets have ended. */
+    /* Another program balances the port, and may use any target. So the former choice is void. */
+    SINGLE_STAGED,
 };
 
 /* The generation of a *provisional* choice: the first one of a port that was added to a group
@@ -43,7 +45,8 @@ struct single_facts {
     const struct service *service;
     const uint8_t *conditions;       /* An enum target_condition for each check. */
     const struct service_port *port; /* If it has targets, it must have a health check. */
-    bool may_choose;                 /* This node has the address, and is probing. */
+    bool may_choose;                 /* This node has or awaits the address, and is probing. */
+    bool is_staged;                  /* The record has traffic.staged=true. */
     const struct ip *preferred; /* The target address to try first for a new choice, or NULL. */
     uint64_t now_us;
 
@@ -103,6 +106,17 @@ enum single_action single_port_learn(struct single_port *single, const struct si
 
 /* Ends SINGLE_CLOSING. Call it when the flows to the port's former targets have ended. */
 void single_port_note_closed(struct single_port *single);
+
+/* Returns the target of PORT that a new choice would take if its probe passes, or NULL. */
+const struct target *single_port_find_first(const struct service_port *port,
+                                            const uint8_t *conditions);
+
+/* True: the port is about to replace its choice, so no other port should follow that. */
+static inline bool single_port_is_undecided(const struct single_port *single)
+{
+    return single->state == SINGLE_SEARCHING || single->state == SINGLE_WAITING ||
+           single->state == SINGLE_STAGED;
+}
 
 /* Returns the chosen target among those of PORT, or NULL. */
 const struct target *single_port_find_target(const struct single_port *single,

@@ -29,6 +29,7 @@ struct vip_single_ports {
     struct queue in_all;
     struct queue in_news;
     int64_t version;
+    bool is_staged;              /* See struct single_facts. */
     int interface;               /* The index of the interface for the frames. 0: none. */
     uint32_t switch_number;      /* The id of the change of target that is ending flows, or 0. */
     uint64_t established_us;     /* From then on, this holder rejects newer choices. */
@@ -227,6 +228,7 @@ static void follow_record(struct vip *vip, const struct catalog_record *record)
     if (vip->single_ports != NULL) {
         own->switch_number = vip->single_ports->switch_number;
         own->established_us = vip->single_ports->established_us;
+        own->is_staged = vip->single_ports->is_staged;
         inherit_hosts(own, vip->single_ports);
         free_ports(vip);
     }
@@ -355,8 +357,7 @@ static const struct ip *find_preferred(const struct single_member *member)
     for (const struct chosen_port *other = own->ports; other < own->ports + own->n_ports; other++) {
         const struct single_target *choice = &other->single.choice;
 
-        if (other->single.state != SINGLE_SEARCHING && other->single.state != SINGLE_WAITING &&
-            choice->generation != 0 &&
+        if (!single_port_is_undecided(&other->single) && choice->generation != 0 &&
             ip_compare(&choice->target, &member->single->choice.target) != 0 &&
             service_ports_have_same_hosts(&ports[other->index], member->facts.port)) {
             return &choice->target;
@@ -382,6 +383,7 @@ static void add_members(struct buffer *list, struct vip_single_ports *own)
                                                        .conditions = health->conditions,
                                                        .port = &health->service->ports[port->index],
                                                        .may_choose = may_choose(own),
+                                                       .is_staged = own->is_staged,
                                                        .now_us = now_us,
                                                        .get_probe = get_probe,
                                                        .data = health},
@@ -522,6 +524,10 @@ static void note_choices(struct vip_single_ports *own, const struct chosen_port 
     const struct service_port *port = &service->ports[chosen->index];
     const struct target *target = single_port_find_target(&chosen->single, service, port);
 
+    /* A staged record has no clients. `lb check` and `lb info` show the target that would get them. */
+    if (chosen->single.state == SINGLE_STAGED) {
+        target = own->is_staged ? single_port_find_first(port, own->vip->health->conditions) : NULL;
+    }
     do {
         struct port_choice *choice = &own->choices[port->index];
 
@@ -536,9 +542,9 @@ static void note_choices(struct vip_single_ports *own, const struct chosen_port 
     } while (++port < service->ports + service->n_ports && port->continues);
 }
 
-/* Updates OWN's INTERFACE and ESTABLISHED_US. After a change of interface, or as a new holder, this
- * node sends its choices, so that the other nodes can answer with newer ones. */
-static void follow_address(struct vip_single_ports *own, const char *parent)
+/* Updates OWN's INTERFACE, ESTABLISHED_US and IS_STAGED. After a change of interface, or as a new
+ * holder, this node sends its choices, so that the other nodes can answer with newer ones. */
+static void follow_address(struct vip_single_ports *own, const char *parent, enum stage stage)
 {
     const struct vip *vip = own->vip;
     const struct interface *interface =
@@ -549,12 +555,17 @@ static void follow_address(struct vip_single_ports *own, const char *parent)
         own->interface = index;
         tell_soon(own);
     }
-    if (vip->state < VIP_HOLDER || vip->health->prober == NULL) {
+    /* With `yield` the holder chooses ahead, so that no client is refused when the address comes. */
+    if ((vip->state < VIP_HOLDER && stage != STAGE_YIELD) || stage == STAGE_TRUE ||
+        vip->health->prober == NULL) {
         own->established_us = CLOCK_NEVER_US;
     } else if (own->established_us == CLOCK_NEVER_US) {
         own->established_us = clock_monotonic_us() + ESTABLISHED_US;
         tell_soon(own);
     }
+    /* The holder's ports stay staged until it may choose. The other nodes learn its choices. */
+    own->is_staged =
+        stage == STAGE_TRUE || (own->is_staged && vip_is_wanted(vip) && !may_choose(own));
 }
 
 void single_target_sync_prepare(struct vips *vips)
@@ -575,7 +586,7 @@ void single_target_sync_update(struct vip *vip, const struct catalog_record *rec
     if (own == NULL) {
         return;
     }
-    follow_address(own, parent);
+    follow_address(own, parent, record->stage);
     for (size_t i = 0; record->health != NULL && i < record->health->n_choices; i++) {
         learn(own, &record->health->choices[i], SINGLE_SAVE);
     }

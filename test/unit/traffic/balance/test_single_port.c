@@ -126,6 +126,30 @@ static void test_switch_probes_and_closes_first(void **state)
     assert_int_equal(single.state, SINGLE_SERVING);
 }
 
+static void test_staging_voids_the_choice(void **state)
+{
+    (void)state;
+    assert_int_equal(settle("ohh"), 1);
+    facts.is_staged = true;
+    assert_int_equal(step("hhh"), SINGLE_NOTHING);
+    assert_ptr_equal(single_port_find_first(&port, conditions), &targets[0]);
+    facts.is_staged = false;
+    assert_int_equal(step("phh"), SINGLE_NOTHING);
+    assert_int_equal(settle("hhh"), 0);
+    assert_int_equal(single.choice.generation, 2);
+
+    /* A standby keeps the choice that it has learnt from the holder. */
+    facts.may_choose = false;
+    facts.is_staged = true;
+    assert_int_equal(learn(2, 3, false), SINGLE_SWITCH);
+    single_port_note_closed(&single);
+    assert_int_equal(settle("hhh"), 2);
+    facts.is_staged = false;
+    assert_int_equal(settle("hhh"), 2);
+    facts.may_choose = true;
+    assert_int_equal(settle("hhh"), 2);
+}
+
 static void test_loss_of_all_targets_keeps_the_choice(void **state)
 {
     (void)state;
@@ -342,6 +366,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_order_of_the_record_with_backups_last, set_up),
         cmocka_unit_test_setup(test_switch_probes_and_closes_first, set_up),
+        cmocka_unit_test_setup(test_staging_voids_the_choice, set_up),
         cmocka_unit_test_setup(test_loss_of_all_targets_keeps_the_choice, set_up),
         cmocka_unit_test_setup(test_former_target_is_probed_after_a_loss_of_all, set_up),
         cmocka_unit_test_setup(test_order_of_the_returns_moves_no_client, set_up),
