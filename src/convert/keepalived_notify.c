@@ -200,6 +200,21 @@ static void add_mail(struct conversion *c, struct buffer *calls, const struct di
                       "keepalived's subjects, but another text.");
 }
 
+/* Such programs usually promote and demote a database. */
+static void name_missing_backup(struct conversion *c, const struct directive *owner)
+{
+    struct directive *master = directive_find(c, owner, "notify_master");
+
+    if (master != NULL && master->is_used &&
+        directive_find(c, owner, "notify_fault, notify_stop") != NULL &&
+        directive_find(c, owner, "notify, notify_backup") == NULL) {
+        verdict_give(c, master, CONVERT_LOST,
+                     "lbstate also moves a VIP from a node without a fault, as at an evacuation. "
+                     "That node enters BACKUP, which has no program here. If a program must undo "
+                     "this one's work, name it in notify_backup.");
+    }
+}
+
 static void add_calls(struct conversion *c, struct buffer *calls, const struct directive *owner,
                       unsigned priority)
 {
@@ -208,6 +223,7 @@ static void add_calls(struct conversion *c, struct buffer *calls, const struct d
     add_call(c, calls, owner, "notify_fault", "FAULT", priority);
     add_call(c, calls, owner, "notify_stop", "STOP", priority);
     add_call(c, calls, owner, "notify", NULL, priority);
+    name_missing_backup(c, owner);
     add_mail(c, calls, owner);
 }
 

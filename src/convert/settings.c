@@ -158,13 +158,14 @@ const struct convert_setting convert_settings[] = {
          "States and weights that were set at run time aren't read. Set them in the record."),
     LOST("", "option tcpka, option clitcpka, option srvtcpka", "",
          "Nodes send no keepalives. Let the servers send them."),
+    LOST("dont_track_primary", "", "", "A VIP leaves a node whose link to its clients is down."),
 
     NEEDLESS("garp_*, vrrp_garp_*", "", "",
              "The active node announces a VIP at once, and again every 30 s."),
     NEEDLESS("interface", "", "",
              "Each node uses its interface in the VIP's subnet. If it has none, set the network's "
              "`parent`."),
-    NEEDLESS("dont_track_primary, track_src_ip, linkbeat_*, interface_up_down_delays", "", "",
+    NEEDLESS("track_src_ip, linkbeat_*, interface_up_down_delays", "", "",
              "A VIP leaves a node that loses the link to its clients or backends."),
     NEEDLESS(
         "state, preempt, virtual_router_id, authentication, auth_*, unicast_*, mcast_*, version, "

@@ -506,6 +506,19 @@ def test_the_call_at_the_take_over_is_named(convert, local, keyword, verdict):
                      convert(INSTANCE % f"{keyword} up", local).output)
 
 
+@pytest.mark.parametrize("lines, is_lost", (
+    ("notify_fault down", True), ("notify_fault down\n notify_backup down", False), ("", False)))
+def test_a_move_that_runs_no_program_is_named(convert, local, tmp_path, lines, is_lost):
+    for name in "up", "down":
+        (tmp_path / name).write_text("#!/bin/sh\n")
+    result = convert(INSTANCE % f"notify_master up\n {lines}", local)
+    assert ("lost: notify_master: lbstate also moves a VIP" in result.output) == is_lost
+
+
+def test_dont_track_primary_is_lost(convert):
+    assert convert(INSTANCE % "dont_track_primary").noted("lost") == ["dont_track_primary"]
+
+
 def run_check(convert, local, tmp_path, text):
     """TEXT defines the script or process `it`."""
     kind = "process" if "vrrp_track_process" in text else "script"
