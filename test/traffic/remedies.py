@@ -646,7 +646,8 @@ ORDER = re.compile(r"(?i)(^|[.:;] |, (and|or) )(run|(re)?start|stop|load|add|rai
 
 def read_texts():
     """Yields the file's name and each sentence in the strings of lbtrafficd and of the status."""
-    token = re.compile(r"""(?s)/\*.*?\*/|'(?:[^'\\]|\\.)'|((?:"(?:[^"\\]|\\.)*"[\s\\]*)+)""")
+    token = re.compile(r"""(?s)/\*.*?\*/|[sS]tatic_assert\(.*?\);|'(?:[^'\\]|\\.)'|"""
+                       r"""((?:"(?:[^"\\]|\\.)*"[\s\\]*)+)""")
     for folder in "traffic", "status":
         for path in (TOP / "src" / folder).rglob("*.[ch]"):
             for strings in token.findall(path.read_text()):
