@@ -22,7 +22,7 @@ static bool set_options(CURL *easy, const struct transfer_settings *settings, si
 {
     struct remote *remote = settings->remote;
     const bool has_choice = remote != NULL && remote->n_addresses > 1;
-    const long timeout_ms = has_choice ? remote->patience_ms : settings->timeout_ms;
+    const long timeout_ms = (long)(has_choice ? remote->patience_ms : settings->timeout_ms);
     bool ok = true;
 
     if (remote != NULL) {

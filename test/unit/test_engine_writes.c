@@ -39,7 +39,7 @@ static void record(struct buffer *out, unsigned kind, int64_t a, const char *b)
     buffer_append(out, (const char *)&a, sizeof a);
     add_type(out, DB_TEXT);
     buffer_append(out, (const char *)&size, sizeof size);
-    buffer_append(out, b, size + 1);
+    buffer_append(out, b, strlen(b) + 1);
 }
 
 /* What SQLite says of writing the first SIZE bytes. They stand at the end of their memory, so that a

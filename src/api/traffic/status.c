@@ -347,7 +347,7 @@ void handle_traffic_status_get(struct api_call *call)
     if (r != NULL) {
         r->found.summary.own_id = (int64_t)cluster_own_id(call->api->cluster);
         r->found.summary.offline_cache = call->api->offline;
-        r->found.n_wanted_places = n_places;
+        r->found.n_wanted_places = (size_t)n_places;
         call->data = r;
         call->min_schema = SCHEMA_WITH_LEASES;
         api_submit(call, &r->locating, "traffic_locate", &type);

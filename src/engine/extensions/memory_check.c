@@ -282,7 +282,7 @@ void engine_check_snapshot(const struct snapshot_check *check, const uv_buf_t bu
     if (strncmp(head.name, ENGINE_DATABASE, sizeof head.name) != 0) {
         return;
     }
-    n_pages = le64toh(head.size) / DELTA_PAGE_SIZE;
+    n_pages = (size_t)(le64toh(head.size) / DELTA_PAGE_SIZE);
     if (n_pages + (head.wal_size != 0) > n_buffers - 2 ||
         !check->follower->has_digest(pages, n_pages,
                                      head.wal_size == 0 ? (struct iovec){0} : pages[n_pages],

@@ -40,7 +40,9 @@ enum {
 
 _Static_assert(sizeof((struct check_keys){0}).values == N_KEYS * sizeof(char *),
                "One for each key");
-_Static_assert(sizeof(struct check_settings) == 40 + N_CHECK_TEXTS * sizeof(char *), "No padding");
+_Static_assert(sizeof(struct check_settings) ==
+                   40 + N_CHECK_TEXTS * sizeof(char *) + (sizeof(char *) == 4 ? 4 : 0),
+               "No padding");
 
 #define OF_HTTP  (1U << CHECK_HTTP | 1U << CHECK_HTTPS)
 #define OF_BYTES (1U << CHECK_TCP | 1U << CHECK_UDP)

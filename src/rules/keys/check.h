@@ -61,6 +61,9 @@ struct check_settings {
         tenant; /* In whose quota its probes run (traffic/tenants/usage_counts.h); 0: in none. */
     /* Borrowed, and as the keys have them (check_value.h). NULL: the key isn't set. */
     const char *texts[N_CHECK_TEXTS];
+#if UINTPTR_MAX == UINT32_MAX
+    uint32_t unused_end; /* In place of padding: the struct is compared and hashed as bytes. */
+#endif
 };
 
 /* The general keys, or the port forms with one protocol and listen port. */

@@ -81,7 +81,7 @@ size_t affinity_count_slots(const struct service_port *port)
         lightest = MIN(lightest, port->targets[i].weight);
     }
     return MAX(MAX(CELLS, SLOTS_PER_TARGET * port->n_targets),
-               SLOTS_OF_LIGHTEST * sum_weights(port) / lightest);
+               (size_t)(SLOTS_OF_LIGHTEST * sum_weights(port) / lightest));
 }
 
 /* Hashes the address of TARGET, but not its port, so that all listen ports choose the same host.

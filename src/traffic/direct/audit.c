@@ -360,7 +360,7 @@ static void count_group(const struct pass *pass, const struct group *group)
         const struct service_port *port;
         const struct target *target = find_target(service, group, &port);
 
-        pass->services[i]->n_open += group->n_open;
+        pass->services[i]->n_open += (size_t)group->n_open;
         if (target == NULL) {
             const struct orphan orphan = {service->address, group->name.target};
 

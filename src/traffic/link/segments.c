@@ -643,7 +643,7 @@ static void write_segment(const struct segment *segment, unsigned extra_failover
     json_write_array_end(w);
     json_write_member(w, "neighbours", lease_neighbours_name(segment->neighbours.result));
     if (segment->verdict != SPLIT_NONE && segment->neighbours.n_known > 0) {
-        const size_t i = segment->n_turns / HELLO_GAP % segment->neighbours.n_known;
+        const size_t i = (size_t)(segment->n_turns / HELLO_GAP % segment->neighbours.n_known);
 
         json_write_member(w, "hint", IP_TEXT(&segment->neighbours.known[i].address));
     }
