@@ -69,6 +69,9 @@ else
 engine_wrapped = $(srcdir)/src/engine/wrapped-uncorrected
 libcorrections_a_SOURCES += src/engine/uncorrected.c
 endif
+# link.sh renames and hides symbols, which it can't do in the intermediate code of link-time
+# optimization. A flag of the library would lose against the user's, which come last.
+$(libcorrections_a_OBJECTS): override CFLAGS += -fno-lto
 engine_link = $(AM_V_GEN)LD='$(LD)' NM='$(NM)' OBJCOPY='$(OBJCOPY)' AR='$(AR)' \
 	$(SHELL) $(srcdir)/src/engine/link.sh
 engine_parts = $(engine_wrapped) libcorrections.a $(ENGINE_ARCHIVES) \

@@ -1,10 +1,11 @@
 #!/bin/sh
 # The build fails, and says why, when the engine no longer calls a function that src/engine corrects,
-# and when a test of the corrections fails.
+# and when a test of the corrections fails. It works with link-time optimization.
 set -eu
 
 engine=$(cd "${srcdir:-.}" && pwd)/src/engine
 link=$engine/link.sh
+build=$PWD
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 cd "$scratch"
@@ -45,6 +46,12 @@ sh "$link" libengine.a wrapped engine libcorrections.a libpackage.a 2>message ||
 check build_fails "$code" 1
 check build_says_why "$(grep -c "doesn't call forgotten() any more" message)" 1
 check nothing_is_left "$(ls -d libengine.a* 2>/dev/null)" ""
+
+# Ubuntu's packages have these flags. The last one of a command counts.
+flag=$(MAKEFLAGS='' make -C "$build" --dry-run --old-file=Makefile \
+    --what-if=src/engine/extensions/.dirstamp CFLAGS='-flto=auto -ffat-lto-objects' \
+    src/engine/extensions/delta.o | grep -oE -e '-f(no-)?lto' | tail -n 1)
+check corrections_are_machine_code "$flag" -fno-lto
 
 printf '#!/bin/sh\n' >fits
 printf '#!/bin/sh\necho "a snapshot is freed twice"\nexit 139\n' >crashes
