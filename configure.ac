@@ -18,6 +18,10 @@ AC_CACHE_SAVE
 # The flags of the user come last, so that they win.
 LBSTATE_CFLAGS="-std=gnu11 -pthread -fvisibility=hidden -fno-strict-aliasing"
 LBSTATE_LDFLAGS=""
+# libuv and the engine have an off_t of 64 bits. Few files include config.h, so a flag must say it.
+AC_SYS_LARGEFILE
+AS_IF([grep -q 'define _FILE_OFFSET_BITS 64' confdefs.h],
+  [LBSTATE_CFLAGS="$LBSTATE_CFLAGS -D_FILE_OFFSET_BITS=64"])
 AX_LBSTATE_APPEND_FLAGS([-Wall -Wextra -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes
   -Wpointer-arith -Wvla -Wformat=2 -Wimplicit-fallthrough -Wundef])
 
@@ -47,6 +51,7 @@ AC_SUBST([SANITIZERS], [$enable_sanitize])
 AS_CASE([,$enable_sanitize,], [*,thread,*], [lbstate_tsan=yes], [lbstate_tsan=no])
 AM_CONDITIONAL([THREAD_SANITIZER], [test "$lbstate_tsan" = yes])
 
+LBSTATE_EMULATOR
 LBSTATE_ENGINE
 LBSTATE_PACKAGE([UV], [libuv >= 1.44], [libuv1-dev])
 LBSTATE_PACKAGE([SQLITE], [sqlite3 >= 3.40], [libsqlite3-dev])

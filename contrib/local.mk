@@ -27,6 +27,7 @@ EXTRA_DIST += \
 	contrib/cluster \
 	contrib/cluster-common.sh \
 	contrib/container \
+	contrib/cross \
 	contrib/debian \
 	contrib/debian-guest.sh \
 	contrib/debian-root.sh \
@@ -67,7 +68,8 @@ portable-programs: $(portable_programs)
 .PHONY: portable-programs
 CLEANFILES += $(portable_programs) portable/lib/*
 portable/lib/libcurl.so: contrib/tarball/gather-libraries contrib/tarball/contained
-	$(AM_V_GEN)CC='$(CC)' $(srcdir)/contrib/tarball/gather-libraries portable/lib
+	$(AM_V_GEN)CC='$(CC)' LD='$(LD)' NM='$(NM)' OBJCOPY='$(OBJCOPY)' AR='$(AR)' \
+		$(srcdir)/contrib/tarball/gather-libraries portable/lib
 portable/lbctl: lbctl$(EXEEXT) portable/lib/libcurl.so
 	$(portable_link) $(lbctl_OBJECTS) $(lbctl_LDADD) -lm
 portable/lbstated: lbstated$(EXEEXT) portable/lib/libcurl.so

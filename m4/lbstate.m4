@@ -26,6 +26,18 @@ AC_DEFUN([LBSTATE_PACKAGE], [
     [AC_MSG_ERROR([$2 was not found: install the Debian package $3])])
 ])
 
+# LBSTATE_EMULATOR: sets EMULATOR, which is empty unless this is a cross build. The build runs
+# two of its own programs, generate-database and describe. The second needs most of the product,
+# so emulation is much quicker than another build for this machine.
+AC_DEFUN([LBSTATE_EMULATOR], [
+  AC_ARG_VAR([EMULATOR], [in a cross build, the command that runs a program of the host system])
+  AS_IF([test "$cross_compiling" = yes],
+    [AS_CASE([$host_cpu], [arm*], [lbstate_qemu=qemu-arm], [lbstate_qemu=qemu-$host_cpu])
+     AC_CHECK_PROGS([EMULATOR], [$lbstate_qemu $lbstate_qemu-static])
+     AS_IF([test -z "$EMULATOR"],
+       [AC_MSG_ERROR([$lbstate_qemu was not found: install the Debian package qemu-user, or set EMULATOR])])])
+])
+
 # LBSTATE_WSLAY: libwslay, for which Debian has no file of pkg-config; sets
 # WSLAY_LIBS.
 AC_DEFUN([LBSTATE_WSLAY], [

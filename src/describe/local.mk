@@ -10,20 +10,20 @@ applyschemadir = $(pkgdatadir)
 applyschema_DATA = $(apply_schema)
 CLEANFILES += $(apply_schema)
 $(apply_schema): src/describe/describe$(EXEEXT)
-	$(AM_V_GEN)src/describe/describe$(EXEEXT) schema >$@.tmp && mv $@.tmp $@
+	$(AM_V_GEN)$(EMULATOR) src/describe/describe$(EXEEXT) schema >$@.tmp && mv $@.tmp $@
 
 update-keys: src/describe/describe$(EXEEXT)
-	$(AM_V_GEN)src/describe/describe$(EXEEXT) page >keys.md.tmp && \
+	$(AM_V_GEN)$(EMULATOR) src/describe/describe$(EXEEXT) page >keys.md.tmp && \
 	mv keys.md.tmp $(srcdir)/doc/reference/keys.md
 .PHONY: update-keys
 
 update-findings: src/describe/describe$(EXEEXT)
-	$(AM_V_GEN)src/describe/describe$(EXEEXT) findings >problems.md.tmp && \
+	$(AM_V_GEN)$(EMULATOR) src/describe/describe$(EXEEXT) findings >problems.md.tmp && \
 	mv problems.md.tmp $(srcdir)/doc/reference/problems.md
 .PHONY: update-findings
 
 update-settings: src/describe/describe$(EXEEXT)
 	$(AM_V_GEN)sed '/^| keepalived | HAProxy |/,$$d' $(srcdir)/doc/reference/convert.md >convert.md.tmp && \
-	src/describe/describe$(EXEEXT) settings >>convert.md.tmp && \
+	$(EMULATOR) src/describe/describe$(EXEEXT) settings >>convert.md.tmp && \
 	mv convert.md.tmp $(srcdir)/doc/reference/convert.md
 .PHONY: update-settings

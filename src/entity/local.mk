@@ -16,7 +16,7 @@ nodist_libentity_a_SOURCES = $(entity_mappers)
 # only if it changed, so that what includes it isn't built in vain.
 $(entity_stamp): src/generate/generate-database$(EXEEXT) src/schema/schema.sql $(entity_headers)
 	$(AM_V_GEN)$(MKDIR_P) src/entity src/client include/lbstate && rm -f $@ && \
-	src/generate/generate-database$(EXEEXT) --schema $(srcdir)/src/schema/schema.sql \
+	$(EMULATOR) src/generate/generate-database$(EXEEXT) --schema $(srcdir)/src/schema/schema.sql \
 		--output-dir src/entity --source-prefix entity/ \
 		--client-header $(client_header) --client-source $(client_tables) \
 		--kinds $(entity_kinds) \
@@ -25,7 +25,7 @@ $(entity_stamp): src/generate/generate-database$(EXEEXT) src/schema/schema.sql $
 
 # What each statement costs and how it finds its rows.
 query-report: $(entity_stamp)
-	$(AM_V_GEN)src/generate/generate-database$(EXEEXT) --schema $(srcdir)/src/schema/schema.sql \
+	$(AM_V_GEN)$(EMULATOR) src/generate/generate-database$(EXEEXT) --schema $(srcdir)/src/schema/schema.sql \
 		--output-dir src/entity --source-prefix entity/ --report query-report.txt \
 		`for header in $(entity_headers); do echo $(srcdir)/$$header; done`
 	@echo "see query-report.txt"

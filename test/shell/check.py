@@ -170,3 +170,30 @@ def test_levels_install_only_what_they_need(packages):
         {"xz-utils", "mold", "python3-pytest", "openssl", "nftables", "iptables"}
     assert not packages("--packaging") & {"clang", "postgresql", "haproxy"}
     assert packages() > packages("--check")
+
+
+def test_a_debian_root_needs_no_engine_of_the_machine(packages):
+    assert packages("--roots", offers="") == {"git", "debootstrap", "debian-archive-keyring"}
+
+
+@pytest.mark.parametrize("user, prefix", [(0, ""), (1000, "sudo: ")])
+@pytest.mark.parametrize("command", ["contrib/demo", "contrib/check --all gcc"])
+def test_a_system_without_a_checked_engine_uses_debian_13(tmp_path, command, user, prefix):
+    """As on Ubuntu 24.04, apt has only an old dqlite, and /etc/debian_version has no number."""
+    def script(name, text):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text)
+        (tmp_path / name).chmod(0o755)
+
+    for name in ("contrib/check", "contrib/demo", "contrib/setup", "contrib/debian-root.sh",
+                 "src/engine/versions"):
+        script(name, (TOP / name).read_text().replace("/etc/debian_version", "/dev/null"))
+    for name, line in {"contrib/dqlite": 'echo "dqlite $*"; exit 5', "bin/dpkg-query": "exit 1",
+                       "bin/apt-cache": "echo 'libdqlite-dev | 1.16.0-2 | universe'",
+                       "bin/apt-get": "exit 1", "bin/id": f"echo {user}",
+                       "bin/sudo": 'printf "sudo: "; exec "$@"'}.items():
+        script(name, f"#!/bin/sh\n{line}\n")
+    result = subprocess.run(command.split(), cwd=tmp_path, capture_output=True, text=True,
+                            env=os.environ | {"PATH": f"{tmp_path}/bin:{os.environ['PATH']}"})
+    assert (result.returncode, result.stderr) == (5, "")
+    assert result.stdout.splitlines()[-1] == f"{prefix}dqlite --run {command}"

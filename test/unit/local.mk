@@ -177,7 +177,7 @@ $(gadget).mapper.c: $(entity_stamp) $(gadget).h $(gadget).sql
 		cat - $(srcdir)/$(gadget).h | \
 		sed "s/=NEXT1/=$$((n + 1))/; s/=NEXT2/=$$((n + 2))/" >$(gadget).in/gadget.h && \
 	cat $(srcdir)/src/schema/schema.sql $(srcdir)/$(gadget).sql >$(gadget).in/schema.sql && \
-	src/generate/generate-database$(EXEEXT) --schema $(gadget).in/schema.sql \
+	$(EMULATOR) src/generate/generate-database$(EXEEXT) --schema $(gadget).in/schema.sql \
 		--output-dir $(gadget).in --source-prefix test/unit/kind/ --kinds $(gadget_kinds) \
 		`for header in $(entity_headers); do echo $(srcdir)/$$header; done` $(gadget).in/gadget.h && \
 	mv $(gadget).in/gadget.mapper.h $(gadget).in/gadget.mapper.c test/unit/kind && rm -r $(gadget).in

@@ -38,6 +38,10 @@ refused no_dqlite "Leave --with-engine=dqlite out" --with-engine=dqlite
 refused unknown_engine "--with-engine=etcd is unknown: use auto, dqlite or cowsql" --with-engine=etcd
 refused sanitize_without_list "--enable-sanitize wants a list" --enable-sanitize
 
+# Without a compiler for that processor, configure takes the machine's. qemu has no VAX.
+refused cross_build_without_emulator "qemu-vax was not found: install the Debian package qemu-user" \
+    --cache-file=/dev/null --build="$(cc -dumpmachine)" --host=vax-linux-gnu
+
 # provide PACKAGE VERSION
 provide() {
     printf 'libdir=%s\nName: %s\nDescription: for a test\nVersion: %s\n' "$scratch/packages" \
