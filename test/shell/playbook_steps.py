@@ -1,4 +1,5 @@
 """What the Ansible role decides and edits, without Ansible and without daemons."""
+import contextlib
 import json
 import pathlib
 import subprocess
@@ -124,6 +125,19 @@ def test_a_repeated_cause_is_told_once(monkeypatch):
         words, 1, json.dumps({"steps": steps}), ""))
     vip = {"kind": "lb", "project": "default", "network": "lan", "name": "::1"}
     assert records.try_vip(vip) == "a: refused; tcp/80: refused"
+
+
+@pytest.mark.parametrize("n_vips, code, refusal", [
+    (64, 0, ""), (65, 0, "more than 64 VIPs"), (1, 1, ""), (1, 2, ""),
+    (1, 3, "may have clients"), (1, 4, "may have clients")])
+def test_ports_stay_if_their_clients_are_unknown(monkeypatch, n_vips, code, refusal):
+    monkeypatch.setattr(records, "COUNTING_S", 0)
+    monkeypatch.setattr(records, "attempt",
+                        lambda *words: subprocess.CompletedProcess(words, code, "[]", ""))
+    vips = [{"kind": "forward", "action": "update", "project": "default", "network": "lan",
+             "name": f"192.0.2.{i}"} for i in range(n_vips)]
+    with pytest.raises(Refusal, match=refusal) if refusal else contextlib.nullcontext():
+        records.check_ports(vips, [f"{records.describe(vip)}: tcp:80" for vip in vips])
 
 
 def test_a_running_member_knows_its_name():

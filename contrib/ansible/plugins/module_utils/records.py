@@ -10,6 +10,7 @@ from . import health
 from .commands import Refusal, attempt, query, repeat, run
 
 DIFFERS = 5  # An exit code of `lbctl diff`.
+NO_ANSWER = (3, 4)  # Exit codes of lbctl.
 VIP_KINDS = ("load-balancer", "forward", "address")
 REVERSIBLE_KINDS = ("project", "network", *VIP_KINDS)
 TRIED_MAX = 64  # A try takes up to 6 s. The status judges the other VIPs.
@@ -123,9 +124,16 @@ def check_plan(changes: list[Any], text: str, set_name: str, origin: str,
 
 
 def read_traffic(vip: Any, verb: str) -> Any:
-    """Returns nothing if lbctl can't tell, as with an older release or an unserved VIP."""
+    """Returns nothing if lbctl can't tell, as with an older release or an unserved VIP.
+
+    Raises Refusal if the daemon doesn't answer.
+    """
     result = attempt("lbctl", vip["kind"], verb, "--format", "json", "--project", vip["project"],
                      vip["network"], vip["name"])
+    if result.returncode in NO_ANSWER:
+        raise Refusal(
+            f"No record was changed, because {describe(vip)} loses a port and may have clients. "
+            f"Run again, or add `-e lbstate_remove_ports=true`. {result.stderr.strip()}")
     return json.loads(result.stdout) if result.returncode == 0 else None
 
 
@@ -150,7 +158,11 @@ def has_clients(vip: Any) -> bool:
 def check_ports(changes: list[Any], warnings: list[str]) -> None:
     """WARNINGS are those of removed ports. After the edit, only the new ports are tried."""
     losses = [(vip, warning) for vip in vips(changes, "update") for warning in warnings
-              if warning.startswith(f"{describe(vip)}: ")][:TRIED_MAX]
+              if warning.startswith(f"{describe(vip)}: ")]
+    if len(losses) > TRIED_MAX:
+        raise Refusal(
+            f"No record was changed, because the list removes ports from more than {TRIED_MAX} "
+            "VIPs. If that is right, run with `-e lbstate_remove_ports=true`.")
     with concurrent.futures.ThreadPoolExecutor(TRIES_AT_ONCE) as pool:
         are_busy = pool.map(has_clients, [vip for vip, _ in losses])
         faults = [warning for (_, warning), is_busy in zip(losses, are_busy) if is_busy]
