@@ -74,9 +74,11 @@ static void name_call_at_take_over(struct conversion *c, struct directive *d)
             "keepalived runs it at the take-over, although the node goes on serving. If it "
             "stops a service, first remove this line on the nodes, and reload keepalived.");
     } else if (directive_is(d, "notify")) {
-        verdict_note_once(c, d,
-                          "At the take-over, keepalived calls it with STOP. Then lbstate calls it "
-                          "with MASTER on the active node.");
+        verdict_note_once(
+            c, d,
+            "At the take-over, keepalived calls it with STOP. Then lbstate calls it "
+            "with MASTER on the active node. On a standby, restart the unit lbstate-notify "
+            "afterwards if the program needs BACKUP.");
     }
 }
 

@@ -110,7 +110,6 @@ static bool parse_target(const struct conversion *c, const struct real_server *s
     return true;
 }
 
-/* Ports share equal backends, as far as each port keeps its order, which `single` follows. */
 /* --host replaces all addresses of SERVER. Returns those that VIPs of the other family than that of
  * VIP may need, each with a comma. */
 static const char *list_other_family(struct conversion *c, const struct real_server *server,
@@ -128,6 +127,7 @@ static const char *list_other_family(struct conversion *c, const struct real_ser
     return conversion_take(c, &list);
 }
 
+/* Ports share equal backends, as far as each port keeps its order, which `single` follows. */
 static void add_port(struct conversion *c, struct network_load_balancer *lb,
                      const struct vip_entry *vip, const struct vip_listener *l)
 {
