@@ -12,7 +12,7 @@
 #include <jansson.h>
 
 /* For all files together. */
-#define CONVERT_SIZE_MAX       ((size_t)4 << 20) /* Bytes, with the values of variables. */
+#define CONVERT_SIZE_MAX       ((size_t)4 << 20) /* Bytes, with scripts and variables. */
 #define CONVERT_FILES_MAX      1024
 #define CONVERT_NODES_MAX      16
 #define CONVERT_STATEMENTS_MAX 100000

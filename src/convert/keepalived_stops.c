@@ -110,6 +110,8 @@ static enum action read_pipeline(char **rest)
         is_output = (is_output || name_in_list(word, "echo, printf, logger")) && separator != '|';
         previous = size > 0 ? word : previous;
         *rest += size + (separator != '\0');
+        /* No comment begins in ${#name}, or right after a quote. */
+        *rest += strchr("{\"'", separator) != NULL ? strspn(*rest, "#") : 0;
     }
     if (!names_keepalived) {
         return excludes ? ACTION_EXCLUDE : ACTION_NONE;
@@ -246,11 +248,13 @@ static const struct script *read_script(struct conversion *c, const char *file, 
     path = conversion_take(c, &paths); /* The first of them. */
     if (path[0] != '\0' &&
         c->io->read(c->io->data, path, &text, &identity, &ignored) == ERROR_NONE) {
-        /* A compiled program has NUL bytes. The end of a longer text wasn't read. */
+        /* A compiled program has NUL bytes. A text counts as input, because its words stay in
+         * memory. */
         const bool is_text = strlen(xalloc_string(&text)) == text.size;
 
-        script->path = is_text && text.size > CONVERT_SIZE_MAX ? NULL : path;
+        script->path = is_text && c->input_size + text.size > CONVERT_SIZE_MAX ? NULL : path;
         if (is_text && script->path != NULL) {
+            c->input_size += text.size;
             read_text(c, text.data, script);
         }
     }

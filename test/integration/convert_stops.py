@@ -69,6 +69,8 @@ def test_a_copy_has_the_marker_in_place_of_keepalived(convert, etc, text):
     (f"{STOP} nginx", {}, "line 1 isn't"), (f"{STOP} >/a nginx", {}, "line 1 isn't"),
     ("killall -HUP keepalived", {}, "line 1 isn't"), (f"{STOP}\r\n", {}, "line 1 isn't"),
     (f"pidof keepalived && {STOP}", {}, "line 1 isn't"),
+    ("[ ${#a} = 0 ] && kill $(pgrep keepalived)", {}, "line 1 isn't"),
+    ('echo "# down"; kill $(pgrep keepalived)', {}, "line 1 isn't"),
     (f"ps ax | grep a | grep -v keepalived || {STOP}", {}, "line 1 isn't"),
     (f"{STOP}; echo '", {}, "its quotes"), (f"{STOP}; a <<A <<B\nA\nB", {}, "its quotes"),
     (f"{STOP}; a=$(b # '\n)'", {}, "its quotes"),
@@ -119,6 +121,12 @@ def test_where_a_script_is_found(convert, tmp_path, command, message):
         (folder / name).write_text(STOP)
     result = convert("", command.replace("@", str(folder)))
     assert message in result.output if message else result.noted("lost") == []
+
+
+def test_all_scripts_share_one_limit_of_size(convert, tmp_path):
+    (tmp_path / "other").write_text("#" * (2 << 20))
+    result = convert("#" * (2 << 20) + "\n", lines="notify_fault /etc/other")
+    assert re.findall(r"lost: (\w+): Can't read", result.output) == ["notify_fault"]
 
 
 def test_two_scripts_get_no_common_copy(convert):
