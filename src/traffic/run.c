@@ -15,6 +15,7 @@
 #include "traffic/flows/floods.h"
 #include "traffic/host/own_forwarding.h"
 #include "traffic/flows/reconnect_watch.h"
+#include "traffic/net/sysctl.h"
 #include "traffic/output/metrics.h"
 #include "traffic/host/near_targets.h"
 #include "traffic/output/notifier.h"
@@ -362,6 +363,7 @@ int traffic_run(const struct traffic_options *options, int metrics_fd,
     run.result = start(&run, options, metrics_fd, error);
     if (run.result == ERROR_NONE) {
         run.vips.own_forwarding = options->forwarding;
+        run.vips.own_forwarding.is_ipv6_read_only = !sysctl_can_write_ipv6("forwarding");
         if (options->forwarding.has_ipv4) {
             run.vips.own_forwarding.ipv6 =
                 own_forwarding_choose_ipv6(options->forwarding.ipv6 == OWN_IPV6_HOST);

@@ -184,6 +184,30 @@ def test_missing_steps_are_noticed(site, host):
     assert has_default_route(site) and not routes(site)
 
 
+@OWN
+def test_a_successor_that_cannot_end_the_forwarding_filters_it(site, host, options):
+    node, b1 = site.node, site.backends[0]
+    command = node.traffic.command
+    start(site, host, *options)
+    address = site.serve([b1], "ipv6")
+    node.traffic.stop(signal.SIGKILL)
+    site.delete(address)
+    node.traffic.command = command
+    start(site, "container")
+    site.serve([b1])
+    assert not routes(site)
+
+    node.run("nft", "flush ruleset")
+    site.serve([b1])
+    assert not routes(site)
+
+    node.traffic.stop(signal.SIGKILL)
+    node.run("nft", "flush ruleset")
+    node.attempt(*node.traffic.command, "--end-forwarding")
+    assert node.run("sysctl", "-n", "net.ipv4.conf.eth0.forwarding",
+                    "net.ipv4.conf.eth1.forwarding").split() == ["0", "0"]
+
+
 def test_administrators_interfaces_forward(site):
     if not os.path.exists(PER_INTERFACE):
         pytest.skip("This kernel is older than 6.17")

@@ -165,6 +165,16 @@ def test_later_routing_is_named_and_can_be_allowed(site):
     assert not routes(site)
 
 
+def test_allowed_routing_hides_no_other_drop(site):
+    """The kernel remembers drops for a minute, also those from before a restart."""
+    node = site.node
+    node.traffic.start("--route-for=vpn")
+    site.serve(site.backends[:1], config=CHECKED)
+    node.run("nft", 'add element inet lbstate unforwarded { "vpn" . "eth1" timeout 1h }')
+    assert not routes(site)
+    await_text("the warning", lambda: node.lbctl("status"), "from eth0 to eth1")
+
+
 @pytest.mark.parametrize("names, code", [
     (",".join(f"v{i}" for i in range(16)), 0), (",".join(f"v{i}" for i in range(17)), 2),
     ("a" * 15, 0), ("a" * 16, 2), ('a"', 2), ("a b", 2), ("eth*", 2), ("a,", 2), ("", 2)])

@@ -514,8 +514,9 @@ int host_path_open(uv_loop_t *loop, const struct vips *vips, struct host_path **
     shared_ports_init(&host_path->ports, on_first_port);
     uv_timer_init(loop, &host_path->slice_timer);
     host_path->slice_timer.data = host_path;
-    host_path->readings = host_readings_open(
-        loop, &(struct host_readings_owner){host_path, wants_traces, take_reading});
+    host_path->readings =
+        host_readings_open(loop, &(struct host_readings_owner){host_path, &vips->own_forwarding,
+                                                               wants_traces, take_reading});
     *ret_host_path = host_path;
     return ERROR_NONE;
 }

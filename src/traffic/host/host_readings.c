@@ -24,6 +24,7 @@
 struct job {
     uv_work_t work;
     bool insists;
+    struct own_forwarding_terms forwarding;
     bool has_firewall;
     struct firewall firewall;
     uint64_t traces_since_us; /* Read the traces from this time on; 0: read none. */
@@ -95,7 +96,9 @@ static void run_job(uv_work_t *work)
         code = firewall_read(&job->firewall, job->insists, error);
     }
     code = code != ERROR_NONE ? code : read_tracking(&job->reading.tracking, error);
-    code = code != ERROR_NONE ? code : own_forwarding_read_drops(&job->reading.unforwarded, error);
+    code = code != ERROR_NONE
+               ? code
+               : own_forwarding_read_drops(&job->forwarding, &job->reading.unforwarded, error);
     assert(code == (int)error->code);
     job->cost_ms = clock_thread_cpu_us() / 1000 - before_ms;
 }
@@ -160,6 +163,7 @@ static void on_due(uv_timer_t *timer)
     reader->job = (struct job){
         .work.data = reader,
         .insists = readings->insists,
+        .forwarding = *reader->owner.forwarding,
         .traces_since_us =
             reader->owner.wants_traces(reader->owner.data) ? readings->started_us : 0,
     };

@@ -18,6 +18,7 @@ struct host_reading {
 
 struct host_readings_owner {
     void *data;
+    const struct own_forwarding_terms *forwarding; /* Borrowed. */
     bool (*wants_traces)(void *data);
     /* Gets each successful READING, which is valid during the call. Failed readings are logged. */
     void (*take)(void *data, const struct host_reading *reading);

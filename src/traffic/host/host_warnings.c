@@ -7,8 +7,6 @@
 #include "traffic/core/vips.h"
 #include "traffic/host/host_routing.h"
 
-#include <string.h>
-
 #define JUDGE_AGAIN_US UINT64_C(5000000)
 
 static void check_ipv6(struct host_warnings *warnings, const struct vips *vips,
@@ -87,23 +85,11 @@ static void check_features(struct host_warnings *warnings, const struct vips *vi
     }
 }
 
-static bool is_routed(const struct own_forwarding_terms *terms, const struct unforwarded *dropped)
-{
-    for (unsigned i = 0; i < terms->n_routed; i++) {
-        if (strcmp(terms->routed[i], dropped->from) == 0 ||
-            strcmp(terms->routed[i], dropped->to) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void host_warnings_check(struct host_warnings *warnings, const struct vips *vips,
                          const struct host_readings *readings, const struct host_reading *reading)
 {
     const struct unforwarded *dropped = &reading->unforwarded;
-    /* The kernel still remembers the drops from before a restart with --route-for. */
-    const bool drops = dropped->from[0] != '\0' && !is_routed(&vips->own_forwarding, dropped);
+    const bool drops = dropped->from[0] != '\0';
 
     findings_set(vips->findings, OWNER_FORWARD_FILTER, drops ? CODE_FILTER_DROPS_ROUTED : CODE_NONE,
                  FIELDS(.interface = dropped->from, .other_interface = dropped->to));

@@ -66,6 +66,14 @@ static bool may_own_ipv6(const struct interface *interface, enum own_ipv6 how)
            interface->has_ipv6 && is_own_or_free;
 }
 
+/* True: an earlier process has switched IPv6 forwarding on, and this one can't switch it off. */
+static bool inherits_ipv6(const struct interface *interface,
+                          const struct own_forwarding_terms *terms)
+{
+    return terms->is_ipv6_read_only && interface_is_own(interface, 6) && interface->forwards_ipv6 &&
+           may_own_ipv6(interface, interface->is_loopback ? OWN_IPV6_HOST : OWN_IPV6_INTERFACES);
+}
+
 /* Returns the entry of INTERFACE in LIST, which may be NULL; or an entry without families. */
 static struct filtered_interface find_listed(const struct own_forwarding *list,
                                              const struct interface *interface)
@@ -96,7 +104,7 @@ bool own_forwarding_plan(struct own_forwarding *list, const struct interfaces *i
          i = interfaces_next(interfaces, i)) {
         const bool has_room = list->n < OWN_FORWARDING_MAX;
         const bool has_ipv4 = has_room && terms->has_ipv4 && may_own_ipv4(i);
-        const bool has_ipv6 = has_room && may_own_ipv6(i, terms->ipv6);
+        const bool has_ipv6 = has_room && (may_own_ipv6(i, terms->ipv6) || inherits_ipv6(i, terms));
 
         list->has_host_ipv6 |= has_ipv6 && i->is_loopback;
         if (has_ipv4 || has_ipv6 ||
@@ -266,40 +274,63 @@ static int restore(const struct interface *interface, struct filtered_interface 
                    struct error *error)
 {
     const bool ends_ipv4 = interface_is_own(interface, 4) && !kept.has_ipv4;
-    const bool ends_ipv6 = interface_is_own(interface, 6) && !kept.has_ipv6;
     const bool forwards_ipv4 = interface->host_forwards_ipv4 && interface->forwards_ipv4;
+    bool ends_ipv6 = interface_is_own(interface, 6) && !kept.has_ipv6;
     int code = ERROR_NONE;
 
-    if (ends_ipv6) {
+    if (ends_ipv6 && interface->forwards_ipv6) {
         code = interface->is_loopback ? write_ipv6("all", "forwarding", 0, error)
                                       : write_ipv6(interface->name, "force_forwarding", 0, error);
+        ends_ipv6 = code == ERROR_NONE;
     }
-    if (code != ERROR_NONE || (!ends_ipv4 && !ends_ipv6)) {
-        return code;
+    if ((ends_ipv4 || ends_ipv6) &&
+        configure(interface, ends_ipv4 ? &forwards_ipv4 : NULL,
+                  make_tag(interface_is_own(interface, 4) && !ends_ipv4,
+                           interface_is_own(interface, 6) && !ends_ipv6),
+                  error) != ERROR_NONE) {
+        return (int)error->code;
     }
-    return configure(interface, ends_ipv4 ? &forwards_ipv4 : NULL,
-                     make_tag(interface_is_own(interface, 4) && !ends_ipv4,
-                              interface_is_own(interface, 6) && !ends_ipv6),
-                     error);
+    return code;
 }
 
 int own_forwarding_restore(const struct own_forwarding *kept, struct error *error)
 {
     struct inventory inventory = {0};
+    struct error later = ERROR_INIT;
     int code = read_interfaces(&inventory, error);
+    const size_t n = code == ERROR_NONE ? inventory.n_interfaces : 0;
 
-    for (size_t i = 0; code == ERROR_NONE && i < inventory.n_interfaces; i++) {
-        code =
-            restore(&inventory.interfaces[i], find_listed(kept, &inventory.interfaces[i]), error);
+    for (size_t i = 0; i < n; i++) {
+        const struct interface *interface = &inventory.interfaces[i];
+        const int own_code =
+            restore(interface, find_listed(kept, interface), code == ERROR_NONE ? error : &later);
+
+        code = code != ERROR_NONE ? code : own_code;
     }
     inventory_close(&inventory);
     return code;
 }
 
+struct drop_search {
+    const struct own_forwarding_terms *terms;
+    struct unforwarded *found;
+};
+
+static bool is_routed(const struct own_forwarding_terms *terms, const struct unforwarded *dropped)
+{
+    for (unsigned i = 0; i < terms->n_routed; i++) {
+        if (strcmp(terms->routed[i], dropped->from) == 0 ||
+            strcmp(terms->routed[i], dropped->to) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A packet that would leave through its own interface is usually for a VIP that has just gone. */
 static void note_drop(void *data, const struct raw_element *element)
 {
-    struct unforwarded *found = data;
+    const struct drop_search *search = data;
     struct unforwarded each;
 
     if (element->key_size != sizeof each) {
@@ -307,12 +338,14 @@ static void note_drop(void *data, const struct raw_element *element)
     }
     memcpy(&each, element->key, sizeof each);
     each.from[INTERFACE_NAME_SIZE - 1] = each.to[INTERFACE_NAME_SIZE - 1] = '\0';
-    if (strcmp(each.from, each.to) != 0 && memcmp(&each, found, sizeof each) > 0) {
-        *found = each;
+    if (strcmp(each.from, each.to) != 0 && !is_routed(search->terms, &each) &&
+        memcmp(&each, search->found, sizeof each) > 0) {
+        *search->found = each;
     }
 }
 
-int own_forwarding_read_drops(struct unforwarded *ret_unforwarded, struct error *error)
+int own_forwarding_read_drops(const struct own_forwarding_terms *terms,
+                              struct unforwarded *ret_unforwarded, struct error *error)
 {
     struct mnl_socket *socket = NULL;
     int code = nfnetlink_open(&socket, error);
@@ -320,7 +353,7 @@ int own_forwarding_read_drops(struct unforwarded *ret_unforwarded, struct error 
     memset(ret_unforwarded, 0, sizeof *ret_unforwarded);
     if (code == ERROR_NONE) {
         code = sets_look_up(socket, (struct set_name){.name = "unforwarded"}, NULL, 0, note_drop,
-                            ret_unforwarded, error);
+                            &(struct drop_search){terms, ret_unforwarded}, error);
     }
     nfnetlink_close(socket);
     return sets_allow_missing(code, error);

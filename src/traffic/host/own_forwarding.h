@@ -39,6 +39,7 @@ enum own_ipv6 {
 struct own_forwarding_terms {
     bool has_ipv4;
     enum own_ipv6 ipv6;
+    bool is_ipv6_read_only; /* What an earlier process has switched on stays on, and filtered. */
 
     /* The filter passes all packets from and to these interfaces. The names are plain. */
     char routed[OWN_FORWARDING_ROUTED_MAX][INTERFACE_NAME_SIZE];
@@ -79,7 +80,8 @@ bool own_forwarding_has_host_ipv6(const struct interfaces *interfaces);
 /* Switches forwarding on for the interfaces of LIST. The kernel must have their filter already. */
 MUST_CHECK int own_forwarding_switch_on(const struct own_forwarding *list, struct error *error);
 
-/* Restores the host's setting on the tagged interfaces, except those in KEPT, which may be NULL. */
+/* Restores the host's setting on the tagged interfaces, except those in KEPT, which may be NULL.
+ * After an error it still restores the other settings. */
 MUST_CHECK int own_forwarding_restore(const struct own_forwarding *kept, struct error *error);
 
 /* The interfaces of a connection that the filter has dropped. Empty names: there is none. */
@@ -89,8 +91,10 @@ struct unforwarded {
 };
 
 /* Finds such a connection of the last minute between two different interfaces. Of several, it always
- * finds the same. The errors are those of nfnetlink.h. */
-MUST_CHECK int own_forwarding_read_drops(struct unforwarded *ret_unforwarded, struct error *error);
+ * finds the same. It skips those that TERMS route: the kernel remembers the drops from before a restart.
+ * The errors are those of nfnetlink.h. */
+MUST_CHECK int own_forwarding_read_drops(const struct own_forwarding_terms *terms,
+                                         struct unforwarded *ret_unforwarded, struct error *error);
 
 /* True if the kernel has the filter. If not, switches own forwarding off. Logs errors. */
 bool own_forwarding_check_filter(void);
