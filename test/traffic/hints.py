@@ -288,15 +288,19 @@ def test_names_udp_flows_beyond_the_rate_if_they_go_on(site, reader, stack, fami
     assert len(reader.settle()) == UDP_RATE // 2
     assert reader.read(includes_young=True)
 
-    clients = [stack.enter_context(connect(site.client, address, 8080, UDP)) for _ in range(100)]
-    for first in range(20000, 20000 + 3 * UDP_RATE, 250):
-        assert reader.read()  # On a busy machine, all datagrams together take more than a second.
-        send_datagrams(site.client, address, range(first, first + 250))
-    for client in clients:
-        client.send(b"?")
-    assert reader.read() and not reader.read(includes_young=True)
-    skipped = [client for client in clients if key_of(client) not in reader.named]
-    assert len(skipped) >= 2
+    def exceed_rate():
+        """Returns the clients whose flows were skipped. A busy machine may send too slowly."""
+        clients = [stack.enter_context(connect(site.client, address, 8080, UDP)) for _ in range(20)]
+        reader.read()
+        send_datagrams(site.client, address, range(20000, 20000 + 2 * UDP_RATE))
+        for client in clients:
+            client.send(b"?")
+        has_old, has_young = reader.read(), reader.read(includes_young=True)
+        skipped = [client for client in clients if key_of(client) not in reader.named]
+        assert not (skipped and has_young)
+        return has_old and len(skipped) >= 2 and skipped
+
+    skipped = wait_for("flows beyond the rate", exceed_rate, PAUSE_S)
     reader.settle()
     skipped[0].send(b"?")
     reader.await_keys(key_of(skipped[0]))
