@@ -514,6 +514,7 @@ def test_a_backend_is_blamed_only_on_evidence(site):
             knock(site.many, sticky, source=source, port=PORT)
 
     def scenario():
+        serve_each(site, at_b1, [sticky])  # The present holder must know all eight clients.
         with repeating(use), filtering(
                 [site.router], "forward",
                 f"ip saddr {sticky} ip daddr {{ {', '.join(at_b1)} }} drop"):
