@@ -35,17 +35,19 @@ const char *const convert_losses[LOSS_MAX] = {
 /* The first row that matches counts. */
 const struct convert_setting convert_settings[] = {
     CARRIED("vrrp_instance, virtual_ipaddress, virtual_ipaddress_excluded", "", "",
-            "a VIP; `traffic.prefix_length` for its `/N`"),
+            "a VIP; its `/N` becomes `traffic.prefix_length`"),
     CARRIED("vrrp_sync_group, group", "", "", "`traffic.with`"),
     CARRIED("priority, nopreempt, preempt_delay", "", "",
             "[`traffic.prefer`](#the-files-of-all-nodes)"),
-    CARRIED("advert_int", "", "", "`traffic.failover_ms`, if it is above 1 s or very short"),
+    CARRIED("advert_int", "", "",
+            "`traffic.failover_ms`, set to three intervals; an interval of 0.27 to 1 s leaves the "
+            "default"),
     CARRIED(
         "track_script, vrrp_script, script, user, script_user, track_process, "
         "vrrp_track_process, process, param_match, full_command, quorum_max, delay, fork_delay, "
         "terminate_delay, track_interface",
         "", "",
-        "[`traffic.local_checks`](#checks); or a floating address's check of `--check-port`"),
+        "[`traffic.local_checks`](#checks), or a health check of the port in `--check-port`"),
     CARRIED("notify, notify_master, notify_backup, notify_fault, notify_stop", "", "",
             "[units that run them](#notify-programs)"),
     CARRIED("virtual_server, virtual_server_group, protocol",
@@ -54,14 +56,15 @@ const struct convert_setting convert_settings[] = {
     CARRIED("real_server, weight", "server, server-template, default-server, disabled, enabled",
             "weight, disabled, enabled", "a backend; the weight 0 drains it"),
     CARRIED("sorry_server", "option allbackups", "backup",
-            "[backup servers](../how-to/backends.md#add-a-backup-server); `single` if one server "
-            "has several backups, of which only one serves at a time"),
+            "[backup servers](../how-to/backends.md#add-a-backup-server); "
+            "[`traffic.balance=single`](single-target.md) if there is one ordinary server, and "
+            "several backups that serve one at a time"),
     CARRIED("lb_algo, lvs_sched", "balance", "",
             "`traffic.balance`: `random` for round robin, `least-connections`, or "
             "[`single`](single-target.md) for `fo` and `first`. `traffic.affinity` "
             "for source hashes."),
     CARRIED("persistence_timeout", "stick on, stick match, stick store-request, stick-table", "",
-            "`traffic.affinity_timeout`; `single` for `dst`"),
+            "`traffic.affinity_timeout`; `stick on dst` becomes `traffic.balance=single`"),
     CARRIED("", "", "slowstart", "`traffic.slow_start`"),
     CARRIED("lb_kind, lvs_method, sorry_server_lvs_method", "source", "source",
             "`traffic.source`, or [`traffic.mode=direct`](../how-to/dsr.md)"),
@@ -80,15 +83,17 @@ const struct convert_setting convert_settings[] = {
             "`healthcheck.failure_count`, `.success_count`, `.initial`"),
     CARRIED("HTTP_GET, SSL_GET, url, path, status_code, virtualhost, regex",
             "option httpchk, http-check connect, http-check send, http-check expect",
-            "check-ssl, check-sni", "`healthcheck.http_*`, `.expect`; `.role` for Patroni"),
+            "check-ssl, check-sni",
+            "`healthcheck.http_*`, `.expect`; a check of Patroni also gets `.role`"),
     CARRIED("UDP_CHECK, payload, require_reply, SMTP_CHECK",
             "option tcp-check, tcp-check connect, tcp-check send, tcp-check send-binary, tcp-check "
             "expect, option mysql-check, option pgsql-check, option redis-check, option smtpchk, "
             "option ssl-hello-chk",
-            "", "one `healthcheck.send` and one `.expect`; `.role` for Redis"),
+            "",
+            "one `healthcheck.send` and one `.expect`; a check of Redis' role also gets `.role`"),
     CARRIED("DNS_CHECK, name", "", "", "`healthcheck.dns_name`"),
     CARRIED("misc_path, misc_timeout", "", "",
-            "a probe, for a plain `nslookup NAME SERVER` or `nc -z SERVER PORT`"),
+            "a health check, if the command is just `nslookup NAME SERVER` or `nc -z SERVER PORT`"),
     CARRIED("", "option redispatch, retries", "",
             "[the second try](../explanation/health.md#the-second-try), which comes with checks"),
     CARRIED("inhibit_on_failure", "", "on-marked-down, on-marked-up", "`traffic.close_offline`"),

@@ -49,8 +49,8 @@ const struct config_rule keys_of_traffic[] = {
      .meaning = "The source address that backends see: the VIP (listen), the active node's address "
                 "(node), or the client's address without SNAT (client)."},
     {SOURCE_PRESERVE_KEY, OF_TRANSLATED, KEY_BOOL, .has_bare_message = true,
-     .meaning = "An older form of traffic.source, which it must not contradict: with true, "
-                "backends see the client's address, and with false they don't."},
+     .meaning = "Lets backends see the client's address; this is an older form of "
+                "traffic.source=client, and the two keys must agree."},
     {SOURCE_POOL_KEY, OF_LOAD_BALANCER,
      .values = "up to " KEY_TEXT(SOURCE_POOL_MAX) " addresses from the routes of its lan network, "
                                                   "with commas",
@@ -62,7 +62,7 @@ const struct config_rule keys_of_traffic[] = {
          "How a backend is chosen: at random by weight (random), one backend for all clients "
          "(single), or preferring backends with few open connections (least-connections)."},
     {SLOW_START_KEY, OF_LOAD_BALANCER, KEY_RANGE, .low = 1, .high = SLOW_START_MAX_S,
-     .unit = "seconds", .default_note = "the whole share at once",
+     .unit = "seconds", .default_note = "the full weight at once",
      .meaning = "The seconds over which a backend that has come back rises to its full weight."},
     {AFFINITY_KEY, OF_LOAD_BALANCER, KEY_BOOL, .has_bare_message = true, .fallback = "false",
      .default_note = "true with " AFFINITY_TIMEOUT_KEY,
@@ -74,10 +74,9 @@ const struct config_rule keys_of_traffic[] = {
                 "other backends come or go."},
     {CLOSE_OFFLINE_KEY, OF_LOAD_BALANCER, KEY_BOOL, .words = CLOSE_OFFLINE_DEAD,
      .fallback = "false",
-     .meaning =
-         "With true, resets the connections of an offline backend, and of a backup server that is "
-         "no longer needed; with dead, only if the backend times out or refuses while another one "
-         "works."},
+     .meaning = "The value true resets the connections of offline backends and of backup servers "
+                "that are no longer needed; the value dead resets only those of a backend that "
+                "times out or refuses while another backend works."},
     {KEEP_CONNECTIONS_KEY, OF_TRANSLATED, KEY_BOOL, .fallback = "true",
      .meaning = "Copies the open NAT connections to the other nodes (connection synchronisation), "
                 "so that they go on when the VIP moves; DSR doesn't need this key."},
@@ -94,14 +93,15 @@ const struct config_rule keys_of_traffic[] = {
      .default_note = "all clients",
      .meaning = "The clients that are served (an ACL); the others are refused."},
     {OTHER_PORTS_KEY, OF_LOAD_BALANCER, .words = "closed " OTHER_PORTS_NODE, .fallback = "closed",
-     .meaning = "With node, the VIP is on the active node's interface, and the ports that aren't "
-                "balanced reach that node's own services; not with DSR or BGP."},
+     .meaning =
+         "What happens at the VIP's ports that aren't balanced: clients are refused (closed), or "
+         "reach the active node's own services (node); DSR and BGP allow only closed."},
     {PREFIX_LENGTH_KEY, OF_FRONTENDS,
      .values = KEY_TEXT(PREFIX_LENGTH_MIN_V4) " to 32 for IPv4, " KEY_TEXT(
          PREFIX_LENGTH_MIN_V6) " to 128 for IPv6",
      .default_note = "no route",
-     .meaning = "The prefix length of the VIP's subnet, for which the active node then adds a "
-                "direct route; it has no effect with BGP."},
+     .meaning = "The prefix length of the VIP's subnet; the active node adds a direct route to "
+                "that subnet, except with BGP."},
     {CLIENT_PORTS_KEY, OF_FLOATING, KEY_CLIENT_PORTS,
      .default_note = "the port of the health check",
      .meaning = "The ports that clients use, which the self-test tries and each node's firewall "
@@ -118,9 +118,8 @@ const struct config_rule keys_of_traffic[] = {
      .meaning = "Another VIP that has the same active node as this VIP, as in a VRRP sync group."},
     {STAGED_KEY, OF_FRONTENDS, .words = "true yield", .hints = staged_hints,
      .default_note = "the VIP is served",
-     .meaning =
-         "Leaves the VIP to another program, such as keepalived: with true lbstate only runs the "
-         "checks, and with yield it also serves the VIP while no other program has it."},
+     .meaning = "Leaves the VIP to another program, such as keepalived: lbstate only runs the "
+                "checks (true), or also serves the VIP whenever no other program has it (yield)."},
     {WITHDRAW_KEY, OF_LOAD_BALANCER, KEY_BOOL, .default_note = "that of the network",
      .meaning = "Withdraws the VIP's BGP route while no port has a usable backend."},
     {REACT_KEY, OF_LOAD_BALANCER, KEY_BOOL, .default_note = "that of the network",
@@ -165,7 +164,7 @@ const struct config_rule keys_of_checks[] = {
      .has_bare_message = true, .fallback = "3",
      .meaning = "The passed probes in a row that bring a backend online again (rise)."},
     {"healthcheck.initial", OF_LOAD_BALANCER, .words = "online offline", .fallback = "online",
-     .meaning = "The status of a new backend: with offline, it gets no connections before it has "
+     .meaning = "The status of a new backend; an offline one gets no connections before it has "
                 "passed a probe."},
     {"healthcheck.initial", OF_FLOATING, .words = "offline", .fallback = "offline",
      .meaning = "A node never takes the VIP before its service has passed a probe."},

@@ -86,7 +86,7 @@ const struct config_rule keys_of_ovn[] = {
     {"parent", OF_PHYSICAL, KEY_INTERFACE, .required = true,
      .meaning = "The interface for the VIPs, which an uplink must name."},
     {"vlan", OF_PHYSICAL, KEY_VLAN,
-     .meaning = "The VLAN ID, with which the interface for the VIPs is PARENT.VLAN."},
+     .meaning = "The VLAN ID; for example, parent=eth0 and vlan=10 put the VIPs on eth0.10."},
     {"ipv4.routes", OF_UPLINKS, KEY_NETWORK_V4, .list = true,
      .meaning = "The address pool: the subnets that the IPv4 VIPs of its OVN networks may be in."},
     {"ipv6.routes", OF_UPLINKS, KEY_NETWORK_V6, .list = true,

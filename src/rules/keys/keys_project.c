@@ -9,24 +9,25 @@
 
 const struct config_rule keys_of_projects[] = {
     {"features.networks", OF_PROJECT, KEY_BOOL, .fallback = "false",
-     .meaning =
-         "Gives the project its own networks and VIPs, in place of those of the project default."},
+     .meaning = "Gives the project its own networks and VIPs, instead of sharing those of the "
+                "project named default."},
     {"limits.networks", OF_PROJECT, KEY_UINT32, .default_note = "no limit",
      .meaning = "The number of networks that the project may have."},
     {"restricted", OF_PROJECT, KEY_BOOL, .fallback = "false",
      .meaning = "Switches the project's restricted.* keys on."},
     {"restricted.networks.uplinks", OF_PROJECT, .values = "names of networks, with commas",
      .default_note = "none",
-     .meaning = "The uplinks, and the lan networks of the project default, on which a restricted "
-                "project may have VIPs."},
+     .meaning = "The networks in which a restricted project may have VIPs: uplinks, and lan "
+                "networks of the project named default."},
     {"restricted.networks.subnets", OF_PROJECT, KEY_UPLINK_SUBNETS,
      .default_note = "all their routes",
-     .meaning = "The subnets of those networks that the VIPs of a restricted project may be in."},
+     .meaning = "The subnets in which a restricted project may have VIPs, for each network in "
+                "restricted.networks.uplinks."},
     {"restricted.networks.access", OF_PROJECT, .values = "names of networks, with commas",
      .default_note = "all, or none with features.networks",
-     .meaning = "The networks of the project default that a restricted project sees."},
+     .meaning = "The networks that a restricted project sees in the project named default."},
     {"restricted.devices.nic", OF_PROJECT, .words = ALLOW_OR_BLOCK_OR_MANAGED,
-     .meaning = "With block, a restricted project sees no network."},
+     .meaning = "The value block hides all networks from a restricted project."},
     {0},
 };
 

@@ -123,7 +123,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
                       "Listen addresses that this node offers to its routing daemon.",
                       vips->advertisements.n_offered);
     prometheus_single(&out, "lbtraffic_refused_records", PROMETHEUS_GAUGE,
-                      "Records that this node can't serve, other than for a failed check.",
+                      "Records that this node can't serve; failed health checks don't count.",
                       vips->n_refused);
     prometheus_single(&out, "lbtraffic_rules_applied", PROMETHEUS_GAUGE,
                       "1 if the kernel has the rules of the records that this node knows.",
