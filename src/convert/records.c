@@ -4,6 +4,7 @@
 #include "convert/verdict.h"
 #include "convert/ascii.h"
 #include "convert/name_list.h"
+#include "convert/single_ports.h"
 #include "rules/records/floating.h"
 #include "rules/records/frontend.h"
 #include "rules/records/load_balancer.h"
@@ -58,10 +59,9 @@ static size_t place_backend(struct conversion *c, struct network_load_balancer *
     return lb->n_backends++;
 }
 
-static struct network_load_balancer_backend make_backend(struct conversion *c,
-                                                         const struct real_server *server,
-                                                         const struct ip *ip,
-                                                         struct port_range ports)
+static struct network_load_balancer_backend
+make_backend(struct conversion *c, const struct real_server *server, const struct ip *ip,
+             struct port_range ports, const char *suffix)
 {
     const bool keeps_port =
         server->port == 0 || (server->port == ports.first && server->port == ports.last);
@@ -70,7 +70,8 @@ static struct network_load_balancer_backend make_backend(struct conversion *c,
 
     ip_format(ip, address);
     return (struct network_load_balancer_backend){
-        .name = plain_name(c, has_name ? server->name : address),
+        .name = plain_name(c, conversion_printf(c, "%.*s%s", NAME_SIZE_MAX - (int)strlen(suffix),
+                                                has_name ? server->name : address, suffix)),
         .description = "",
         .target_address = address,
         .target_port = keeps_port ? "" : conversion_printf(c, "%u", server->port),
@@ -133,7 +134,9 @@ static void add_port(struct conversion *c, struct network_load_balancer *lb,
 {
     struct network_load_balancer_port *port = &lb->ports[lb->n_ports++];
     const struct directive *origin = l->pool->origin;
-    size_t next = 0;
+    const char *suffix = single_ports_keep_apart(c, vip, l->pool);
+    /* Backends with a suffix share no earlier one, which would have another name. */
+    size_t next = suffix[0] != '\0' ? lb->n_backends : 0;
 
     port->description =
         origin->dialect == DIALECT_HAPROXY ? plain_name(c, directive_arg(origin, 0)) : "";
@@ -150,8 +153,8 @@ static void add_port(struct conversion *c, struct network_load_balancer *lb,
         for (const char *text; (text = conversion_next_item(c, &rest)) != NULL;) {
             if (parse_target(c, s, text, &ip) && ip.family == vip->ip.family &&
                 frontend_may_target(&ip, &vip->ip, NULL)) {
-                next =
-                    place_backend(c, lb, make_backend(c, s, &ip, l->ports), next, l->ports.first);
+                next = place_backend(c, lb, make_backend(c, s, &ip, l->ports, suffix), next,
+                                     l->ports.first);
                 port->target_backend[port->n_target_backend++] = lb->backends[next++].name;
             }
         }

@@ -505,3 +505,25 @@ def test_two_nodes_may_list_their_servers_in_another_order(convert):
     assert len(convert(*files("leastconn", "456", "645")).record["backends"]) == 3
     convert.unsafe("service", *files("leastconn", "445", "554"))
     convert.unsafe("service", *files("first", "456", "645"))
+
+
+def database(host, port, first, second):
+    return (f"listen p{port}; bind {host}:{port}; stick-table type ip size 1; stick on dst;"
+            f" server db{first} 192.0.2.{first}:{port} check;"
+            f" server db{second} 192.0.2.{second}:{port} check backup;").replace(";", "\n")
+
+
+def test_single_ports_of_one_vip_would_share_a_server(convert):
+    convert.unsafe("balance", database(VIP, 3306, 4, 5) + database(VIP, 3307, 5, 4))
+    assert "listen" in convert(database(VIP, 3306, 4, 5) + database(VIP, 3307, 4, 5)).noted("lost")
+    assert "listen" not in convert(database(VIP, 3306, 4, 5)
+                                   + database(VIP, 3307, 4, 6)).noted("lost")
+
+
+def test_single_ports_of_tied_vips_get_different_names(convert):
+    other = "192.0.2.81"
+    result = convert(INSTANCE.replace(VIP, f"{VIP}\n{other}") % "",
+                     database(VIP, 3306, 4, 5) + database(other, 3307, 5, 4))
+    assert result.records[1]["config"]["traffic.with"] == VIP
+    assert [[each["name"] for each in record["backends"]] for record in result.records] == [
+        ["db4", "db5"], [f"db5-for-{other}", f"db4-for-{other}"]]
