@@ -32,14 +32,14 @@ def explain(errors: str, text: str, set_name: str) -> str:
         name = " ".join(str(word) for word in words if word)
         return f"{place[0]} {name}:" if name else place[0]
 
-    lines = [re.sub(r"standard input:(\d+):", name_record, errors.strip())]
+    lines = []
     if "--prune would delete" in errors:
         lines.append(f"The run deletes the records of the set {set_name} that its list lacks. If "
                      "another playbook manages those, give this one its own lbstate_set.")
     if "belongs to the set" in errors:
         lines.append("Check lbstate_set, and the spelling of lbstate_records: a playbook without "
                      "that variable gets the inventory's list.")
-    return "\n".join(lines)
+    return "\n".join([*lines, re.sub(r"standard input:(\d+):", name_record, errors.strip())])
 
 
 def read_plan(text: str, set_name: str, prunes: bool) -> list[Any]:
