@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from builds import ONCE, Archive, Build
-from jobs import Job, Kind
+from jobs import Argument, Job, Kind
 from plan import Plan
 from run import N_CORES
 
@@ -16,6 +16,10 @@ SYSTEMS = ("bookworm", "trixie", "forky")  # From old to new.
 NEWEST_SETUP = "--tools --clang --linters"  # The options of contrib/setup for Debian 13.
 TSAN_ONLY = "test/tsan/test_reports"  # Other builds don't list it.
 C_FILES = ("*.c", "*.h")
+# What Ubuntu's dpkg-buildflags adds to Debian's on each architecture.
+UBUNTU_FLAGS = ("DEB_BUILD_OPTIONS=optimize=+lto", "DEB_LDFLAGS_APPEND=-Wl,-Bsymbolic-functions",
+                "DEB_CPPFLAGS_APPEND=-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3",
+                "DEB_CFLAGS_APPEND=-fno-omit-frame-pointer")
 
 
 class Checks:
@@ -187,7 +191,7 @@ class Checks:
                  *(file for job in self.first() for file in (job.test, f"{job.test}.c"))]
         return [Job(f"source-test-{codename}", Kind.ALONE, [
             "contrib/source-test", codename, self.archive.file, self.archive.work / "source-test"],
-            self.top, [self.archive.job], reads=reads) for codename in SYSTEMS]
+            self.top, [self.archive.job], reads=reads) for codename in (*SYSTEMS, "no-engine")]
 
     def kernels(self) -> list[Job]:
         """A sanitizer would make the emulated daemons too slow for their timers."""
@@ -198,6 +202,36 @@ class Checks:
                            *["test/traffic/sessions.py"] * (case == "sessions")])
                 for codename in SYSTEMS[:2]
                 for case in re.findall(r"^all_cases='(.*)'", script, re.M)[0].split()]
+
+    def arm(self) -> list[Job]:
+        """The build on Debian 13 differs in all that it can: the engine, the flags, the page size.
+        Of its unit tests only those of the engine run, because emulation is slow."""
+        return [*self.arm64("bookworm", "test/unit/%"),
+                *self.arm64("trixie", "test/unit/test_engine_%", *UBUNTU_FLAGS),
+                Job("armhf", Kind.COMPILING, [
+                    self.top / "contrib/cross", "trixie", "armhf", "sh", "-ec",
+                    'mkdir -p armhf; cd armhf; "$0" --host="$DEB_HOST_GNU_TYPE" "$@"; '
+                    f"make -j{N_CORES}", self.archive.source / "configure", ONCE, "--enable-werror",
+                    "CFLAGS=-O2"], self.archive.work, [self.archive.job], reads=["contrib/cross"])]
+
+    def arm64(self, codename: str, tests: str, *flags: str) -> list[Job]:
+        """TESTS is make's pattern of the unit tests. They use the objects of the packages."""
+        cross: list[Argument] = [self.top / "contrib/cross", codename, "arm64"]
+        folder = self.archive.work / f"arm64-{codename}"
+        packages = Job(f"arm64-{codename}-package", Kind.COMPILING,
+                       [*cross, "env", *flags, "contrib/package", folder, self.archive.file],
+                       self.top, [self.archive.job], is_check=False)
+        programs = Job(f"arm64-{codename}-test-programs", Kind.COMPILING, [
+            *cross, "make", f"-j{N_CORES}", "-C", folder / self.archive.source.name, "check",
+            "TESTS=", f"check_PROGRAMS=$(filter {tests},$(test_programs))", "check_LTLIBRARIES=",
+            "CPPFLAGS=", "CFLAGS=-O0", "LDFLAGS=-s -fno-lto -B/usr/libexec/mold"], self.top,
+            [packages], is_check=False)
+        return [self.gcc.job(f"arm64-{codename}-{case}", Kind.UNTIMED,
+                             [f"{self.gcc.source}/test/arm/run", codename, folder, case],
+                             self.gcc.basics, need,
+                             reads=["test/arm/*", "contrib/cross", "contrib/package", *reads])
+                for case, need, reads in [("cluster", packages, []),
+                                          ("units", programs, ["test/unit/*"])]]
 
     def patroni(self) -> list[Job]:
         return [self.builds["asan"].test("test/traffic/patroni.py")]
@@ -282,6 +316,7 @@ PARTS |= {
     "machines": Part(Checks.machines, "--tools --packaging --roots --ansible"),
     "systems": Part(Checks.systems, "--check --roots"),
     "kernels": Part(Checks.kernels, "--tools --kernels"),
+    "arm": Part(Checks.arm, "--check --roots --arm"),
 }
 if CODENAME == "bookworm":  # The tarball of a later Debian needs a later glibc.
     PARTS["old-libraries"] = Part(Checks.old_libraries, "--tools --servers --packaging")

@@ -5,7 +5,7 @@ set -eu
 
 limit_s=300 # For something that hangs, not for something slow.
 address=    # The listen address that the functions below use.
-export PATH=/bin:/applets LBSTATE_SOCKET=/run/lbstate.socket
+export PATH=/bin:/sbin:/applets LBSTATE_SOCKET=/run/lbstate.socket
 
 finish() {
     if [ $? -ne 0 ]; then
@@ -113,6 +113,15 @@ sessions)
     (cd /bin && PATH=/bin:/usr/bin:/applets PYTHONPATH=/contrib/lab:/test/traffic \
         /usr/bin/python3 -uc \
         'import sessions; sessions.test_sessions_outlive_a_rolling_reboot_and_a_power_cut()')
+    ;;
+arm-*)
+    # The engine writes to a disk in other ways than to memory.
+    modprobe -a virtio_mmio virtio_blk ext4
+    await mount -t ext4 -o noinit_itable /dev/vda /tmp
+    chmod 1777 /tmp
+    echo "Pages have $(awk '/^KernelPageSize/ { print $2; exit }' /proc/self/smaps) KiB."
+    # shellcheck source=/dev/null # The files are in test/arm.
+    . "/${1#arm-}.sh"
     ;;
 connections | dns)
     # shellcheck source=test/traffic/kernels/loads.sh
