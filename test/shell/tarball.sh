@@ -62,6 +62,8 @@ esac'
 package lbctl usr/bin/lbctl usr/share/zsh/vendor-completions/_lbctl
 package lbstate usr/sbin/lbstated etc/lbstate/lbstated.conf lib/systemd/system/lbstated.service
 package lbstate-traffic usr/sbin/lbtrafficd
+package lbstate-ansible usr/share/ansible/collections/ansible_collections/lbstate/cluster/galaxy.yml \
+    usr/share/doc/lbstate-ansible/CHANGELOG.md
 echo portable-programs: >"$work/build/Makefile"
 must "$top/contrib/tarball/make" "$work" 1 "$work/build"
 archive=$(<"$work/out")
