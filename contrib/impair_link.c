@@ -99,12 +99,8 @@ static bool is_lost(const struct relay *relay)
 {
     uint32_t chance = 0;
 
-    if (relay->loss_percent == 0) {
-        return false;
-    }
-    /* getrandom() can't fail for so few bytes. */
-    (void)getrandom(&chance, sizeof chance, 0);
-    return chance % 100 < relay->loss_percent;
+    return relay->loss_percent != 0 && getrandom(&chance, sizeof chance, 0) == sizeof chance &&
+           chance % 100 < relay->loss_percent;
 }
 
 /* Queues the frame in relay->buffer. Drops it if too many bytes are waiting, or without memory. */
