@@ -16,6 +16,7 @@ SYSTEMS = ("bookworm", "trixie", "forky")  # From old to new.
 NEWEST_SETUP = "--tools --clang --linters"  # The options of contrib/setup for Debian 13.
 TSAN_ONLY = "test/tsan/test_reports"  # Other builds don't list it.
 C_FILES = ("*.c", "*.h")
+TESTS_PER_GUEST = 30
 # What Ubuntu's dpkg-buildflags adds to Debian's on each architecture.
 UBUNTU_FLAGS = ("DEB_BUILD_OPTIONS=optimize=+lto", "DEB_LDFLAGS_APPEND=-Wl,-Bsymbolic-functions",
                 "DEB_CPPFLAGS_APPEND=-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3",
@@ -206,16 +207,16 @@ class Checks:
     def arm(self) -> list[Job]:
         """The build on Debian 13 differs in all that it can: the engine, the flags, the page size.
         Of its unit tests only those of the engine run, because emulation is slow."""
-        return [*self.arm64("bookworm", "test/unit/%"),
-                *self.arm64("trixie", "test/unit/test_engine_%", *UBUNTU_FLAGS),
+        return [*self.arm64("bookworm", "test/unit/"),
+                *self.arm64("trixie", "test/unit/test_engine_", *UBUNTU_FLAGS),
                 Job("armhf", Kind.COMPILING, [
                     self.top / "contrib/cross", "trixie", "armhf", "sh", "-ec",
                     'mkdir -p armhf; cd armhf; "$0" --host="$DEB_HOST_GNU_TYPE" "$@"; '
                     f"make -j{N_CORES}", self.archive.source / "configure", ONCE, "--enable-werror",
                     "CFLAGS=-O2"], self.archive.work, [self.archive.job], reads=["contrib/cross"])]
 
-    def arm64(self, codename: str, tests: str, *flags: str) -> list[Job]:
-        """TESTS is make's pattern of the unit tests. They use the objects of the packages."""
+    def arm64(self, codename: str, prefix: str, *flags: str) -> list[Job]:
+        """The unit tests that begin with PREFIX run. They use the objects of the packages."""
         cross: list[Argument] = [self.top / "contrib/cross", codename, "arm64"]
         folder = self.archive.work / f"arm64-{codename}"
         packages = Job(f"arm64-{codename}-package", Kind.COMPILING,
@@ -223,15 +224,23 @@ class Checks:
                        self.top, [self.archive.job], is_check=False)
         programs = Job(f"arm64-{codename}-test-programs", Kind.COMPILING, [
             *cross, "make", f"-j{N_CORES}", "-C", folder / self.archive.source.name, "check",
-            "TESTS=", f"check_PROGRAMS=$(filter {tests},$(test_programs))", "check_LTLIBRARIES=",
+            "TESTS=", f"check_PROGRAMS=$(filter {prefix}%,$(test_programs))", "check_LTLIBRARIES=",
             "CPPFLAGS=", "CFLAGS=-O0", "LDFLAGS=-s -fno-lto -B/usr/libexec/mold"], self.top,
             [packages], is_check=False)
-        return [self.gcc.job(f"arm64-{codename}-{case}", Kind.UNTIMED,
-                             [f"{self.gcc.source}/test/arm/run", codename, folder, case],
-                             self.gcc.basics, need,
-                             reads=["test/arm/*", "contrib/cross", "contrib/package", *reads])
-                for case, need, reads in [("cluster", packages, []),
-                                          ("units", programs, ["test/unit/*"])]]
+
+        def boot(name: str, need: Job, case: str, *tests: str) -> Job:
+            return self.gcc.job(
+                f"arm64-{codename}-{name}", Kind.UNTIMED,
+                [f"{self.gcc.source}/test/arm/run", codename, folder, case, *tests],
+                self.gcc.basics, need, reads=["test/arm/*", "contrib/cross", "contrib/package",
+                                              *(f"{test}.c" for test in tests)])
+
+        # One guest with all tests could exceed the time limit of a job.
+        tests = [test for test in self.tests if test.startswith(prefix) and "." not in test]
+        return [boot("cluster", packages, "cluster"),
+                *(boot(f"units-{i // TESTS_PER_GUEST + 1}", programs, "units",
+                       *tests[i:i + TESTS_PER_GUEST])
+                  for i in range(0, len(tests), TESTS_PER_GUEST))]
 
     def patroni(self) -> list[Job]:
         return [self.builds["asan"].test("test/traffic/patroni.py")]
