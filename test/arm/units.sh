@@ -2,6 +2,13 @@
 # The case arm-units of guest.sh: each test in the file /tests must pass, and skip nothing.
 
 ip link set lo up
+mkdir /dev/pts /dev/shm
+mount -t devpts devpts /dev/pts
+ln -s /proc/self/fd /dev/fd
+ln -s fd/0 /dev/stdin
+# Some tests have the path of their data compiled in.
+mkdir -p "$(dirname "$(cat /build-path)")"
+[ -e "$(cat /build-path)" ] || ln -s /build "$(cat /build-path)"
 cd /build || exit
 failed=
 while read -r test; do
