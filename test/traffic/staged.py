@@ -365,6 +365,28 @@ def test_a_single_target_is_chosen_anew_before_the_take_over(site):
     take_over()
 
 
+def test_a_give_back_ends_the_screening_of_backends(site):
+    """lbstate drops the invalid segments of backends that see the clients. Those to IPVS are such;
+    kernels/converted.sh has the real one."""
+    def is_screened():
+        return b1.ipv4 in n2.run("nft", "list", "set", "inet", "lbstate", "direct_ip")
+
+    n2, b1 = site.nodes[1], site.backends[0]
+    address = site.create([b1], config={"traffic.source": "client", "traffic.staged": "yield"})
+    with Keepalived([address]) as old:
+        old.start(n2)
+        await_outcomes(site.client, address, 80, {"n2"})
+        await_lbctl(n2, f"lb check lan {address}", "another program of this node has it")
+        old.stop(n2)
+        with site.client.make_socket(address) as client:
+            wait_for("the take-over", lambda: translates(n2, address), PAUSE_S)
+            client.setblocking(False)
+            client.connect_ex((address, 80))
+            wait_for("the screening", is_screened, PAUSE_S)
+        old.start(n2)
+        wait_for("the end of the screening", lambda: not is_screened(), PAUSE_S)
+
+
 def test_direct_return_forwards_and_source_pools_are_staged(site):
     n2, b1 = site.nodes[1], site.backends[0]
     pairs = Pairs(site, ())

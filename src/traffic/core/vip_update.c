@@ -350,6 +350,7 @@ static struct plan *make_plan(struct vip *vip, const struct vip_facts *facts, bo
                  .source_pool = source_pools_get_use(vip),
                  .allows_own_clients = allows_own_clients(vip, facts->route),
                  .closes_missed = advertisement_closes_missed(vip, facts->record),
+                 .gives_way = vip_facts_give_way(vip, facts),
                  .is_over_flow_limit = tenants_follow(vip, is_held),
                  .is_over_retry_limit = tenants_is_over(vip, BOUND_SECOND_TRY)},
         .is_unwatched = !facts->record->watches_clients,

@@ -64,7 +64,8 @@ static bool is_direct(const struct plan *plan)
 
 static bool keeps_source(const struct plan *plan)
 {
-    return plan != NULL && !plan->service->is_direct && plan->service->source == SOURCE_CLIENT;
+    return plan != NULL && !plan->service->is_direct && plan->service->source == SOURCE_CLIENT &&
+           !plan->node.gives_way;
 }
 
 static const struct plan *get_accepted(const struct load_change *change)
@@ -486,9 +487,10 @@ static int finish_direct(struct loader *loader, const struct load_change *change
                                                  ruleset_delete_direct(loader->socket, error));
 }
 
-/* Empties the sets direct_* once no service has traffic.source=client. The rules drop invalid
- * segments from the targets in those sets. Left there, a target that later serves an IPVS balancer
- * on this host would lose all its replies, because conntrack sees replies to IPVS as invalid. */
+/* Empties the sets direct_* once no service has traffic.source=client, except those that are left to
+ * another program. The rules drop invalid segments from the targets in those sets. Left there, a target
+ * that later serves an IPVS balancer on this host would lose all its replies, because conntrack sees
+ * replies to IPVS as invalid. */
 static int finish_screening(struct loader *loader, const struct load_change *changes,
                             size_t n_changes, struct error *error)
 {

@@ -59,7 +59,8 @@ struct node_facts {
     bool balances_after_move;
     bool is_over_flow_limit;  /* The tenant has exceeded its quota of flows (tenants/tenants.h). */
     bool is_over_retry_limit; /* The tenant has exceeded its quota of the second try's sets. */
-    uint8_t unused[3];        /* Zeros in place of padding. */
+    bool gives_way;           /* The record is staged, and leaves the address to another program. */
+    uint8_t unused[2];        /* Zeros in place of padding. */
 };
 #pragma GCC diagnostic pop
 
