@@ -365,7 +365,8 @@ def test_a_single_target_is_chosen_anew_before_the_take_over(site):
     take_over()
 
 
-def test_a_give_back_ends_the_screening_of_backends(site):
+@pytest.mark.parametrize("is_running", [True, False], ids=["running", "restarted"])
+def test_a_give_back_ends_the_screening_of_backends(site, is_running):
     """lbstate drops the invalid segments of backends that see the clients. Those to IPVS are such;
     kernels/converted.sh has the real one."""
     def is_screened():
@@ -383,7 +384,13 @@ def test_a_give_back_ends_the_screening_of_backends(site):
             client.setblocking(False)
             client.connect_ex((address, 80))
             wait_for("the screening", is_screened, PAUSE_S)
-        old.start(n2)
+        if is_running:
+            old.start(n2)
+        else:
+            n2.traffic.stop()
+            old.start(n2)
+            old.await_master(n2)
+            n2.traffic.start("--notify", site.lab.folder / "notify")
         wait_for("the end of the screening", lambda: not is_screened(), PAUSE_S)
 
 

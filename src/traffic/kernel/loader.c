@@ -592,6 +592,7 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
     buffer_close(&loader->postponed);
     loader->n_direct = 0;
     loader->n_keeping_source = 0;
+    loader->screens_targets = loader->has_found_table && extras.has_client_source;
     loader->has_direct_rules = false;
     code = ruleset_fallback_load(&rules, bridges, error);
     code = code != ERROR_NONE ? code : keep_alive(loader, false, error);

@@ -239,7 +239,7 @@ go_through_faults() {
 # hand_over COMMAND ACTION: as in doc/how-to/migrate.md, ACTION follows on n1 while lbctl waits.
 hand_over() {
     say "lbctl $1"
-    { lbctl "$1" --timeout $limit_s && touch "/run/$1.done"; } 2>&1 | while read -r line; do
+    { lbctl "$1" --timeout 300 && touch "/run/$1.done"; } 2>&1 | while read -r line; do
         say "  $line"
         case $line in
         *"Waiting until"*) "$2" n1 </dev/null ;;
