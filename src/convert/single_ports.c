@@ -55,7 +55,7 @@ static const char *find_primary(const struct server_pool *pool)
 {
     const struct real_server *s = pool->servers;
 
-    while (s != NULL && s->is_backup) {
+    while (s != NULL && (s->is_backup || s->is_disabled || s->weight == 0)) {
         s = s->next;
     }
     return (s != NULL ? s : pool->servers)->addresses;
