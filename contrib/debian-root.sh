@@ -4,13 +4,11 @@
 
 debian_keyring=/usr/share/keyrings/debian-archive-keyring.gpg
 
-# Prints the URL of the machine's Debian mirror, or else that of Debian's own. Every mirror has all
-# supported releases.
+# Prints the URL of the machine's Debian mirror, or nothing. Every mirror has all supported releases.
 debian_mirror() {
     # shellcheck disable=SC2016 # apt expands the variable.
     apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' \
-        'Label: Debian' 'Component: main' 2>/dev/null | sed -n 1p | grep . ||
-        echo http://deb.debian.org/debian
+        'Label: Debian' 'Component: main' 2>/dev/null | sed -n 1p
 }
 
 # Needs root. Prints the reason if it fails. debootstrap runs in a mount namespace, so that an
@@ -19,6 +17,7 @@ debian_mirror() {
 debian_root_install() (
     mkdir -p "$2"
     # debootstrap doesn't know the names of later releases. All of them use the script of sid.
+    # With an empty mirror, it takes Debian's own.
     # Without --keyring, it would go on unverified on a system that lacks Debian's keys.
     if ! output=$(unshare --mount debootstrap --variant=minbase --keyring="$debian_keyring" \
         "$1" "$2" "$(debian_mirror)" sid 2>&1); then
