@@ -176,7 +176,11 @@ def main(build: str) -> None:
         servers[0].wait()
         fetch_pages(client, time.monotonic())
         show("A client that meets the dead server repeats its SYN after a second, and gets b2.")
-        show_command(next(node for node in nodes if node is not holder), "status")
+
+        say("Some seconds later, the health checks have marked b1 as offline")
+        survivor = next(node for node in nodes if node is not holder)
+        wait_for("the offline backend", lambda: "Offline backends: 1" in survivor.lbctl("status"))
+        show_command(survivor, "status")
 
 
 if __name__ == "__main__":
