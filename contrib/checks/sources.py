@@ -16,7 +16,8 @@ SEPARATE = (*DOCUMENTS, "test/*.py", "test/*.bash", "test/*.patch", "test/promis
             "test/plan.toml", "test/times", "test/*.sh", "!test/simulation/*.sh",
             "contrib/checks/*", "contrib/lint", "contrib/package", "contrib/package-*",
             "contrib/lab/packages.py", "contrib/lab/machine*.py", "contrib/source-test",
-            "test/unit/test_*.c", "test/unit/*/test_*.c", "test/integration/test_*.c")
+            "test/unit/test_*.c", "test/unit/*/test_*.c", "test/integration/test_*.c",
+            "bench/*.py", "bench/run")
 SCRIPTS = ("*.py", "*.sh", "*.bash", "*.patch")  # The head of a patch names its test.
 # Only the imports of these count as used. They name other files to build or lint them, or in their
 # messages. Or their jobs list what they read.

@@ -17,6 +17,7 @@ from sources import NEWEST_COUNT, Sources
 
 FILES = {
     ".gitignore": "/build-check/\n",
+    "bench/cells.py": "",
     "src/store/store.c": "",
     "src/store/rules.nft": "",
     "src/store/README.md": "",
@@ -129,7 +130,7 @@ def test_all_goes_on_where_it_stopped(top, capsys):
 @pytest.mark.parametrize("file, expected", [
     ("src/store/store.c", "abc"), ("src/new.h", "abc"), ("doc/guide.md", "a"),
     ("test/x/helper.py", "a"), ("test/lib/test.bash", "b"), ("test/unit/test_store.c", "c"),
-    ("test/unit/fixture.h", "abc"), ("test/README.md", ""),
+    ("test/unit/fixture.h", "abc"), ("test/README.md", ""), ("bench/cells.py", ""),
     ("test/unit/records/cluster/test_other.c", "")])
 def test_all_runs_again_what_a_change_concerns(top, file, expected):
     run_all(top)
