@@ -51,14 +51,21 @@ static const struct first_user *find_first(struct conversion *c, const void *sco
     return first;
 }
 
+/* Returns the server that gets the clients while all checks pass. */
 static const char *find_primary(const struct server_pool *pool)
 {
-    const struct real_server *s = pool->servers;
+    const struct real_server *backup = NULL;
 
-    while (s != NULL && (s->is_backup || s->is_disabled || s->weight == 0)) {
-        s = s->next;
+    for (const struct real_server *s = pool->servers; s != NULL; s = s->next) {
+        if (s->is_disabled || s->weight == 0) {
+            continue;
+        }
+        if (!s->is_backup) {
+            return s->addresses;
+        }
+        backup = backup != NULL ? backup : s;
     }
-    return (s != NULL ? s : pool->servers)->addresses;
+    return (backup != NULL ? backup : pool->servers)->addresses;
 }
 
 static void judge_shared_hosts(struct conversion *c, const struct vip_entry *vip,

@@ -515,8 +515,10 @@ def database(host, port, first, second):
 
 def test_single_ports_of_one_vip_would_share_a_server(convert):
     convert.unsafe("balance", database(VIP, 3306, 4, 5) + database(VIP, 3307, 5, 4))
-    convert.unsafe("balance", database(VIP, 3306, 4, 5) + database(VIP, 3307, 4, 5).replace(
-        "check\n", "check disabled\n").replace("backup", ""))
+    for option in ("disabled", "weight 0"):
+        second = database(VIP, 3307, 4, 5).replace("check\n", f"check {option}\n")
+        convert.unsafe("balance", database(VIP, 3306, 4, 5) + second)
+        convert.unsafe("balance", database(VIP, 3306, 4, 5) + second.replace("backup", ""))
     assert "listen" in convert(database(VIP, 3306, 4, 5) + database(VIP, 3307, 4, 5)).noted("lost")
     assert "listen" not in convert(database(VIP, 3306, 4, 5)
                                    + database(VIP, 3307, 4, 6)).noted("lost")
