@@ -9,8 +9,10 @@ set -euo pipefail
 # Sets $apt_options for the release $1 and the architecture $2. apt gets lists of its own in the
 # current folder, so the machine's stay as they are.
 prepare_apt() {
+    local mirror
+    mirror=$(debian_mirror) || exit
     mkdir -p lists/partial
-    echo "deb [signed-by=$debian_keyring] $(debian_mirror) $1 main" >sources
+    echo "deb [signed-by=$debian_keyring] $mirror $1 main" >sources
     apt_options=(-qq -o "Dir::Etc::SourceList=$PWD/sources" -o Dir::Etc::SourceParts=-
         -o "Dir::State::Lists=$PWD/lists" -o Dir::State::Status=/dev/null -o "Dir::Cache=$PWD"
         -o "APT::Architecture=$2" -o "APT::Architectures=$2" -o Debug::NoLocking=true

@@ -4,11 +4,13 @@
 
 debian_keyring=/usr/share/keyrings/debian-archive-keyring.gpg
 
-# Prints the URL of the machine's Debian mirror, or nothing. Every mirror has all supported releases.
+# Prints the URL of the machine's Debian mirror, or fails. Every mirror has all supported releases.
 debian_mirror() {
     # shellcheck disable=SC2016 # apt expands the variable.
     apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' \
-        'Label: Debian' 'Component: main' 2>/dev/null | sed -n 1p
+        'Label: Debian' 'Component: main' 2>/dev/null | sed -n 1p | grep . && return
+    echo "apt has no index of a Debian mirror: add a source of Debian, and run apt-get update" >&2
+    return 1
 }
 
 # Needs root. Prints the reason if it fails. debootstrap runs in a mount namespace, so that an
@@ -20,7 +22,7 @@ debian_root_install() (
     # With an empty mirror, it takes Debian's own.
     # Without --keyring, it would go on unverified on a system that lacks Debian's keys.
     if ! output=$(unshare --mount debootstrap --variant=minbase --keyring="$debian_keyring" \
-        "$1" "$2" "$(debian_mirror)" sid 2>&1); then
+        "$1" "$2" "$(debian_mirror 2>/dev/null)" sid 2>&1); then
         printf '%s\n' "$output" | tail -n 20 >&2
         exit 1
     fi

@@ -197,3 +197,18 @@ def test_a_system_without_a_checked_engine_uses_debian_13(tmp_path, command, use
                             env=os.environ | {"PATH": f"{tmp_path}/bin:{os.environ['PATH']}"})
     assert (result.returncode, result.stderr) == (5, "")
     assert result.stdout.splitlines()[-1] == f"{prefix}dqlite --run {command}"
+
+
+@pytest.mark.parametrize("mirror", ["file:/mirror/", ""], ids=["mirror", "none"])
+def test_a_guest_needs_the_machines_mirror(tmp_path, mirror):
+    (tmp_path / "apt-get").write_text(f'#!/bin/sh\n[ "$1" != indextargets ] || echo {mirror}\n')
+    (tmp_path / "apt-get").chmod(0o755)
+    result = subprocess.run(
+        ["bash", "-c", 'top=$0; . "$top/contrib/debian-guest.sh"; prepare_apt trixie amd64', TOP],
+        cwd=tmp_path, capture_output=True, text=True,
+        env=os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}"})
+    if mirror:
+        assert (result.returncode, result.stderr) == (0, "")
+        assert (tmp_path / "sources").read_text().endswith(f"] {mirror} trixie main\n")
+    else:
+        assert result.returncode == 1 and "apt has no index of a Debian mirror" in result.stderr
