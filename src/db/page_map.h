@@ -30,7 +30,8 @@ struct page_map {
 };
 
 /* Makes MAP that of IMAGE. It doesn't read the leaves that IMAGE shares with the map's last image,
- * so only the first call reads the whole database. After an error MAP is unchanged.
+ * so only the first call reads the whole database. Each call still takes time in proportion to the
+ * number of pages (doc/development/engine.md). After an error MAP is unchanged.
  * ERROR_CORRUPT: a page is malformed, or not each page has exactly one use. ERROR_TOO_LARGE: a table or
  * index has a name of hundreds of bytes. ERROR_NO_MEMORY. */
 MUST_CHECK int page_map_update(struct page_map *map, struct db_image *image, struct error *error);
