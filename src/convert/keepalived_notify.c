@@ -35,17 +35,11 @@ static const char script_head[] =
     "# Calls the notify programs. The argument is MASTER, BACKUP, FAULT or STOP.\n"
     "state=$1\n"
     "\n"
-    "# While keepalived runs, it may be the master here, and makes its own calls.\n"
-    "case $state-$(systemctl is-active keepalived) in\n"
-    "MASTER-deactivating)\n"
-    "    while [ \"$(systemctl is-active keepalived)\" = deactivating ]; do\n"
-    "        [ $((n = ${n:-0} + 1)) -le 50 ] || break\n"
-    "        sleep 0.1\n"
-    "    done\n"
-    "    ;;\n"
-    "MASTER-*) ;;\n"
-    "*-active | *activating | *-reloading) exit 0 ;;\n"
-    "esac\n";
+    "# At the take-over, keepalived's call with STOP must come first.\n"
+    "while [ \"$state\" = MASTER ] && [ \"$(systemctl is-active keepalived)\" = deactivating ]; do\n"
+    "    [ $((n = ${n:-0} + 1)) -le 50 ] || break\n"
+    "    sleep 0.1\n"
+    "done\n";
 
 static const char stop_by_script[] =
     "# A script has created this file instead of stopping keepalived.\n"
@@ -74,11 +68,9 @@ static void name_call_at_take_over(struct conversion *c, struct directive *d)
             "keepalived runs it at the take-over, although the node goes on serving. If it "
             "stops a service, first remove this line on the nodes, and reload keepalived.");
     } else if (directive_is(d, "notify")) {
-        verdict_note_once(
-            c, d,
-            "At the take-over, keepalived calls it with STOP. Then lbstate calls it "
-            "with MASTER on the active node. On a standby, restart the unit lbstate-notify "
-            "afterwards if the program needs BACKUP.");
+        verdict_note_once(c, d,
+                          "At the take-over, keepalived calls it with STOP. Then lbstate calls it "
+                          "with MASTER on the active node, and with BACKUP on a standby.");
     }
 }
 

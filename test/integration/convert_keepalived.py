@@ -712,7 +712,6 @@ def test_notify_programs_get_the_arguments_of_keepalived(convert, local, tmp_pat
     assert calls("BACKUP") == sorted(["b", *told("BACKUP")])
     assert calls("FAULT") == sorted(["f", *told("FAULT")])
     assert calls("STOP") == sorted(["s", *told("STOP")])
-    assert calls("BACKUP", "active") == calls("FAULT", "deactivating") == []
     assert calls("MASTER", "active") == calls("MASTER")
     assert result.noted("lost") == ["priority", "notify_master", "notify_stop"]
     assert "lost: notify_master: The releases of keepalived differ" in result.output

@@ -272,6 +272,45 @@ def test_ended_fault_of_a_holder_is_forgotten(site):
     follower.kill()
 
 
+def test_a_standby_is_told_backup_after_keepalived_has_stopped(site):
+    """keepalived's last call is STOP. The active node gets its address a moment later, and a BACKUP
+    in between could demote its database."""
+    def tell(keepalived, n_words):
+        (folder / "state").write_text(keepalived)
+        for _ in range(n_words):
+            n = len(lines(questions) + lines(calls))
+            fifo.write_text("lost\n")
+            wait_for("a reaction", lambda: len(lines(questions) + lines(calls)) > n)
+
+    def await_calls(*expected):
+        wait_for("a call", lambda: len(lines(calls)) >= len(expected))
+        assert lines(calls) == list(expected)
+
+    folder = site.lab.folder / "beside-keepalived"
+    program = install(folder / "program", f"#!/bin/sh\n{RECORD}")
+    systemctl = install(folder / "systemctl", f"#!/bin/sh\ncat {folder}/state\n{RECORD}")
+    calls, questions = program.with_suffix(".calls"), systemctl.with_suffix(".calls")
+    fifo = folder / "fifo"
+    follower = site.nodes[0].spawn(
+        "follower", "env", f"RUNTIME_DIRECTORY={folder}", f"PATH={folder}:{os.environ['PATH']}",
+        TOP / "contrib/systemd/follow-holder", "600", "--call", program)
+    wait_for("the FIFO", fifo.is_fifo)
+    tell("active", 1)
+    tell("inactive", 4)
+    fifo.write_text("held\n")
+    await_calls("MASTER")
+
+    print("After each give-back, the node is a standby at the next take-over.")
+    for n, keepalived in enumerate(["activating", "deactivating"], 1):
+        tell(keepalived, 1)
+        tell("inactive", 5)
+        await_calls("MASTER", *["BACKUP"] * n)
+    (folder / "state").write_text("active")
+    follower.terminate()
+    follower.wait()
+    assert lines(calls) == ["MASTER", "BACKUP", "BACKUP"]
+
+
 def test_stalled_machine_keeps_its_service(site):
     follower = Follower(site.nodes[0], "192.0.2.95", "a.service")
     calls = follower.systemctl.with_suffix(".calls")
