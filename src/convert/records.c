@@ -4,7 +4,7 @@
 #include "convert/verdict.h"
 #include "convert/ascii.h"
 #include "convert/name_list.h"
-#include "convert/single_ports.h"
+#include "convert/single_target_ports.h"
 #include "rules/records/floating.h"
 #include "rules/records/frontend.h"
 #include "rules/records/load_balancer.h"
@@ -134,7 +134,7 @@ static void add_port(struct conversion *c, struct network_load_balancer *lb,
 {
     struct network_load_balancer_port *port = &lb->ports[lb->n_ports++];
     const struct directive *origin = l->pool->origin;
-    const char *suffix = single_ports_keep_apart(c, vip, l->pool);
+    const char *suffix = single_target_ports_keep_apart(c, vip, l->pool);
     /* Backends with a suffix share no earlier one, which would have another name. */
     size_t next = suffix[0] != '\0' ? lb->n_backends : 0;
 

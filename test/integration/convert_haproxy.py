@@ -513,7 +513,7 @@ def database(host, port, first, second):
             f" server db{second} 192.0.2.{second}:{port} check backup;").replace(";", "\n")
 
 
-def test_single_ports_of_one_vip_would_share_a_server(convert):
+def test_single_target_ports_of_one_vip_would_share_a_server(convert):
     convert.unsafe("balance", database(VIP, 3306, 4, 5) + database(VIP, 3307, 5, 4))
     for option in ("disabled", "weight 0"):
         second = database(VIP, 3307, 4, 5).replace("check\n", f"check {option}\n")
@@ -524,10 +524,35 @@ def test_single_ports_of_one_vip_would_share_a_server(convert):
                                    + database(VIP, 3307, 4, 6)).noted("lost")
 
 
-def test_single_ports_of_tied_vips_get_different_names(convert):
+def test_single_target_ports_of_tied_vips_get_different_names(convert):
     other = "192.0.2.81"
     result = convert(INSTANCE.replace(VIP, f"{VIP}\n{other}") % "",
                      database(VIP, 3306, 4, 5) + database(other, 3307, 5, 4))
     assert result.records[1]["config"]["traffic.with"] == VIP
     assert [[each["name"] for each in record["backends"]] for record in result.records] == [
         ["db4", "db5"], [f"db5-for-{other}", f"db4-for-{other}"]]
+
+
+@pytest.mark.parametrize("ours, theirs", [(81, 82), (82, 81)])
+def test_a_backend_section_gets_its_names_in_each_group_of_vips(convert, ours, theirs):
+    """The section serves a VIP that is alone, and one that is tied to that of another database."""
+    shared = database(VIP, 3306, 4, 5).replace("bind", f"bind 192.0.2.{ours}:3306\n bind")
+    result = convert(INSTANCE % "" + INSTANCE.replace(" A ", " B ").replace(
+        VIP, "192.0.2.81\n192.0.2.82") % "", shared + database(f"192.0.2.{theirs}", 3307, 5, 4),
+        "--accept=balance")
+    assert [sorted(each["name"] for each in record["backends"]) for record in result.records] == [
+        ["db4", "db5"], ["db4", "db5"], ["db4-for-192.0.2.82", "db5-for-192.0.2.82"]]
+
+
+@pytest.mark.parametrize("hosts", [(80, 80, 80), (80, 81, 81)])
+def test_a_tied_vip_follows_the_port_with_its_own_backend_section(convert, hosts):
+    """Three databases have servers with the same names. The last one has a second VIP."""
+    sections = [re.sub(r"db\d (\S+ check backup)?", lambda m: f"two {m[1]}" if m[1] else "one ",
+                       database(f"192.0.2.{host}", 3306 + i, 4 + 2 * i, 5 + 2 * i))
+                for i, host in enumerate(hosts)]
+    sections[2] = sections[2].replace("bind", "bind 192.0.2.82:3308\n bind")
+    result = convert(INSTANCE.replace(VIP, f"{VIP}\n192.0.2.81\n192.0.2.82") % "",
+                     "".join(sections), "--accept=balance")
+    names = [tuple(port["target_backend"])
+             for record in result.records for port in record.get("ports", [])]
+    assert len(names) == 4 and len(set(names)) == 3 and names[2] == names[3], names

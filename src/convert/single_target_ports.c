@@ -1,4 +1,4 @@
-#include "convert/single_ports.h"
+#include "convert/single_target_ports.h"
 
 #include "convert/verdict.h"
 
@@ -22,15 +22,11 @@ static const void *identify(const struct server_pool *pool)
     return &pool->servers->origin->children;
 }
 
-/* Returns the first user in SCOPE of POOL's names if BY_NAME, or else of its hosts; that may be POOL. */
-static const struct first_user *find_first(struct conversion *c, const void *scope, bool by_name,
-                                           const struct vip_entry *vip,
-                                           const struct server_pool *pool)
+/* Returns a text of POOL's names if BY_NAME, or else of its hosts. Their order doesn't count. */
+static const char *describe(struct conversion *c, const struct server_pool *pool, bool by_name)
 {
     const char **texts = conversion_alloc(c, pool->n_servers * sizeof *texts);
     struct buffer buffer = {0};
-    struct first_user *first;
-    const char *key;
     size_t n = 0;
 
     for (const struct real_server *s = pool->servers; s != NULL; s = s->next) {
@@ -41,8 +37,17 @@ static const struct first_user *find_first(struct conversion *c, const void *sco
     for (size_t i = 0; i < n; i++) {
         buffer_printf(&buffer, " %s", texts[i]);
     }
-    key = conversion_take(c, &buffer);
-    first = conversion_get(c, scope, key);
+    return conversion_take(c, &buffer);
+}
+
+/* Returns the first user in SCOPE of POOL's names if BY_NAME, or else of its hosts; that may be POOL. */
+static const struct first_user *find_first(struct conversion *c, const void *scope, bool by_name,
+                                           const struct vip_entry *vip,
+                                           const struct server_pool *pool)
+{
+    const char *key = describe(c, pool, by_name);
+    struct first_user *first = conversion_get(c, scope, key);
+
     if (first == NULL) {
         first = conversion_alloc(c, sizeof *first);
         *first = (struct first_user){vip, pool};
@@ -87,10 +92,30 @@ static void judge_shared_hosts(struct conversion *c, const struct vip_entry *vip
     }
 }
 
-const char *single_ports_keep_apart(struct conversion *c, const struct vip_entry *vip,
-                                    const struct server_pool *pool)
+/* Returns a suffix that no other servers with POOL's names have in GROUP. Ports of one VIP that have the
+ * same hosts need none, because they share a server under any names. */
+static char *make_suffix(struct conversion *c, const struct vip_entry *group,
+                         const struct vip_entry *vip, const struct server_pool *pool)
 {
-    const struct first_user *first;
+    const struct first_user *first = find_first(c, group, true, vip, pool);
+    char *suffix = conversion_printf(c, "-for-%s", vip->text);
+
+    if (first->vip == vip &&
+        strcmp(describe(c, first->pool, false), describe(c, pool, false)) == 0) {
+        return conversion_printf(c, "%s", "");
+    }
+    for (unsigned n = 2; conversion_get(c, first, suffix) != NULL; n++) {
+        suffix = conversion_printf(c, "-for-%s-%u", vip->text, n);
+    }
+    conversion_put(c, first, suffix, suffix);
+    return suffix;
+}
+
+const char *single_target_ports_keep_apart(struct conversion *c, const struct vip_entry *vip,
+                                           const struct server_pool *pool)
+{
+    const struct vip_entry *group = vip->tie != NULL ? vip_entry_first_tied(vip->tie) : vip;
+    const char *key;
     char *suffix;
 
     if (!server_pool_is_single(pool) || pool->n_servers < 2) {
@@ -99,14 +124,12 @@ const char *single_ports_keep_apart(struct conversion *c, const struct vip_entry
     if (string_map_get(&pool->config, "healthcheck.role") == NULL) {
         judge_shared_hosts(c, vip, pool);
     }
-    /* The same servers get the same names behind each VIP, because those VIPs must choose together. */
-    suffix = conversion_get(c, identify(pool), "suffix");
+    /* The same servers get the same names behind tied VIPs, because those must choose together. */
+    key = conversion_printf(c, "suffix in %s", group->text);
+    suffix = conversion_get(c, identify(pool), key);
     if (suffix == NULL) {
-        first =
-            find_first(c, vip->tie != NULL ? vip_entry_first_tied(vip->tie) : vip, true, vip, pool);
-        suffix = first->vip == vip ? conversion_printf(c, "%s", "")
-                                   : conversion_printf(c, "-for-%s", vip->text);
-        conversion_put(c, identify(pool), "suffix", suffix);
+        suffix = make_suffix(c, group, vip, pool);
+        conversion_put(c, identify(pool), key, suffix);
     }
     return suffix;
 }
