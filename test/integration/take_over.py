@@ -1,10 +1,12 @@
 """Which records `take-over`, `give-back` and `apply` stage. traffic/migration.py has traffic."""
+import contextlib
 import json
 import subprocess
+import threading
 
 import pytest
 
-from cluster import CURRENT, running_cluster
+from cluster import CURRENT, running_cluster, wait_for
 
 KINDS = {"load-balancer": "192.0.2.80", "forward": "192.0.2.81", "address": "192.0.2.82"}
 
@@ -74,6 +76,53 @@ def test_tied_vips_change_together(member):
     assert stages(member) == [""] * 3
     assert attempt(member, "give-back", "lan", first, second, "--timeout", "1").returncode == 4
     assert stages(member) == ["yield", "yield", ""]
+
+
+@contextlib.contextmanager
+def leasing(member, lease):
+    """Renews a lease for MEMBER. The caller may change the values of LEASE meanwhile."""
+    def renew():
+        member.call("POST", "/internal/traffic/lease",
+                    {"phase": "serving", "level": 4, "routes": ["192.0.2.0/24"], **lease})
+
+    def run():
+        while not end.wait(0.1):
+            renew()
+
+    end = threading.Event()
+    thread = threading.Thread(target=run)
+    renew()
+    thread.start()
+    try:
+        yield
+    finally:
+        end.set()
+        thread.join()
+
+
+def test_take_over_needs_reports_that_are_as_new_as_the_records(member):
+    """The checks fail in each case, because no lbtrafficd answers their questions."""
+    def await_reasons(*expected):
+        def find():
+            result = attempt(member, "take-over", "--timeout", "1")
+            assert result.returncode == 1, result.stderr
+            return tuple(each for each in (old, unknown) if each in result.stderr)
+        wait_for(f"the reasons {expected}", lambda: find() == expected)
+
+    old, unknown = "has yet to report on this record", "No node has reported who has it"
+    lease = {"revision": 1, "staged": []}
+    with leasing(member, lease):
+        apply(member, {"traffic.staged": "true"})
+        await_reasons(old)
+        lease["revision"] = max(
+            member.call("GET", f"/2.0/networks/lan/{kind}/{address}")["revision"]
+            for kind, address in zip(("load-balancers", "forwards", "addresses"), KINDS.values()))
+        await_reasons(unknown)
+        lease["staged"] = [{"address": each, "answered_by": "local"} for each in KINDS.values()]
+        await_reasons()
+        member.lbctl("forward", "set", "lan", KINDS["forward"], "user.edit=1")
+        await_reasons(old)
+    assert stages(member) == ["true"] * 3
 
 
 def test_limit(member):

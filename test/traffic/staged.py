@@ -452,11 +452,6 @@ def test_take_over_refuses_if_the_address_would_change_its_node(site):
             undo.callback(node.ip, f"address delete {each}/24 dev eth0")
         pairs.create({"traffic.staged": "true"})
         n2.lbctl("address", "set", "lan", tied, f"traffic.with={address}")
-        # take-over judges by the status, so both nodes must have reported their addresses.
-        wait_for("the reports", lambda: {each.get("member") for each in read_status(n2)["staged"]}
-                 == {"n1", "n2"}, PAUSE_S)
-        wait_for("one holder", lambda: len({each.get("holder")
-                                            for each in read_status(n2)["staged"]}) == 1, PAUSE_S)
         await_refusal("but another node would get it")
         n2.lbctl("address", "delete", "lan", tied)
         pairs.all = [address]

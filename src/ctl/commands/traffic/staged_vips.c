@@ -132,12 +132,18 @@ static bool has_stage(const json_t *record, enum stage stage)
     return stage_parse(member_text(record, "stage")) == stage;
 }
 
+/* Returns the record that the traffic.with of RECORD names, or NULL. */
+static const json_t *find_with(const json_t *records, const json_t *record)
+{
+    return json_object_get(records, canonical(member_text(record, "with")).text);
+}
+
 /* The other program takes or releases a whole group at once. Two machines would answer for the rest, or
  * none. */
 static int check_tie(const json_t *records, const json_t *record, enum stage final,
                      struct lbstate_error *error)
 {
-    const json_t *other = json_object_get(records, canonical(member_text(record, "with")).text);
+    const json_t *other = find_with(records, record);
 
     if (other == NULL || has_stage(record, final) || has_stage(other, final) ||
         member_flag(record, "named") == member_flag(other, "named")) {
@@ -158,12 +164,14 @@ static int add_vip(struct staged_vips *vips, const json_t *record, struct lbstat
                            "There are more than %d such VIPs. Name a network, or some of its VIPs",
                            LBSTATE_OPERATIONS_MAX);
     }
-    vips->all[vips->n++] = (struct staged_vip){.network = member_text(record, "network"),
-                                               .address = member_text(record, "address"),
-                                               .kind = kinds[kind].name,
-                                               .collection = kinds[kind].collection,
-                                               .stage = stage,
-                                               .wanted = stage};
+    vips->all[vips->n++] =
+        (struct staged_vip){.network = member_text(record, "network"),
+                            .address = member_text(record, "address"),
+                            .with = member_text(find_with(vips->records, record), "address"),
+                            .kind = kinds[kind].name,
+                            .collection = kinds[kind].collection,
+                            .stage = stage,
+                            .wanted = stage};
     return LBSTATE_OK;
 }
 

@@ -11,6 +11,7 @@
 struct staged_vip {
     const char *network;
     const char *address;
+    const char *with;       /* The address of the VIP that its traffic.with names, or "". */
     const char *kind;       /* As a transaction names it. */
     const char *collection; /* As a path names it. */
     enum stage stage;       /* As it was last read or written. */

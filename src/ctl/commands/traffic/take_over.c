@@ -9,17 +9,20 @@
 #include "ctl/commands/record.h"
 #include "ctl/commands/traffic/staged_vips.h"
 #include "ctl/commands/traffic/traffic_check.h"
+#include "ctl/commands/traffic/traffic_read.h"
 #include "ctl/commands/traffic/traffic_text.h"
 #include "ctl/io/text.h"
 #include "ctl/io/xjson.h"
 
 #include <poll.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* With its default times, a VRRP backup takes the VIP of a silent master within 4 s. */
 #define STEADY_US UINT64_C(4000000)
 
 #define WAIT_DEFAULT_MS (10 * 60 * 1000) /* The operator has to stop or start the other program. */
+#define REPORTS_WAIT_MS 5000 /* For the nodes' reports on new records, and the moves that follow. */
 #define PAUSE_MS        200
 
 struct direction {
@@ -53,8 +56,9 @@ struct transfer {
     struct ctl *ctl;
     const struct direction *direction;
     struct staged_vips vips;
-    json_t *owners; /* The items of the last status' list "staged", by their addresses. */
-    json_t *status; /* May be NULL. */
+    json_t *owners;   /* The items of the last status' list "staged", by their addresses. */
+    json_t *status;   /* May be NULL. */
+    int64_t revision; /* The newest one of the VIPs' records. */
 };
 
 static bool is_pending(const struct transfer *transfer, const struct staged_vip *vip)
@@ -158,8 +162,10 @@ static void explain_unknown_machine(struct buffer *out, const json_t *members, c
 }
 
 /* Appends to the empty OUT why the node on which the other program has the address of OWNER wouldn't
- * serve it, if so. The clients of a database would then reach its replica, which may pass all checks. */
-static void explain_node_change(struct buffer *out, const json_t *members, const json_t *owner)
+ * serve it, if so. The clients of a database would then reach its replica, which may pass all checks.
+ * WITH is the item of the VIP that its traffic.with names, or NULL. */
+static void explain_node_change(struct buffer *out, const json_t *members, const json_t *owner,
+                                const json_t *with)
 {
     const char *node = member_text(owner, "member");
     const char *mac = member_text(owner, "mac");
@@ -176,7 +182,9 @@ static void explain_node_change(struct buffer *out, const json_t *members, const
                           "The other program has it on %s, which is evacuated, so another node "
                           "would get it. Run `lbctl cluster restore %s`.",
                           name, name);
-        } else if (strcmp(name, node) == 0 && !member_is(owner, "holder", name)) {
+        } else if (strcmp(name, node) == 0 &&
+                   (!member_is(owner, "holder", name) ||
+                    (with != NULL && !member_is(with, "holder", name)))) {
             buffer_printf(out,
                           "The other program has it on %s, but another node would get it. Check "
                           "the VIPs that traffic.with ties to it.",
@@ -185,13 +193,56 @@ static void explain_node_change(struct buffer *out, const json_t *members, const
     }
 }
 
-static void append_node_change(struct buffer *out, const struct transfer *transfer,
-                               const struct staged_vip *vip)
+/* Appends to the empty OUT why the status may not show yet who has the address of OWNER, if so. */
+static void explain_missing_report(struct buffer *out, const json_t *members, const json_t *owner,
+                                   int64_t revision)
+{
+    for (size_t i = 0; i < json_array_size(members) && out->size == 0; i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (is_serving(member) &&
+            member_integer(json_object_get(member, "lease"), "revision") < revision) {
+            buffer_printf(out, "%s has yet to report on this record. Repeat the command.",
+                          member_text(member, "name"));
+        }
+    }
+    if (out->size == 0 && member_is(owner, "answered_by", "unknown")) {
+        buffer_append_string(out, "No node has reported who has it. See `lbctl status`.");
+    }
+}
+
+/* Appends to the empty OUT why the last status speaks against a take-over of VIP, if it does. */
+static void explain_doubt(struct buffer *out, const struct transfer *transfer,
+                          const struct staged_vip *vip)
+{
+    const json_t *members = json_object_get(transfer->status, "members");
+    const json_t *owner = json_object_get(transfer->owners, vip->address);
+
+    explain_missing_report(out, members, owner, transfer->revision);
+    if (out->size == 0) {
+        explain_node_change(out, members, owner, json_object_get(transfer->owners, vip->with));
+    }
+}
+
+static bool has_doubt(const struct transfer *transfer)
+{
+    struct buffer text = {0};
+    bool has_any;
+
+    for (size_t i = 0; i < transfer->vips.n && text.size == 0; i++) {
+        explain_doubt(&text, transfer, &transfer->vips.all[i]);
+    }
+    has_any = text.size > 0;
+    buffer_close(&text);
+    return has_any;
+}
+
+static void append_doubt(struct buffer *out, const struct transfer *transfer,
+                         const struct staged_vip *vip)
 {
     struct buffer text = {0};
 
-    explain_node_change(&text, json_object_get(transfer->status, "members"),
-                        json_object_get(transfer->owners, vip->address));
+    explain_doubt(&text, transfer, vip);
     if (text.size > 0) {
         buffer_append_string(out, "failed   holder: ");
         text_escape(out, xalloc_string(&text), text.size);
@@ -225,24 +276,59 @@ static void append_broken_checks(struct buffer *out, const json_t *status, const
     }
 }
 
-static int check_all(struct transfer *transfer, struct lbstate_error *error)
+static struct traffic_reader make_reader(const struct transfer *transfer,
+                                         const struct staged_vip *vip)
+{
+    return (struct traffic_reader){.ctl = transfer->ctl,
+                                   .collection = vip->collection,
+                                   .network = vip->network,
+                                   .address = vip->address};
+}
+
+static int read_revision(struct transfer *transfer, struct lbstate_error *error)
+{
+    int rv = LBSTATE_OK;
+
+    for (size_t i = 0; rv == LBSTATE_OK && i < transfer->vips.n; i++) {
+        struct traffic_reader reader = make_reader(transfer, &transfer->vips.all[i]);
+        json_t *record = NULL;
+
+        rv = traffic_read_record(&reader, &record, error);
+        transfer->revision = MAX(transfer->revision, member_integer(record, "revision"));
+        json_decref(record);
+    }
+    return rv;
+}
+
+/* Renews OWNERS and STATUS until they leave no doubt, or for WAIT_MS. Just after `apply`, the nodes
+ * have yet to report who has the VIPs, and the leader has yet to assign each to that node. */
+static int await_reports(struct transfer *transfer, unsigned wait_ms, struct lbstate_error *error)
+{
+    int rv = read_revision(transfer, error);
+    const uint64_t deadline_us = clock_monotonic_us() + wait_ms * UINT64_C(1000);
+
+    rv = rv != LBSTATE_OK ? rv : read_owners(transfer, error);
+    while (rv == LBSTATE_OK && has_doubt(transfer) && clock_monotonic_us() < deadline_us) {
+        poll(NULL, 0, PAUSE_MS);
+        rv = read_owners(transfer, error);
+    }
+    return rv;
+}
+
+static int check_all(struct transfer *transfer, unsigned wait_ms, struct lbstate_error *error)
 {
     size_t n_failing = 0;
-    int rv = read_owners(transfer, error);
+    int rv = await_reports(transfer, MIN(wait_ms, REPORTS_WAIT_MS), error);
 
     for (size_t i = 0; rv == LBSTATE_OK && i < transfer->vips.n; i++) {
         const struct staged_vip *vip = &transfer->vips.all[i];
-        const struct traffic_reader reader = {.ctl = transfer->ctl,
-                                              .collection = vip->collection,
-                                              .network = vip->network,
-                                              .address = vip->address};
         struct buffer faults = {0};
 
-        rv = traffic_check_append_faults(reader, &faults, error);
+        rv = traffic_check_append_faults(make_reader(transfer, vip), &faults, error);
         if (faults.size == 0) {
             append_broken_checks(&faults, transfer->status, vip->address);
         }
-        append_node_change(&faults, transfer, vip);
+        append_doubt(&faults, transfer, vip);
         if (faults.size > 0) {
             text_print_line(transfer->ctl->err, "Check failed", vip->address);
             fputs(xalloc_string(&faults), transfer->ctl->err);
@@ -397,7 +483,7 @@ static int pass(struct transfer *transfer, unsigned wait_ms, struct lbstate_erro
 {
     const bool must_check = transfer->direction == &to_lbstate &&
                             transfer->ctl->arguments->values[OPTION_FORCE] == NULL;
-    int rv = must_check ? check_all(transfer, error) : LBSTATE_OK;
+    int rv = must_check ? check_all(transfer, wait_ms, error) : LBSTATE_OK;
 
     for (size_t i = 0; i < transfer->vips.n; i++) {
         transfer->vips.all[i].wanted = STAGE_YIELD;
