@@ -365,33 +365,55 @@ def test_a_single_target_is_chosen_anew_before_the_take_over(site):
     take_over()
 
 
-@pytest.mark.parametrize("is_running", [True, False], ids=["running", "restarted"])
-def test_a_give_back_ends_the_screening_of_backends(site, is_running):
-    """lbstate drops the invalid segments of backends that see the clients. Those to IPVS are such;
-    kernels/converted.sh has the real one."""
-    def is_screened():
-        return b1.ipv4 in n2.run("nft", "list", "set", "inet", "lbstate", "direct_ip")
+def test_a_choice_ends_no_flows_of_the_other_program(site):
+    """Docker translates the VIP for a container. A flow to a backend dates from lbstate."""
+    def list_flows():
+        return n2.run("conntrack", "-L", "-d", address)
 
-    n2, b1 = site.nodes[1], site.backends[0]
-    address = site.create([b1], config={"traffic.source": "client", "traffic.staged": "yield"})
-    with Keepalived([address]) as old:
-        old.start(n2)
-        await_outcomes(site.client, address, 80, {"n2"})
-        await_lbctl(n2, f"lb check lan {address}", "another program of this node has it")
-        old.stop(n2)
-        with site.client.make_socket(address) as client:
-            wait_for("the take-over", lambda: translates(n2, address), PAUSE_S)
-            client.setblocking(False)
-            client.connect_ex((address, 80))
-            wait_for("the screening", is_screened, PAUSE_S)
-        if is_running:
-            old.start(n2)
-        else:
-            n2.traffic.stop()
-            old.start(n2)
-            old.await_master(n2)
-            n2.traffic.start("--notify", site.lab.folder / "notify")
-        wait_for("the end of the screening", lambda: not is_screened(), PAUSE_S)
+    n2 = site.nodes[1]
+    b1, b2 = site.backends[:2]
+    pairs = Pairs(site, ())
+    address = site.free_address()
+    pairs.all = pairs.balanced = [address]
+    n2.ip(f"address add {address}/24 dev eth0")
+    try:
+        site.create([b1, b2], address=address,
+                    config=CHECKED | {"traffic.balance": "single", "traffic.staged": "true"})
+        pairs.await_left_to(n2)
+        for client, port, target in ((site.client, 80, "172.17.0.2:80"), (n2, 80, "172.17.0.3:80"),
+                                     (site.client, 81, "172.17.0.4:80"),
+                                     (b1, 80, f"{b2.ipv4}:8080")):
+            n2.run("conntrack", *(f"-I -p tcp -s {client.ipv4} -d {address} --sport 20002 --dport "
+                                  f"{port} --dst-nat {target} --state ESTABLISHED -t 600 "
+                                  "-u SEEN_REPLY,ASSURED").split())
+        pairs.set_stage("yield")
+        wait_for("the sweep", lambda: f"src={b2.ipv4} " not in list_flows(), PAUSE_S)
+        assert list_flows().count("src=172.17.0.") == 3
+    finally:
+        n2.ip(f"address delete {address}/24 dev eth0")
+
+
+@pytest.mark.parametrize("family", FAMILIES)
+def test_ipvs_gets_the_replies_of_a_backend_that_lbstate_uses_too(site, family):
+    """IPVS sends its packets untracked, so conntrack finds the replies invalid. The test's rule
+    does the same to a client on the node; kernels/converted.sh has the real IPVS."""
+    def is_screened():
+        outcome(ask, site.client, address, 80, timeout_s=PAUSE_S)
+        return f"{target} . 8080" in node.run("nft", "list", "set", "inet", "lbstate",
+                                              "direct_ip" + "6" * (":" in address))
+
+    b1 = site.backends[0]
+    target = getattr(b1, family)
+    address = site.create([b1], family, config={"traffic.source": "client"})
+    node = wait_for("a holder", lambda: next(
+        (each for each in site.nodes if translates(each, address)), None), PAUSE_S)
+    wait_for("the screening", is_screened, PAUSE_S)
+    node.run("nft", "table inet ipvs { chain c { type filter hook output priority raw; "
+             "tcp dport 8080 notrack; }; }")
+    try:
+        assert outcome(ask, node, target, 8080, timeout_s=LIMIT_S) == "b1"
+    finally:
+        node.run("nft", "delete table inet ipvs")
 
 
 def test_direct_return_forwards_and_source_pools_are_staged(site):

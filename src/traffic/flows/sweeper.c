@@ -421,6 +421,10 @@ static enum flow_verdict judge_flow(void *data, const struct flow *flow)
         return FLOWS_KEEP;
     }
     if (item->plan != NULL && !item->is_held) {
+        /* The program that has a staged address may translate it, too, as Docker does. */
+        if (item->plan->node.gives_way && !nat_has_target_of(item->plan->service, flow)) {
+            return FLOWS_KEEP;
+        }
         return flow->is_translated &&
                        (is_own_address(sweeper, &flow->client) ||
                         nat_supersedes_flow(item->plan, flow) || has_missed_snat(item->plan, flow))

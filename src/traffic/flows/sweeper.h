@@ -9,8 +9,9 @@
  * nat_keeps_flow() judges the flows of held addresses and of removed services. The flows of an
  * address that the node has released may be conntrackd's copies, so most stay. Deleted are only
  * those of nat_supersedes_flow(), those that the release has left without SNAT, and those of
- * clients on this node, whose answers now go to another node. When the holder deletes a connection,
- * it resets both sides (resets.h). */
+ * clients on this node, whose answers now go to another node. Of a staged address that another
+ * program has, only flows to the record's targets are deleted. When the holder deletes a
+ * connection, it resets both sides (resets.h). */
 #ifndef LBSTATE_TRAFFIC_SWEEPER_H
 #define LBSTATE_TRAFFIC_SWEEPER_H
 

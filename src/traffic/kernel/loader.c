@@ -32,8 +32,6 @@ struct loader {
     struct ruleset *ruleset;
     struct transactions *transactions;
 
-    size_t n_keeping_source; /* The loaded services that keep the client's source address. */
-    bool screens_targets;    /* The sets direct_* may have elements; see finish_screening(). */
     struct buffer postponed; /* An array of struct postponed. */
     struct left_out_rules left_out;
     struct ruleset_extras extras; /* The flags of the last rebuild. */
@@ -60,12 +58,6 @@ struct load {
 static bool is_direct(const struct plan *plan)
 {
     return plan != NULL && plan->service->is_direct;
-}
-
-static bool keeps_source(const struct plan *plan)
-{
-    return plan != NULL && !plan->service->is_direct && plan->service->source == SOURCE_CLIENT &&
-           !plan->node.gives_way;
 }
 
 static const struct plan *get_accepted(const struct load_change *change)
@@ -487,31 +479,6 @@ static int finish_direct(struct loader *loader, const struct load_change *change
                                                  ruleset_delete_direct(loader->socket, error));
 }
 
-/* Empties the sets direct_* once no service has traffic.source=client, except those that are left to
- * another program. The rules drop invalid segments from the targets in those sets. Left there, a target
- * that later serves an IPVS balancer on this host would lose all its replies, because conntrack sees
- * replies to IPVS as invalid. */
-static int finish_screening(struct loader *loader, const struct load_change *changes,
-                            size_t n_changes, struct error *error)
-{
-    int code;
-
-    for (size_t i = 0; i < n_changes; i++) {
-        loader->n_keeping_source += keeps_source(get_accepted(&changes[i]));
-    }
-    loader->screens_targets |= loader->n_keeping_source > 0;
-    if (loader->n_keeping_source > 0 || !loader->screens_targets) {
-        return ERROR_NONE;
-    }
-    code = transactions_begin(loader->transactions, error);
-    if (code == ERROR_NONE) {
-        code = transactions_end(loader->transactions,
-                                sets_flush_screened_targets(loader->socket, error));
-    }
-    loader->screens_targets = code != ERROR_NONE;
-    return code;
-}
-
 /* True: there are CHANGES, and they only hold or release addresses; no plan changes. */
 static bool only_holds(const struct load_change *changes, size_t n_changes)
 {
@@ -536,9 +503,7 @@ int loader_change(struct loader *loader, struct load_change *changes, size_t n_c
     load_close(&load);
     for (size_t i = 0; code == ERROR_NONE && i < n_changes; i++) {
         loader->n_direct -= is_direct(changes[i].old_plan);
-        loader->n_keeping_source -= keeps_source(changes[i].old_plan);
     }
-    code = code != ERROR_NONE ? code : finish_screening(loader, changes, n_changes, error);
     return code != ERROR_NONE ? code : finish_direct(loader, changes, n_changes, had_direct, error);
 }
 
@@ -591,8 +556,6 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
     transactions_note_rebuild(loader->transactions);
     buffer_close(&loader->postponed);
     loader->n_direct = 0;
-    loader->n_keeping_source = 0;
-    loader->screens_targets = loader->has_found_table && extras.has_client_source;
     loader->has_direct_rules = false;
     code = ruleset_fallback_load(&rules, bridges, error);
     code = code != ERROR_NONE ? code : keep_alive(loader, false, error);
@@ -608,7 +571,6 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
     if (code == ERROR_NONE) {
         code = apply(&load, changes, n_changes, error);
     }
-    code = code != ERROR_NONE ? code : finish_screening(loader, changes, n_changes, error);
     if (code == ERROR_NONE) {
         code = finish_direct(loader, changes, n_changes, sets_have_direct_table(loader->socket),
                              error);

@@ -427,6 +427,22 @@ bool nat_flow_goes_to(const struct flow *flow, const struct target *target)
            ip_compare(&flow->target, &target->address) == 0;
 }
 
+bool nat_has_target_of(const struct service *service, const struct flow *flow)
+{
+    const struct service_port *port = service_find_port(service, flow->protocol, flow->port);
+
+    if (port == NULL) {
+        return service->has_default && flow->target_port == flow->port &&
+               ip_compare(&flow->target, &service->default_target) == 0;
+    }
+    for (size_t i = 0; i < port->n_targets; i++) {
+        if (nat_flow_goes_to(flow, &port->targets[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* True: FLOW is TCP, and its SYN was answered. Only such flows outlast the removal of their target;
  * a client that repeats an unanswered SYN must get another target. */
 static bool is_established(const struct flow *flow)
@@ -625,9 +641,7 @@ bool nat_keeps_flow(const struct plan *plan, const struct flow *flow, bool *busy
     if (plan != NULL && is_superseded_without_port(plan, flow)) {
         return false;
     }
-    return is_established(flow) ||
-           (plan != NULL && plan->service->has_default && flow->target_port == flow->port &&
-            ip_compare(&flow->target, &plan->service->default_target) == 0);
+    return is_established(flow) || (plan != NULL && nat_has_target_of(plan->service, flow));
 }
 
 bool nat_drains_flow(const struct service *service, const struct flow *flow)

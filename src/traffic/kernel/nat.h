@@ -86,6 +86,9 @@ struct flow {
 
 bool nat_flow_goes_to(const struct flow *flow, const struct target *target);
 
+/* True: FLOW goes to a target that SERVICE has for its port, or else to the default target. */
+bool nat_has_target_of(const struct service *service, const struct flow *flow);
+
 /* Returns the index of the check of the target that FLOW goes to, or SERVICE_NO_CHECK. */
 uint32_t nat_find_check(const struct service *service, const struct flow *flow);
 

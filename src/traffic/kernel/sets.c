@@ -272,16 +272,6 @@ static void batch_put_flush(struct batch *batch, struct set_name set)
     }
 }
 
-int sets_flush_screened_targets(struct mnl_socket *socket, struct error *error)
-{
-    struct batch batch = {0};
-
-    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
-    batch_put_flush(&batch, (struct set_name){false, "direct", 4});
-    batch_put_flush(&batch, (struct set_name){false, "direct", 6});
-    return batch_send(&batch, socket, error);
-}
-
 static int compare_places(const void *left, const void *right)
 {
     const struct element *a = left;

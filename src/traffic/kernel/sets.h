@@ -12,10 +12,6 @@
 MUST_CHECK int sets_change(struct mnl_socket *socket, const struct elements *deleted,
                            const struct elements *added, struct error *error);
 
-/* Empties the sets direct_* of sources.nft, so that the rules stop dropping the invalid segments of
- * the targets listed there. */
-MUST_CHECK int sets_flush_screened_targets(struct mnl_socket *socket, struct error *error);
-
 /* Adds the expiring elements in FORMER, or restarts their timeouts, in one transaction. */
 MUST_CHECK int sets_renew(struct mnl_socket *socket, const struct elements *former,
                           struct error *error);

@@ -421,7 +421,6 @@ static void invalid_segments_cause_no_reset(void **state)
         " tcp flags & rst == rst counter; }; }'";
     static const char has_none[] = "nft list table ip watch | grep -q 'packets 0 ' &&"
                                    " nft delete table ip watch";
-    static const char screens_targets[] = "nft list set inet lbstate direct_ip | grep -q elements";
     struct web web;
 
     (void)state;
@@ -442,12 +441,6 @@ static void invalid_segments_cause_no_reset(void **state)
         lan_close(connection);
     }
     assert_true(lan_run(NODE, has_none) && lan_run(CLIENTS, has_none));
-
-    /* IPVS may serve these targets next, and their answers to it are invalid, too. */
-    assert_true(lan_run(NODE, screens_targets));
-    forwarding_remove(fixture.forwarding, &web.service.address);
-    fixture_commit();
-    assert_false(lan_run(NODE, screens_targets));
 }
 
 static void clients_with_the_same_port_dont_collide(void **state)
