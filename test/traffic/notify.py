@@ -275,11 +275,11 @@ def test_ended_fault_of_a_holder_is_forgotten(site):
 def test_a_standby_is_told_backup_after_keepalived_has_stopped(site):
     """keepalived's last call is STOP. The active node gets its address a moment later, and a BACKUP
     in between could demote its database."""
-    def tell(keepalived, n_words):
+    def tell(keepalived, n_times, words="lost\n"):
         (folder / "state").write_text(keepalived)
-        for _ in range(n_words):
+        for _ in range(n_times):
             n = len(lines(questions) + lines(calls))
-            fifo.write_text("lost\n")
+            fifo.write_text(words)
             wait_for("a reaction", lambda: len(lines(questions) + lines(calls)) > n)
 
     def await_calls(*expected):
@@ -302,13 +302,22 @@ def test_a_standby_is_told_backup_after_keepalived_has_stopped(site):
 
     print("After each give-back, the node is a standby at the next take-over.")
     for n, keepalived in enumerate(["activating", "deactivating"], 1):
-        tell(keepalived, 1)
+        tell(keepalived, 1, "lost\n" * 10)
         tell("inactive", 5)
         await_calls("MASTER", *["BACKUP"] * n)
+
+    print("A standby doesn't ask systemd at each word.")
+    n_questions = len(lines(questions))
+    for _ in range(9):
+        fifo.write_text("lost\n")
+        time.sleep(0.1)  # Words that arrive together cause one question at most.
+    fifo.write_text("held\n")
+    await_calls("MASTER", "BACKUP", "BACKUP", "MASTER")
+    assert len(lines(questions)) == n_questions
     (folder / "state").write_text("active")
     follower.terminate()
     follower.wait()
-    assert lines(calls) == ["MASTER", "BACKUP", "BACKUP"]
+    assert lines(calls) == ["MASTER", "BACKUP", "BACKUP", "MASTER"]
 
 
 def test_stalled_machine_keeps_its_service(site):
