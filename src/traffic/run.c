@@ -107,6 +107,9 @@ static void on_prepare(uv_prepare_t *prepare)
         sync_peers_ask(&run->peers);
         share_watch_advance(&run->share_watch);
         single_target_file_advance(&run->single_target_file);
+        if (answered_file_advance(&run->answered_file)) {
+            client_watch_hurry(&run->client_watch);
+        }
         advance_notifier(run);
     }
     if (run->result != ERROR_NONE || session_has_stopped(&run->session)) {

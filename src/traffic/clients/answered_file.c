@@ -2,20 +2,49 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "traffic/clients/saved_fault.h"
 
 #include <errno.h>
 #include <limits.h>
+#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define READ_PAUSE_MS  500
 #define WRITE_PAUSE_MS 10000
 
 #define NAME "answered-ports"
 
-static void read_file(const struct answered_file *file)
+static bool read_fault(const struct answered_file *file, json_t *item, uint64_t now_us)
 {
+    const char *address = "";
+    int is_udp = 0;
+    json_int_t number = 0;
+    json_t *fault = NULL;
+    const int rv = json_unpack(item, "[sbIo]", &address, &is_udp, &number, &fault);
+    struct answered_port_key key = {.protocol = is_udp != 0 ? IPPROTO_UDP : IPPROTO_TCP,
+                                    .number = (uint16_t)number};
+    const struct catalog_record *record =
+        rv == 0 && key.number == number && ip_parse(address, &key.address)
+            ? catalog_find(file->catalog, &key.address, NULL)
+            : NULL;
+    struct answered_port *port = answered_ports_find(file->ports, &key);
+
+    if (record == NULL) {
+        return false;
+    }
+    if (port == NULL) {
+        port = answered_ports_add(file->ports, &key, record->version,
+                                  ANSWERED_PORTS_MAX + ANSWERED_PORTS_FAILING_MAX);
+    }
+    return port != NULL && saved_fault_read(&port->history, fault, now_us);
+}
+
+/* Returns true if a port has got a fault back. */
+static bool read_file(const struct answered_file *file)
+{
+    const uint64_t now_us = clock_monotonic_us();
+    bool has_fault = false;
     char path[PATH_MAX];
     json_error_t error;
     json_int_t written_us;
@@ -28,10 +57,16 @@ static void read_file(const struct answered_file *file)
                   LOG_TEXT("file", path), LOG_TEXT("error", error.text));
     }
     written_us = json_integer_value(json_object_get(root, "written_us"));
-    if (written_us > 0 && (uint64_t)written_us <= clock_monotonic_us()) {
+    if (written_us > 0 && (uint64_t)written_us <= now_us) {
+        const json_t *faults = json_object_get(root, "faults");
+
         answered_ports_read(file->ports, root, "ports", (uint64_t)written_us);
+        for (size_t i = 0; i < json_array_size(faults); i++) {
+            has_fault |= read_fault(file, json_array_get(faults, i), now_us);
+        }
     }
     json_decref(root);
+    return has_fault;
 }
 
 /* Atomically replaces the saved file in FOLDER with TEXT. Returns 0 or an errno. */
@@ -52,6 +87,25 @@ static int replace(const char *folder, const struct buffer *text)
     return fclose(stream) == 0 && is_written && rename(new_path, path) == 0 ? 0 : errno;
 }
 
+static void write_faults(const struct answered_ports *ports, struct json_writer *w)
+{
+    json_write_key(w, "faults");
+    json_write_array_begin(w);
+    QUEUE_FOR_EACH(const struct answered_port, port, &ports->turns, link) {
+        for (enum phase phase = 0; phase < PHASES; phase++) {
+            if (saved_fault_is_needed(&port->history, phase)) {
+                json_write_array_begin(w);
+                json_write_string(w, IP_TEXT(&port->key.address));
+                json_write_bool(w, port->key.protocol == IPPROTO_UDP);
+                json_write_integer(w, port->key.number);
+                saved_fault_write(&port->history, phase, w);
+                json_write_array_end(w);
+            }
+        }
+    }
+    json_write_array_end(w);
+}
+
 static void write_file(struct answered_file *file)
 {
     const uint64_t now_us = clock_monotonic_us();
@@ -63,6 +117,7 @@ static void write_file(struct answered_file *file)
     json_write_object_begin(&w);
     json_write_integer_member(&w, "written_us", (int64_t)now_us);
     answered_ports_write(file->ports, "ports", ANSWERED_PORTS_MAX, now_us, &w);
+    write_faults(file->ports, &w);
     json_write_object_end(&w);
     number = buffer_failed(&text) ? ENOMEM : replace(file->folder, &text);
     if (number != 0 && !file->has_failed) {
@@ -75,15 +130,17 @@ static void write_file(struct answered_file *file)
 
 static void on_timer(uv_timer_t *timer)
 {
-    struct answered_file *file = timer->data;
+    write_file(timer->data);
+}
 
-    if (file->was_read) {
-        write_file(file);
-    } else if (file->catalog->is_loaded) {
-        read_file(file);
-        file->was_read = true;
-        uv_timer_start(timer, on_timer, WRITE_PAUSE_MS, WRITE_PAUSE_MS);
+bool answered_file_advance(struct answered_file *file)
+{
+    if (file->ports == NULL || file->was_read || !file->catalog->is_loaded) {
+        return false;
     }
+    file->was_read = true;
+    uv_timer_start(&file->timer, on_timer, WRITE_PAUSE_MS, WRITE_PAUSE_MS);
+    return read_file(file);
 }
 
 void answered_file_start(struct answered_file *file, uv_loop_t *loop, struct answered_ports *ports,
@@ -98,7 +155,6 @@ void answered_file_start(struct answered_file *file, uv_loop_t *loop, struct ans
     *file = (struct answered_file){.ports = ports, .catalog = catalog, .folder = folder};
     uv_timer_init(loop, &file->timer);
     file->timer.data = file;
-    uv_timer_start(&file->timer, on_timer, READ_PAUSE_MS, READ_PAUSE_MS);
 }
 
 void answered_file_stop(struct answered_file *file)

@@ -347,6 +347,11 @@ void client_watch_start(struct client_watch *watch, uv_loop_t *loop, const struc
     uv_timer_start(&watch->timer, on_timer, PAUSE_MS, PAUSE_MS);
 }
 
+void client_watch_hurry(struct client_watch *watch)
+{
+    uv_timer_start(&watch->timer, on_timer, 0, PAUSE_MS);
+}
+
 void client_watch_stop(struct client_watch *watch)
 {
     if (watch->vips == NULL) {

@@ -32,6 +32,9 @@ struct client_watch {
 void client_watch_start(struct client_watch *watch, uv_loop_t *loop, const struct vips *vips,
                         struct answered_ports *ports, client_watch_cb *on_verdict, void *data);
 
+/* Has the ports judged in the loop's next iteration. */
+void client_watch_hurry(struct client_watch *watch);
+
 /* WATCH may be zeroed, and must live until the loop has ended. */
 void client_watch_stop(struct client_watch *watch);
 

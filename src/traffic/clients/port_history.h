@@ -50,7 +50,7 @@ struct noted_outcome {
     uint8_t backend;  /* A number for the backend, from 1; 0 without one. */
 };
 
-/* Only judge.c may use the members. */
+/* Only judge.c and saved_fault.c may use the members. */
 struct phase_history {
     struct served_addresses clients;
     struct noted_outcome *outcomes; /* In the order in which their connections began. */
@@ -61,7 +61,7 @@ struct phase_history {
     uint64_t fault_us;    /* When the reported failures began, or 0 without any. */
 };
 
-/* Starts zeroed, except for IS_UDP. Only judge.c may change the other members. */
+/* Starts zeroed, except for IS_UDP. Only those two files may change the other members. */
 struct port_history {
     bool is_udp;
     bool is_server_first;

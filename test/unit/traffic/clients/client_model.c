@@ -2,6 +2,7 @@
 
 #include "base/xalloc.h"
 #include "traffic/clients/attempts.h"
+#include "traffic/clients/saved_fault.h"
 #include "traffic/clients/transfer_progress.h"
 #include "traffic/clients/transfers.h"
 
@@ -253,6 +254,34 @@ static void add_due_outcomes(struct model *model)
     model->n_pending = n_kept;
 }
 
+/* Keeps what answered_file.h keeps. The kernel's known clients stay, too. */
+static void restart(struct model *model)
+{
+    const struct port_summary summary = port_history_summarize(&model->history);
+    struct port_history next = {.is_udp = model->situation.is_udp};
+
+    if (summary.expected_until_us > to_us(model->now_s)) {
+        port_history_adopt(&next, &summary);
+    }
+    for (enum phase phase = 0; phase < PHASES; phase++) {
+        struct buffer text = {0};
+        struct json_writer w;
+        json_t *saved;
+
+        if (saved_fault_is_needed(&model->history, phase)) {
+            json_writer_init(&w, &text, false);
+            saved_fault_write(&model->history, phase, &w);
+            saved = json_loadb(text.data, text.size, 0, NULL);
+            saved_fault_read(&next, saved, to_us(model->now_s));
+            json_decref(saved);
+            buffer_close(&text);
+        }
+    }
+    port_history_close(&model->history);
+    model->history = next;
+    model->n_pending = 0;
+}
+
 static void run_stage(struct model *model, enum stage stage, unsigned duration_s,
                       void (*on_look)(void *data, const struct look *look), void *data)
 {
@@ -263,6 +292,9 @@ static void run_stage(struct model *model, enum stage stage, unsigned duration_s
         model->now_s++;
         connect_all(model);
         add_due_outcomes(model);
+        if (stage == DURING && second == model->situation.restart_s) {
+            restart(model);
+        }
         for (enum phase phase = 0; phase < PHASES; phase++) {
             const struct verdict verdict = judge_port(&model->history, phase, to_us(model->now_s));
 

@@ -62,6 +62,7 @@ struct situation {
     struct effect change;
     struct effect second_change;
     enum memory memory;
+    unsigned restart_s; /* lbtrafficd restarts so long after the change; 0 for never. */
     unsigned before_s;  /* (60) */
     unsigned pause_s;   /* Nobody connects for so long before the change. */
     unsigned during_s;  /* (60) */

@@ -1,5 +1,6 @@
 #include "test/lib/cmocka_all.h"
 #include "traffic/clients/answered_ports.h"
+#include "traffic/clients/saved_fault.h"
 
 #include <netinet/in.h>
 #include <sys/param.h>
@@ -183,6 +184,58 @@ static void what_is_malformed_is_left_out(void **state)
     }
 }
 
+#define SAVED_OUTCOME(NOTED_US, KIND, CLIENT)                                                      \
+    "[5," #NOTED_US "," #KIND ",\"" CLIENT "\",\"\",true,true,false,false,true,true,true,false]"
+
+static void a_malformed_saved_fault_changes_nothing(void **state)
+{
+    static const char *const changes[] = {
+        "{\"phase\": 1}",
+        "{\"fault_us\": 0}",
+        "{\"fault_us\": 11}",
+        "{\"usual\": [-1, 0]}",
+        "{\"usual_routed\": 1}",
+        "{\"clients\": [[\"b1\", true, 1, 1]]}",
+        "{\"outcomes\": []}",
+        "{\"outcomes\": [[5, 6]]}",
+        "{\"outcomes\": [" SAVED_OUTCOME(11, 4, "10.1.0.1") "]}",
+        "{\"outcomes\": [" SAVED_OUTCOME(6, 1, "10.1.0.1") "]}",
+        "{\"outcomes\": [" SAVED_OUTCOME(6, 99, "10.1.0.1") "]}",
+        "{\"outcomes\": [" SAVED_OUTCOME(6, 4, "") "]}",
+    };
+    struct port_history history = {0};
+    json_t *valid =
+        json_loads("{\"phase\": 0, \"fault_us\": 5, \"usual\": [1, 0], "
+                   "\"usual_routed\": [0, 0], \"clients\": [[\"10.1.0.1\", true, 1, 1]], "
+                   "\"outcomes\": [" SAVED_OUTCOME(6, 4, "10.1.0.1") "]}",
+                   0, NULL);
+
+    (void)state;
+    assert_false(saved_fault_read(&history, NULL, 10));
+    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+        json_t *saved = json_deep_copy(valid);
+
+        assert_int_equal(json_object_update_new(saved, json_loads(changes[i], 0, NULL)), 0);
+        assert_false(saved_fault_read(&history, saved, 10));
+        assert_false(saved_fault_is_needed(&history, PHASE_HANDSHAKE));
+        json_decref(saved);
+    }
+    for (size_t i = 0; i < 2; i++) {
+        json_t *list = json_object_get(valid, i == 0 ? "clients" : "outcomes");
+        const size_t n_max = i == 0 ? HISTORY_CLIENTS_MAX : HISTORY_OUTCOMES_MAX;
+
+        while (json_array_size(list) <= n_max) {
+            json_array_append(list, json_array_get(list, 0));
+        }
+        assert_false(saved_fault_read(&history, valid, 10));
+        json_array_remove(list, n_max);
+        assert_true(saved_fault_read(&history, valid, 10));
+    }
+    assert_true(saved_fault_is_needed(&history, PHASE_HANDSHAKE));
+    json_decref(valid);
+    port_history_close(&history);
+}
+
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, begin, end)
 
 int main(void)
@@ -193,6 +246,7 @@ int main(void)
         TEST(a_full_table_is_told_in_turns_and_leaves_room),
         TEST(a_port_counts_while_a_target_that_has_answered_is_active),
         TEST(what_is_malformed_is_left_out),
+        TEST(a_malformed_saved_fault_changes_nothing),
     };
 
     return cmocka_run_group_tests_name("answered_ports", tests, NULL, NULL);

@@ -298,6 +298,19 @@ static const struct row rows[] = {
     {"a new holder sees two of four lose their uplink", MAY_WARN, {CROWDS(STEADY(2, 1), STEADY(2, 1, EARLIER)), MOVED, CHANGE(UNFINISHED)}},
     {"a holder without a summary expects no answer", PASSES, {FEW, .memory = HAS_NOTHING, CHANGE(HANG)}},
     {"a holder without a summary loses all replies", WARNS(9), {FEW, .memory = HAS_NOTHING, CHANGE(UNFINISHED)}},
+
+    /* A restart of lbtrafficd interrupts no verdict, and prolongs none. */
+    {"a restart while replies are lost", FAILS(9, .kind = UNFINISHED, .is_alike = true), {FEW, CHANGE(UNFINISHED), .restart_s = 40}},
+    {"a restart while routed clients fail", FAILS(9, .is_routed = true), {CROWDS(STEADY(2, 2), STEADY(1, 3, LINK)), CHANGE(UNFINISHED, .crowd = 1), .restart_s = 40}},
+    {"a restart while a port without answers fails", FAILS(9), {CROWDS(STEADY(1, 1)), USUAL(OUTCOME_UNCLEAR), CHANGE(UNFINISHED), .restart_s = 40}},
+    {"a restart while the service hangs", FAILS(10, .kind = HANG), {FEW, CHANGE(HANG), .restart_s = 40}},
+    {"a restart while a public port hangs", FAILS(10), {PUBLIC, CHANGE(HANG), .during_s = 120, .restart_s = 90}},
+    {"a restart while a backend is frozen", FAILS(15, AT_FIRST), {FEW, CHANGE(HANG, AT_FIRST), .restart_s = 40}},
+    {"a restart while most replies are lost", FAILS(20, .ends_s = 15), {BUSY, CHANGE(OUTCOME_REPLY_LOST, .percent = 60), .restart_s = 40}},
+    {"a restart while large replies are lost", FAILS(12), {CROWDS(STEADY(3, 2, LARGE), STEADY(5, 6)), CHANGE(SMALL_MTU), .restart_s = 40}},
+    {"a restart while a UDP service hangs", FAILS(9), {FEW, UDP, CHANGE(HANG), .restart_s = 40}},
+    {"a restart before the clients stay away", FAILS(9, .ends_s = 34), {CROWDS(STEADY(4, 6, .stages = BEFORE | DURING)), CHANGE(UNFINISHED), .restart_s = 60}},
+    {"a restart while two of eight lose their uplink", WARNS(10), {CROWDS(STEADY(2, 1), STEADY(6, 1, EARLIER)), CHANGE(UNFINISHED), .restart_s = 40}},
 };
 /* clang-format on */
 
