@@ -253,6 +253,22 @@ def test_firewall_is_blamed_only_for_its_faults(site):
     node.run("nft", "delete table inet wall")
 
 
+def test_a_new_address_is_not_judged_by_a_deleted_firewall(site):
+    """Each address comes right after a change, usually before the daemon has read the rules."""
+    def find(address):
+        return {each: text for (_, each), text in findings(site.node).items()}.get(address)
+
+    site.node.run("nft", "add table inet wall0")
+    for number in range(1, 5):
+        site.node.run("nft", "-f", "-", stdin=(
+            f"delete table inet wall{number - 1}\ntable inet wall{number} {{ chain forward {{ "
+            "type filter hook forward priority 0; policy drop; }; }"))
+        address = site.create(site.backends[:1], config=NODE_SOURCE)
+        assert f'"inet wall{number} forward"' in wait_for("the finding", lambda: find(address))
+    site.node.run("nft", f"delete table inet wall{number}")
+    await_findings(site.node, {})
+
+
 def test_a_loss_is_found_at_a_proven_udp_target(site):
     node, b1 = site.node, site.backends[0]
     addresses = [site.serve([b1], family, config=NODE_SOURCE) for family in ("ipv4", "ipv6")]

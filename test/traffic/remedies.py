@@ -130,7 +130,6 @@ def floating_address(scene, command, family):
     require_firewalls()
     scene.nft("delete table inet wall; delete table inet other")
     shell = (start_ufw if command == "ufw" else start_firewalld)(scene.site)
-    scene.restart()  # For some seconds, the daemon would name the firewall that it has read last.
     address = scene.site.free_address(family)
     scene.site.write("POST", "networks/lan/addresses",
                      {"listen_address": address, "config": {"traffic.ports": "80"}})

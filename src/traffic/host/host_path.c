@@ -11,6 +11,8 @@
 #include "traffic/host/host_readings.h"
 #include "traffic/host/obstacles.h"
 #include "traffic/host/port_learning.h"
+#include "traffic/kernel/loader.h"
+#include "traffic/kernel/transactions.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -324,6 +326,28 @@ static struct obstacle_scene get_scene(const struct host_path *host_path,
                                    entry->vip->vips->own_forwarding.has_ipv4};
 }
 
+/* True if the obstacle that ENTRY foresees gets no finding yet. */
+static bool holds_back(struct host_path *host_path, const struct host_path_vip *entry,
+                       uint64_t now_us)
+{
+    struct host_readings *readings = host_path->readings;
+    const uint64_t event_us = transactions_get_event_us(
+        loader_get_transactions(forwarding_get_loader(host_path->vips->forwarding)));
+
+    if (findings_get(entry->vip->findings, FINDING_PASSAGE) != NULL) {
+        return false;
+    }
+    /* The chain may be gone. One more reading suffices, as some programs change rules all the time. */
+    if (readings->taken_us < event_us && readings->taken_us < entry->blocked_since_us) {
+        host_readings_hurry(readings);
+        return true;
+    }
+    /* The firewall may be loading. So wait until the rules have been unchanged for SETTLING_US, but
+     * for at most twice that time. */
+    return entry->was_examined && readings->started_us < readings->changed_us + SETTLING_US &&
+           now_us < entry->blocked_since_us + 2 * SETTLING_US;
+}
+
 static void examine(struct host_path *host_path, struct host_path_vip *entry)
 {
     const struct obstacle_scene scene = get_scene(host_path, entry);
@@ -336,11 +360,7 @@ static void examine(struct host_path *host_path, struct host_path_vip *entry)
     forget_old_losses(host_path, entry);
     is_found = foresee(entry, &scene, now_us, &obstacle);
     if (is_found) {
-        /* The firewall may be loading. So hold a new finding back until the rules have been
-         * unchanged for SETTLING_US, but for at most twice that time. */
-        waits = findings_get(findings, FINDING_PASSAGE) == NULL && entry->was_examined &&
-                host_path->readings->started_us < host_path->readings->changed_us + SETTLING_US &&
-                now_us < entry->blocked_since_us + 2 * SETTLING_US;
+        waits = holds_back(host_path, entry, now_us);
         is_found = !waits;
         /* A blocked port that seems unused gets only a warning. Examine it again later, since
          * another node may report that it has clients. */

@@ -1,5 +1,6 @@
 #include "traffic/kernel/transactions.h"
 
+#include "base/clock.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/ruleset.h"
 
@@ -22,6 +23,7 @@ struct transactions {
     struct mnl_socket *ask; /* The socket that asks for the ruleset's generation. */
     uint32_t generation;    /* The ruleset's generation before the current transaction. */
     atomic_bool is_uncertain;
+    uint64_t event_us;
 };
 
 static void read_generation(void *data, const struct nlmsghdr *message)
@@ -152,6 +154,7 @@ enum foreign_change transactions_read_events(struct transactions *transactions)
         if (size < 0 && errno != ENOBUFS) {
             return change;
         }
+        transactions->event_us = clock_monotonic_us();
         if (size < 0 && change == FOREIGN_CHANGE_NONE) {
             change = FOREIGN_CHANGE_UNKNOWN;
         }
@@ -161,4 +164,9 @@ enum foreign_change transactions_read_events(struct transactions *transactions)
             change = is_about_table(message) ? FOREIGN_CHANGE_SEEN : change;
         }
     }
+}
+
+uint64_t transactions_get_event_us(const struct transactions *transactions)
+{
+    return transactions->event_us;
 }

@@ -6,6 +6,7 @@
 #include "base/error.h"
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct transactions;
 
@@ -38,5 +39,9 @@ enum foreign_change {
 /* Neither function blocks. Call transactions_read_events() when the descriptor is readable. */
 int transactions_get_event_fd(const struct transactions *transactions);
 enum foreign_change transactions_read_events(struct transactions *transactions);
+
+/* Returns when transactions_read_events() last found that another program had changed any table, by
+ * clock_monotonic_us(), or 0. Only the thread that reads the events may call it. */
+uint64_t transactions_get_event_us(const struct transactions *transactions);
 
 #endif
