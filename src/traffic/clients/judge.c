@@ -23,6 +23,9 @@
 #define REJECTIONS_MIN     20
 #define REJECTIONS_SPAN_US UINT64_C(60000000)
 
+/* A fault of a quiet port's backend ends after so many of the average pauses between its failures. */
+#define QUIET_PAUSES 16
+
 #define BACKENDS_MAX 32
 #define CLIENTS_MAX  96
 
@@ -125,7 +128,11 @@ static void assess(const struct scene *scene, const struct group *group,
                          : is_partial        ? (before.n_failed + 3) / (n_before + 4)
                          : group->only_large ? before.n_failed / (n_before + 8)
                                              : (before.n_failed + 0.5) / (n_before + 1);
-    const double margin = (scene->is_handshake ? 1.9 : 3) + (is_partial ? 2 : 0) +
+    /* Three handshakes that are minutes apart may each have a cause of their own. */
+    const bool is_sparse =
+        group->backend != 0 && period->last->outcome.begun_us - period->first->outcome.begun_us >
+                                   (period->tally.n_failed - 1) * JUDGE_MEMORY_US;
+    const double margin = (scene->is_handshake && !is_sparse ? 1.9 : 3) + (is_partial ? 2 : 0) +
                           (group->with_waits ? 3 : 0) + 24 * usual;
     const bool is_expected = scene->is_handshake || (group->only_large && !is_partial) ||
                              (scene->now_us < scene->history->expected_until_us &&
@@ -137,6 +144,23 @@ static void assess(const struct scene *scene, const struct group *group,
     if (!is_expected) {
         period->evidence = MIN(period->evidence, 0) - HISTORY_OUTCOMES_MAX;
     }
+}
+
+/* Returns how long before the first failure of PERIOD an earlier one may have begun. */
+static uint64_t get_longest_pause_us(const struct group *group, const struct period *period)
+{
+    return group->backend != 0 && !group->with_waits && period->tally.n_served == 0
+               ? JUDGE_QUIET_MEMORY_US
+               : JUDGE_MEMORY_US;
+}
+
+/* Returns how long PERIOD counts after its last failure. */
+static uint64_t get_memory_us(const struct group *group, const struct period *period)
+{
+    const uint64_t pause_us = (period->last->outcome.begun_us - period->first->outcome.begun_us) /
+                              MAX(period->tally.n_failed, 1);
+
+    return MAX(JUDGE_MEMORY_US, MIN(QUIET_PAUSES * pause_us, get_longest_pause_us(group, period)));
 }
 
 /* Finds the period that ends with GROUP's last failure. False: no failure is recent. */
@@ -152,16 +176,19 @@ static bool find_period(const struct scene *scene, const struct group *group,
     while (n > 0 && weigh(group, &all[n - 1]).n_failed == 0) {
         n--;
     }
-    if (n == 0 || scene->now_us - all[n - 1].noted_us > JUDGE_MEMORY_US) {
+    if (n == 0) {
+        return false;
+    }
+    period = (struct period){.first = &all[n - 1], .last = &all[n - 1]};
+    if (scene->now_us - period.last->noted_us > get_longest_pause_us(group, &period)) {
         return false;
     }
     for (size_t i = 0; i < n; i++) {
         add(&before, weigh_as_usual(group, &all[i]));
     }
-    period = (struct period){.first = &all[n - 1], .last = &all[n - 1]};
     *ret_period = period;
-    for (size_t i = n;
-         i-- > 0 && period.first->outcome.begun_us - all[i].outcome.begun_us <= JUDGE_MEMORY_US;) {
+    for (size_t i = n; i-- > 0 && period.first->outcome.begun_us - all[i].outcome.begun_us <=
+                                      get_longest_pause_us(group, &period);) {
         const struct outcome_count own = weigh(group, &all[i]);
         const struct outcome_count usual = weigh_as_usual(group, &all[i]);
 
@@ -176,7 +203,7 @@ static bool find_period(const struct scene *scene, const struct group *group,
             }
         }
     }
-    return true;
+    return scene->now_us - period.last->noted_us <= get_memory_us(group, ret_period);
 }
 
 /* True if more connections were served after PERIOD than its fault would allow. Failures become
@@ -508,8 +535,8 @@ struct verdict judge_port(struct port_history *history, enum phase phase, uint64
         struct noted_outcome *noted = &scene.phase->outcomes[i];
 
         noted->is_blamed = false;
-        has_failure |=
-            !outcome_is_success(noted->outcome.kind) && now_us - noted->noted_us <= JUDGE_MEMORY_US;
+        has_failure |= !outcome_is_success(noted->outcome.kind) &&
+                       now_us - noted->noted_us <= JUDGE_QUIET_MEMORY_US;
     }
     if (has_failure) {
         scene.n_backends = number_backends(scene.phase);

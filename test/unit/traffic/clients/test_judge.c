@@ -55,6 +55,8 @@ struct row {
 #define BUSY   CROWDS(RANDOM(200, 30))
 #define PUBLIC CROWDS(RANDOM(ENDLESS, 20))
 #define HOURS  .during_s = 7200
+#define SLOWLY .before_s = 1800, .during_s = 3000, .after_s = 700
+#define RARE   CROWDS(RANDOM(6, 0.04)), SLOWLY
 
 #define CHANGE(...) .change = {.kind = __VA_ARGS__}
 #define AND(...)    .second_change = {.kind = __VA_ARGS__}
@@ -173,6 +175,20 @@ static const struct row rows[] = {
     {"a backend of a public port is frozen", FAILS(15, AT_FIRST), {PUBLIC, CHANGE(HANG, AT_FIRST)}},
     {"a backend of a slow port is frozen", FAILS(30, AT_FIRST, .ends_s = 15), {CROWDS(RANDOM(6, 1)), CHANGE(HANG, AT_FIRST)}},
     {"a backend of a quiet port is frozen", FAILS(90, AT_FIRST, .ends_s = 34), {QUIET, .n_backends = 2, CHANGE(HANG, AT_FIRST)}},
+    {"a backend of a rarely used port is frozen", FAILS(1500, AT_FIRST, .ends_s = 400), {RARE, CHANGE(HANG, AT_FIRST)}},
+    {"a backend of a rarely used port closes", FAILS(1500, AT_FIRST, .ends_s = 400), {RARE, CHANGE(CLOSED, AT_FIRST)}},
+    {"a backend of a rarely used port ignores SYNs", FAILS(1500, AT_FIRST, .ends_s = 400), {RARE, DSR, CHANGE(IGNORED, AT_FIRST)}},
+    {"a backend is frozen, and a client comes each minute", FAILS(1500, AT_FIRST, .ends_s = 400), {CROWDS(STEADY(3, 1 / 60.0)), SLOWLY, .n_backends = 2, CHANGE(HANG, AT_FIRST)}},
+    {"a backend of a rarely used port restarts often", PASSES, {CROWDS(RANDOM(6, 0.04)), .before_s = 1800, CHANGE(IGNORED, AT_FIRST), .during_s = 7, .after_s = 300, .n_repeats = 30}},
+    {"a backend of a rarely used port bans one client", MAY_WARN_OF(1), {RARE, DSR, CHANGE(IGNORED, AT_FIRST, .n_clients = 1)}},
+    {"a sticky client of a rarely used port is rejected", MAY_WARN_OF(1), {RARE, .is_sticky = true, CHANGE(CLOSED, .n_clients = 1)}},
+    {"sticky clients of a rarely used port begin to poll", MAY_WARN_OF(1), {RARE, .is_sticky = true, CHANGE(SLOW(30), AT_FIRST)}},
+    {"a rarely used port rejects strangers", PASSES, {CROWDS(RANDOM(6, 0.04), RANDOM(ENDLESS, 0.1)), SLOWLY, USUAL(CLOSED, .crowd = 2)}},
+    {"no backend of a rarely used port is blamed if all hang", {.most = VERDICT_FAULT}, {RARE, USUAL(HANG, .percent = 2), CHANGE(HANG)}},
+    {"three rare clients vanish at one backend", PASSES, {CROWDS(STEADY(6, 1 / 60.0)), .is_sticky = true, .n_backends = 2, DSR, .before_s = 1800, CHANGE(UNFINISHED, AT_FIRST), .during_s = 360, .after_s = 700}},
+    {"a tenth give up at a rarely used port", MAY_WARN_OF(7), {RARE, USUAL(HANG, .percent = 10)}},
+    {"a third give up at a rarely used port", MAY_WARN_OF(7), {RARE, USUAL(HANG, .percent = 33)}},
+    {"5 % of the handshakes fail at a rarely used port", MAY_WARN_OF(7), {RARE, DSR, USUAL(UNFINISHED, .percent = 5)}},
     {"a backend is frozen for 10 minutes", FAILS(15, AT_FIRST), {FEW, CHANGE(HANG, AT_FIRST), .during_s = 600}},
     {"a backend of 32 is frozen", FAILS(35, AT_FIRST, .ends_s = 15), {BUSY, .n_backends = 32, CHANGE(HANG, AT_FIRST)}},
     {"a backend of sticky clients is frozen", FAILS(15, AT_FIRST), {CROWDS(RANDOM(30, 10)), .is_sticky = true, CHANGE(HANG, AT_FIRST)}},
