@@ -504,17 +504,20 @@ def test_a_backend_is_blamed_only_on_evidence(site):
     That is a fault of the port's routed clients, and not of their backend.
     """
     b1, b2 = hosts = site.backends[:2]
+    order = random.Random(1)
 
     def ask_from(source):
         return outcome(ask, site.many, sticky, PORT, source=source, timeout_s=0.5)
 
     def use():
         ask_from(at_b2[0])
-        for source in at_b1:
+        # In a fixed order, the first clients of each round would use up the port's sample.
+        for source in order.sample(at_b1, len(at_b1)):
             knock(site.many, sticky, source=source, port=PORT)
 
     def scenario():
-        serve_each(site, at_b1, [sticky])  # The present holder must know all eight clients.
+        # The error needs eight known clients. The rules miss some of those that came in a burst.
+        serve_each(site, at_b1, [sticky])
         with repeating(use), filtering(
                 [site.router], "forward",
                 f"ip saddr {sticky} ip daddr {{ {', '.join(at_b1)} }} drop"):
