@@ -18,6 +18,7 @@ from stalls import Stopwatch
 
 USUAL_SIZE = "262144"
 SMALL_SIZE = 400
+RESET_S = 0.3  # A node sends an undelayed reset within this time.
 
 
 @pytest.fixture(scope="module")
@@ -138,21 +139,32 @@ def test_connections_outlast_pauses_of_the_holder(site, addresses):
     site.with_stalls(scenario)
 
 
-def test_both_sides_of_a_split_go_on_and_a_collision_resets_only_one_client(site, addresses):
+@pytest.mark.parametrize("copies_come", ["after_the_contest", "before_the_contest"])
+def test_both_sides_of_a_split_go_on_and_a_collision_resets_only_one_client(site, addresses,
+                                                                            copies_come):
     """The backend has only the later of two connections with one source port. Either node may win,
     so each has the later connection of one collision."""
     @contextlib.contextmanager
-    def through(node):
+    def through(node, client=None):
         """Yields a client that sees only NODE. So does the backend."""
-        hosts = (clients[node], site.backends[0])
+        hosts = (client or clients[node], site.backends[0])
         for host in hosts:
             host.ip(*(f"neighbour replace {each} lladdr {node.mac} dev eth0" for each in addresses))
         try:
-            yield clients[node]
+            yield hosts[0]
         finally:
             for host in hosts:
                 host.ip(*(f"neighbour replace {each} lladdr {node.mac} dev eth0 nud stale"
                           for each in addresses))
+
+    def pass_copies(sessions, old, new):
+        """NEW gets OLD's flows while it still has the addresses, and attracts OLD's client."""
+        with through(old) as client:
+            newest = open_all(sessions, addresses, [Idle], host=client)
+        with through(new, client):
+            site.lab.switch.run("nft", "insert rule bridge dropping c meta l4proto tcp accept")
+            wait_for("the copies", lambda: len(find_flows(new, newest)) == len(newest))
+            time.sleep(RESET_S)
 
     def scenario(stalls):
         old, new = prepare(site, addresses)
@@ -177,7 +189,10 @@ def test_both_sides_of_a_split_go_on_and_a_collision_resets_only_one_client(site
                         later[second] = open_all(sessions, addresses, [Idle], host=client,
                                                  own_port=port)
                         assert {each.server.getpeername()[1] for each in later[second]} == {port}
-                time.sleep(COPIED_S)
+                if copies_come == "before_the_contest":
+                    pass_copies(sessions, old, new)
+                else:
+                    time.sleep(COPIED_S)
             winner = await_recorded(site, addresses)
             loser, = set(site.nodes) - {winner}
             assert find_unreset(earlier[winner] + later[loser], "client") == []

@@ -375,10 +375,13 @@ static void take_insertion(struct lasting_flows *flows, const struct flow_operat
     struct lasting *lasting;
 
     if (insertion->result != FLOW_DONE) {
-        /* After a clash, the backend's connection belongs to the flow that has stayed. */
-        if (is_tcp) {
-            reset_queue_add(&flows->resets, &record,
-                            insertion->result == FLOW_CLASHES ? RESET_CLIENT : RESET_BOTH);
+        if (is_tcp && insertion->result == FLOW_CLASHES) {
+            /* The backend's connection belongs to the flow that has stayed. But at the end of a
+             * split brain, the copy may come before the contest. The delay lets this node lose that
+             * first, or it would reset a client of the winner. */
+            reset_queue_add_delayed(&flows->resets, &record, RESET_CLIENT, get_now_ms(flows));
+        } else if (is_tcp) {
+            reset_queue_add(&flows->resets, &record, RESET_BOTH);
         }
         return;
     }

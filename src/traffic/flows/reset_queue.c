@@ -10,6 +10,7 @@
 struct item {
     struct flow_record record;
     uint8_t ends;
+    bool is_repetition;
     uint64_t due_ms;
 };
 
@@ -43,21 +44,36 @@ static bool pop(struct reset_list *list, uint64_t now_ms, struct item *ret_item)
 
 void reset_queue_close(struct reset_queue *queue)
 {
-    buffer_close(&queue->first.items);
-    buffer_close(&queue->repeated.items);
+    buffer_close(&queue->prompt.items);
+    buffer_close(&queue->delayed.items);
+}
+
+static size_t count_all(const struct reset_queue *queue)
+{
+    return count(&queue->prompt) + count(&queue->delayed);
 }
 
 void reset_queue_add(struct reset_queue *queue, const struct flow_record *record,
                      enum reset_ends ends)
 {
-    if (count(&queue->first) + count(&queue->repeated) < FLOW_TABLE_MAX) {
-        push(&queue->first, (struct item){.record = *record, .ends = (uint8_t)ends});
+    if (count_all(queue) < FLOW_TABLE_MAX) {
+        push(&queue->prompt, (struct item){.record = *record, .ends = (uint8_t)ends});
+    }
+}
+
+void reset_queue_add_delayed(struct reset_queue *queue, const struct flow_record *record,
+                             enum reset_ends ends, uint64_t now_ms)
+{
+    if (count_all(queue) < FLOW_TABLE_MAX) {
+        push(&queue->delayed, (struct item){.record = *record,
+                                            .ends = (uint8_t)ends,
+                                            .due_ms = now_ms + RESET_QUEUE_REPEAT_MS});
     }
 }
 
 bool reset_queue_is_empty(const struct reset_queue *queue)
 {
-    return count(&queue->first) + count(&queue->repeated) == 0;
+    return count_all(queue) == 0;
 }
 
 void reset_queue_take(struct reset_queue *queue, uint64_t now_ms, struct buffer out[N_RESET_ENDS])
@@ -69,14 +85,16 @@ void reset_queue_take(struct reset_queue *queue, uint64_t now_ms, struct buffer 
     for (; n_left > 0 && now_ms >= queue->held_until_ms; n_left--) {
         struct flow flow;
 
-        if (pop(&queue->first, now_ms, &item)) {
-            /* A backend that has closed the connection would take a second SYN for a new client. */
-            push(&queue->repeated,
-                 (struct item){item.record,
-                               item.ends == RESET_BOTH ? RESET_UNLESS_ALIVE : item.ends,
-                               now_ms + RESET_QUEUE_REPEAT_MS});
-        } else if (!pop(&queue->repeated, now_ms, &item)) {
+        if (!pop(&queue->prompt, now_ms, &item) && !pop(&queue->delayed, now_ms, &item)) {
             return;
+        }
+        if (!item.is_repetition) {
+            /* A backend that has closed the connection would take a second SYN for a new client. */
+            push(&queue->delayed,
+                 (struct item){.record = item.record,
+                               .ends = item.ends == RESET_BOTH ? RESET_UNLESS_ALIVE : item.ends,
+                               .is_repetition = true,
+                               .due_ms = now_ms + RESET_QUEUE_REPEAT_MS});
         }
         flow = flow_from_record(&item.record);
         buffer_append(&out[item.ends], &flow, sizeof flow);

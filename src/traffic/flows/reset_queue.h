@@ -20,7 +20,7 @@ struct reset_queue {
     struct reset_list {
         struct buffer items;
         size_t n_taken;
-    } first, repeated;
+    } prompt, delayed;
     uint64_t taken_ms;
 };
 
@@ -30,6 +30,10 @@ void reset_queue_close(struct reset_queue *queue);
  * Beyond FLOW_TABLE_MAX waiting connections, it does nothing. */
 void reset_queue_add(struct reset_queue *queue, const struct flow_record *record,
                      enum reset_ends ends);
+
+/* The same, but the first reset is due only RESET_QUEUE_REPEAT_MS after NOW_MS. */
+void reset_queue_add_delayed(struct reset_queue *queue, const struct flow_record *record,
+                             enum reset_ends ends, uint64_t now_ms);
 
 bool reset_queue_is_empty(const struct reset_queue *queue);
 

@@ -54,6 +54,24 @@ static void each_reset_is_repeated_once(void **state)
     }
 }
 
+static void a_delayed_reset_is_repeated_and_delays_no_other(void **state)
+{
+    const struct flow_record record = make_record(7);
+    const uint64_t due_ms = START_MS + RESET_QUEUE_REPEAT_MS;
+    struct reset_queue queue = {0};
+
+    (void)state;
+    reset_queue_add_delayed(&queue, &record, RESET_CLIENT, START_MS);
+    assert_false(reset_queue_is_empty(&queue));
+    add(&queue, 3, RESET_BOTH);
+    assert_int_equal(take(&queue, due_ms - 1, RESET_BOTH, 0), 3);
+    assert_int_equal(take(&queue, due_ms, RESET_CLIENT, 7), 1);
+    assert_int_equal(take(&queue, due_ms + RESET_QUEUE_REPEAT_MS - 1, RESET_UNLESS_ALIVE, 0), 3);
+    assert_int_equal(take(&queue, due_ms + RESET_QUEUE_REPEAT_MS, RESET_CLIENT, 7), 1);
+    assert_true(reset_queue_is_empty(&queue));
+    reset_queue_close(&queue);
+}
+
 static void a_held_queue_loses_nothing(void **state)
 {
     struct reset_queue queue = {.held_until_ms = START_MS + 1};
@@ -85,12 +103,14 @@ static void a_pause_allows_only_a_short_burst(void **state)
 
 static void a_full_queue_takes_no_more(void **state)
 {
+    const struct flow_record record = make_record(0);
     struct reset_queue queue = {0};
     size_t n_taken = 0;
 
     (void)state;
     add(&queue, FLOW_TABLE_MAX, RESET_UNLESS_ALIVE);
     add(&queue, 1, RESET_CLIENT);
+    reset_queue_add_delayed(&queue, &record, RESET_CLIENT, START_MS);
     for (uint64_t now_ms = START_MS; !reset_queue_is_empty(&queue); now_ms += STEP_MS) {
         struct buffer out[N_RESET_ENDS] = {{0}};
 
@@ -107,6 +127,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_reset_is_repeated_once),
+        cmocka_unit_test(a_delayed_reset_is_repeated_and_delays_no_other),
         cmocka_unit_test(a_held_queue_loses_nothing),
         cmocka_unit_test(a_pause_allows_only_a_short_burst),
         cmocka_unit_test(a_full_queue_takes_no_more),
