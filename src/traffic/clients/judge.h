@@ -15,9 +15,11 @@
 #define JUDGE_SPAN_US         UINT64_C(4000000)
 #define JUDGE_BACKEND_SPAN_US UINT64_C(8000000)
 
-/* A fault ends this long after its last failure. A backend of a quiet port gets its clients less
- * often. While it serves nobody, its failures may be further apart, up to the second time. */
-#define JUDGE_MEMORY_US       UINT64_C(30000000)
+/* A fault ends this long after its last failure. */
+#define JUDGE_MEMORY_US UINT64_C(30000000)
+
+/* A backend of a quiet port rarely gets a client. While it serves nobody, its failures may be this
+ * far apart, and its fault may last this long after the last one. */
 #define JUDGE_QUIET_MEMORY_US UINT64_C(600000000)
 
 enum verdict_level {

@@ -61,7 +61,7 @@ struct phase_history {
     uint64_t fault_us;    /* When the reported failures began, or 0 without any. */
 };
 
-/* Starts zeroed, except for IS_UDP. Only those two files may change the other members. */
+/* Starts zeroed, except for IS_UDP. Only judge.c and saved_fault.c may change the rest. */
 struct port_history {
     bool is_udp;
     bool is_server_first;
