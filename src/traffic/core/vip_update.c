@@ -722,6 +722,7 @@ void vip_update(struct vip *vip)
     if (vip_is_wanted(vip)) {
         update_wanted(vip, &facts);
     }
+    update_refusal(vip, &facts);
     vip_failover_watch(vip, facts.record,
                        facts.is_valid && facts.has_interface && !facts.is_bgp &&
                                (vip_stands_in(vip) || !vip_is_held_back(vip))
@@ -730,7 +731,6 @@ void vip_update(struct vip *vip)
     update_reach(vip, &facts);
     reactions_follow(vip, facts.record);
     update_record_warnings(vip, &facts);
-    update_refusal(vip, &facts);
     tell_fault(vip, &facts);
     if (vip->floating != NULL) {
         floats_update(vip, facts.is_mine && facts.has_interface ? facts.route : NULL);

@@ -120,6 +120,24 @@ static struct liveness_address *get_entry(const struct queue *link)
     return queue_object(link, struct liveness_address, in_group);
 }
 
+/* An unanswered ping for a refused address would make this node ask for the others again and again. */
+void liveness_ping_next(struct liveness *liveness, struct liveness_address *entry)
+{
+    struct liveness_group *group = entry->group;
+    struct liveness_address *first = entry;
+
+    if (group == NULL || get_entry(group->addresses.next) != entry) {
+        return;
+    }
+    do {
+        queue_remove(&first->in_group);
+        queue_push(&group->addresses, &first->in_group);
+        first = get_entry(group->addresses.next);
+    } while (first != entry && first->facts.is_refused);
+    group->is_next = first != entry;
+    liveness->has_changed |= group->is_next;
+}
+
 static void move(struct liveness *liveness, struct liveness_address *entry,
                  struct liveness_group *to)
 {
@@ -173,8 +191,10 @@ static void observe(struct liveness_group *group, struct link *link)
                                      .is_quick = group->n_quick > 0,
                                      .is_taken = group->n_taken > 0,
                                      .restarts = group->restarts,
+                                     .is_next = group->is_next,
                                      .is_floating = facts->is_floating};
 
+    group->is_next = false;
     if (memcmp(first, &group->observed, sizeof *first) == 0 && order.is_quick == group->is_quick &&
         order.is_taken == group->is_taken && order.is_floating == group->is_floating &&
         !order.restarts) {

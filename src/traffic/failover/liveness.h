@@ -49,6 +49,7 @@ struct liveness_group {
     bool is_quick;
     bool is_taken;
     bool is_floating;
+    bool is_next; /* As in struct ping_order. */
 };
 
 struct liveness_facts {
@@ -58,6 +59,7 @@ struct liveness_facts {
     bool is_floating;
     bool is_taken;
     bool is_served;
+    bool is_refused; /* This node couldn't serve the address. */
 };
 
 /* An address for which another machine should answer. Embedded in its owner; zeroed at first. */
@@ -77,6 +79,10 @@ void liveness_set(struct liveness *liveness, struct liveness_address *entry,
                   const struct liveness_facts *facts, bool has_spoken);
 
 void liveness_remove(struct liveness *liveness, struct liveness_address *entry);
+
+/* Call it when the machine has answered for ENTRY. If ENTRY is the pinged address of its group, the
+ * pings go on with the next one that this node could serve. */
+void liveness_ping_next(struct liveness *liveness, struct liveness_address *entry);
 
 /* While the pinged daemon has no records, it possibly answers only for its load balancers or only
  * for its floating addresses. So GROUP is split by kind until it has records. Call it with each new

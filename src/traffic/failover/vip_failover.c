@@ -149,6 +149,7 @@ void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
         .is_floating = catalog_record_is_on_interface(record),
         .is_taken = vip_stands_in(vip),
         .is_served = vip_stands_in(vip) && vip_is_answered(vip),
+        .is_refused = vip->refusal != NULL,
     };
     facts.route.subnet.address = vip->address;
     liveness_set(&vips->liveness, &vip->monitored, &facts, has_spoken);
@@ -203,6 +204,12 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
         }
         vip_failover_on_yielded(vip, frame);
         return true;
+    }
+    /* The successor may have given up one address and kept the others. Without a leader, only this
+     * node can notice that, so it pings for each in turn. */
+    if (vip->state == VIP_YIELDED && id == s->successor && frame->is_private &&
+        !link_is_confirmed(vip->vips->link)) {
+        liveness_ping_next(&vip->vips->liveness, &vip->monitored);
     }
     if (!liveness_is_member(id) || id == vip->vips->member_id ||
         id == (s->successor != 0 ? s->successor : s->holder)) {

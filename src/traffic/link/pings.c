@@ -111,10 +111,10 @@ void pings_set(struct pings *pings, const struct interfaces *interfaces, struct 
     set->wants_quick = order->is_quick;
     set->is_taken = order->is_taken;
     set->is_floating = order->is_floating;
-    if (ip_compare(&set->place.address, &order->address) != 0) {
-        set->place.address = order->address;
+    if (ip_compare(&set->place.address, &order->address) != 0 && !order->is_next) {
         forget_answers(set);
     }
+    set->place.address = order->address;
     place_set_parent(&set->place, order->parent);
     if (place_locate(&set->place, interfaces) || order->restarts) {
         restart(set);

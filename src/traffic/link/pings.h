@@ -25,6 +25,7 @@ struct ping_order {
     bool is_quick;      /* Ping every PINGS_QUICK_MS, if at most one node would stand in earlier. */
     bool is_taken;      /* This node stands in for some of the member's addresses. */
     bool restarts;      /* Reset the measured silence: the member has just claimed the address. */
+    bool is_next;       /* The member has just answered for the last address, so keep its MAC. */
     bool is_floating;   /* The address is floating, so the kernel answers ARP without a daemon. */
 };
 

@@ -599,9 +599,9 @@ void link_observe(struct link *link, struct pinged **pinged, const struct ping_o
             return; /* The transcript shows the takeover itself. */
         }
     }
-    buffer_printf(&world.transcript, "observe %" PRIu64 " %s%s%s\n", order->member_id,
+    buffer_printf(&world.transcript, "observe %" PRIu64 " %s%s%s%s\n", order->member_id,
                   text_of(&order->address), order->is_quick ? " quickly" : "",
-                  order->restarts ? " anew" : "");
+                  order->restarts ? " anew" : "", order->is_next ? " next" : "");
 }
 
 void link_unobserve(struct pinged *pinged)

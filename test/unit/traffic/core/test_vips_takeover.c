@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "test/unit/traffic/vips_fixture.h"
+#include "traffic/core/vip_update.h"
 #include "traffic/session/reports.h"
 
 #include <string.h>
@@ -499,6 +500,39 @@ static void test_each_other_holder_is_observed_by_one_address(void **state)
     assert_has(&body, "'heard':[{'member_id':2,'silent_ms':770}]");
 }
 
+static void yield_further(const char *address)
+{
+    struct frame frame = frame_from(2, PRIORITY_STAND_IN);
+
+    line("load-balancer", "lan", address, PLAIN);
+    line("holder", "lan", address, MINE);
+    deliver(NULL);
+    finish_commit(NULL, NULL);
+    frame.address = world_ip(address);
+    assert_true(world_release(&frame.address));
+    world.link.on_yielded(&vips, &frame);
+    expect(NULL);
+}
+
+/* The successor may have given one of them up, and no other node would miss that. */
+static void test_without_a_leader_each_yielded_address_is_pinged_in_turn(void **state)
+{
+    (void)state;
+    start_as(MINE, PLAIN);
+    yield_to(2, NULL);
+    yield_further("192.0.2.81");
+    yield_further("192.0.2.82");
+    hear_of(VIP, 2, FRAME_CLAIM, "");
+    hear_of("192.0.2.82", 2, FRAME_CLAIM, "observe 2 192.0.2.81 next\n");
+    hear_of("192.0.2.81", 2, FRAME_CLAIM, "observe 2 " VIP " next\n");
+    hear_of(VIP, 2, FRAME_CLAIM, "observe 2 192.0.2.82 next\n");
+
+    /* This node couldn't take that address back. */
+    vip_set_kernel_refusal(vips_find(&vips, &(struct ip){4, {192, 0, 2, 81}}), "It is refused");
+    expect(NULL);
+    hear_of("192.0.2.82", 2, FRAME_CLAIM, "observe 2 " VIP " next\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -522,6 +556,7 @@ int main(void)
         RESTART_TEST(test_a_restarted_stand_in_goes_on),
         TEST(test_a_holder_leaves_its_address_to_a_stand_in_with_a_lease),
         TEST(test_each_other_holder_is_observed_by_one_address),
+        TEST(test_without_a_leader_each_yielded_address_is_pinged_in_turn),
     };
 
     log_configure(LOG_LEVEL_ERROR, LOG_TARGET_STDERR, LOG_FORMAT_TEXT);

@@ -439,7 +439,11 @@ static void counts_only_real_silence(void **state)
     WIRE_WAIT(silence_ms(&a, 4) == 0 && silence_ms(&a, 6) == 0);
     wire_run_for(0);
     a.n_pings_to_all = 0;
+    link_observe(a.link, &a.pinged[4],
+                 &(struct ping_order){.member_id = 4, .address = wire_ip(IPV6), .is_next = true});
     wire_run_for(300);
+    link_observe(a.link, &a.pinged[4],
+                 &(struct ping_order){.member_id = 4, .address = wire_ip(IPV4), .is_next = true});
     assert_int_equal(a.n_pings_to_all, 0);
 
     b.machine.is_frozen = true;
