@@ -24,7 +24,7 @@ expect() {
 expect silent-restart "unknown holder" 1107 --no-connections
 expect old-finding "needless move" 882 --no-connections
 expect empty-server "not served" 359 --no-connections
-expect parting-offers "needless move" 817 --no-connections
+expect parting-offers "needless move" 2422 --no-connections
 expect unread-self-test "clean status" 2 --no-connections
 expect standby-outage "false outage" 35 --no-connections
 expect hasty-takeover "lost connection" 82
