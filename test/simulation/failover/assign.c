@@ -2,6 +2,7 @@
  * the real rules/traffic/assignment.c decides. One page has all addresses. */
 #include "records/traffic/traffic_assign.h"
 #include "records/traffic/traffic_ties.h"
+#include "rules/traffic/move_order.h"
 #include "test/simulation/failover/leader.h"
 #include "test/simulation/failover/store.h"
 
@@ -57,6 +58,11 @@ static void read_members(struct work *work)
     }
 }
 
+static bool has_keys(const struct record *record)
+{
+    return record->with != NULL || record->prefers != NULL || record->stage != STAGE_NONE;
+}
+
 static void read_ties(struct work *work)
 {
     struct tie *all = take_memory(work, (size_t)2 * ADDRESSES_MAX, sizeof *all);
@@ -65,11 +71,12 @@ static void read_ties(struct work *work)
     FOR_ADDRESSES(address) {
         const struct record *record = store_record(address);
 
-        if (record->exists && (record->with != NULL || record->prefers != NULL)) {
+        if (has_keys(record)) {
             all[n++] =
                 (struct tie){.address = address->ip,
                              .with = record->with == NULL ? (struct ip){0} : record->with->ip,
                              .prefer = record->prefers == NULL ? "" : record->prefers->name,
+                             .stage = record->stage,
                              .project = "default",
                              .network = ""};
         }
@@ -113,39 +120,76 @@ static void write_holder(struct work *work, const struct assignment_tied *tied, 
     }
 }
 
-static void assign(struct work *work, const struct address *address, bool rebalances)
+struct group {
+    struct assignment_tied tied[ADDRESSES_MAX];
+    size_t n;
+    struct assignment_preferred preferred;
+    bool is_tied;
+};
+
+static struct group read_group(const struct work *work, const struct address *address)
 {
-    struct store_assign_request *r = work->request;
-    const struct tie *tie = ties_find(&r->ties, &address->ip);
+    const struct tie *tie = ties_find(&work->request->ties, &address->ip);
     const struct tie alone = {.address = address->ip, .group_prefer = ""};
     const struct tie *first = tie != NULL ? tie->first : &alone;
-    struct traffic_move **moves_end = work->moves_end;
-    struct assignment_tied tied[ADDRESSES_MAX];
-    struct assignment_preferred preferred = {0};
-    size_t n = 0;
+    struct group group = {.is_tied = tie != NULL};
 
-    if (work->is_decided[address->index] || !store_record(address)->exists) {
-        return;
-    }
     FOR_NODES(node) {
         if (strcmp(node->name, first->group_prefer) == 0) {
-            preferred = (struct assignment_preferred){&node->id, 1};
+            group.preferred = (struct assignment_preferred){&node->id, 1};
         }
     }
     for (const struct tie *i = first; i != NULL; i = i->next) {
         const struct record *record = store_record(world_find_address(&i->address));
 
         if (record->exists) {
-            tied[n++] =
-                (struct assignment_tied){.address = i->address, .assignment = record->holder};
+            group.tied[group.n++] = (struct assignment_tied){.address = i->address,
+                                                             .is_staged = i->stage != STAGE_NONE,
+                                                             .assignment = record->holder};
         }
     }
-    assignment_decide_tied(work->members, world.n_nodes, tied, n, preferred, rebalances);
-    for (size_t i = 0; i < n; i++) {
-        write_holder(work, &tied[i], tie != NULL);
+    return group;
+}
+
+static void assign(struct work *work, const struct address *address, bool rebalances)
+{
+    struct traffic_move **moves_end = work->moves_end;
+    struct group group;
+
+    if (work->is_decided[address->index] || !store_record(address)->exists) {
+        return;
     }
-    r->needs_sweep |= preferred.n > 0 && work->moves_end != moves_end &&
-                      tied[0].assignment.member_id != preferred.ids[0];
+    group = read_group(work, address);
+    assignment_decide_tied(work->members, world.n_nodes, group.tied, group.n, group.preferred,
+                           rebalances);
+    for (size_t i = 0; i < group.n; i++) {
+        write_holder(work, &group.tied[i], group.is_tied);
+    }
+    work->request->needs_sweep |= group.preferred.n > 0 && work->moves_end != moves_end &&
+                                  group.tied[0].assignment.member_id != group.preferred.ids[0];
+}
+
+static int follow_order(struct work *work, const struct traffic_order *order, struct error *error)
+{
+    struct group group = read_group(work, world_find_address(&order->address));
+    const char *names[NODES_MAX];
+    const struct move_order facts = {.members = work->members,
+                                     .names = names,
+                                     .n_members = world.n_nodes,
+                                     .address = order->address,
+                                     .taker = order->taker,
+                                     .preferred = group.preferred,
+                                     .unset_prefer = ""};
+    int rv;
+
+    FOR_NODES(node) {
+        names[node->index] = node->name;
+    }
+    rv = move_order_decide(&facts, group.tied, group.n, error);
+    for (size_t i = 0; rv == ERROR_NONE && i < group.n; i++) {
+        write_holder(work, &group.tied[i], group.is_tied);
+    }
+    return rv;
 }
 
 int store_traffic_assign(struct store_request *base, struct store_tx *tx, struct error *error)
@@ -154,11 +198,14 @@ int store_traffic_assign(struct store_request *base, struct store_tx *tx, struct
     struct work work = {.request = request, .state = *store_head(), .moves_end = &request->moves};
     struct changes created = request->created;
     struct change change;
+    int rv = ERROR_NONE;
 
     (void)tx;
-    (void)error;
     read_members(&work);
     read_ties(&work);
+    if (request->order != NULL) {
+        rv = follow_order(&work, request->order, error);
+    }
     while (change_next(&created, &change)) {
         const struct address *address = find_name(change.name);
 
@@ -178,7 +225,7 @@ int store_traffic_assign(struct store_request *base, struct store_tx *tx, struct
         store_commit(&work.state);
     }
     base->revision = store_head()->revision;
-    return ERROR_NONE;
+    return rv;
 }
 
 /* The real files of the next three functions need a database. */
@@ -207,5 +254,5 @@ bool traffic_ties_are_concerned(const struct ties *ties, const struct change *ch
     if (change->type == CHANGE_DELETE) {
         return tie != NULL && tie->first->n_group > 1;
     }
-    return tie != NULL || record->with != NULL || record->prefers != NULL;
+    return tie != NULL || has_keys(record);
 }

@@ -251,6 +251,12 @@ bool lbtrafficd_has_yielded(const struct node *node, const struct address *addre
     return has_state(node, address, VIP_YIELDED);
 }
 
+bool lbtrafficd_awaits_holder(const struct node *node, const struct address *address)
+{
+    return has_state(node, address, VIP_BACKUP) &&
+           vip_is_held_back(lbtrafficd_find_vip(node, address));
+}
+
 bool node_attracts(const struct node *node, const struct address *address)
 {
     if (!node->has_power || node->is_stalled) {

@@ -41,6 +41,9 @@ bool lbtrafficd_answers_for(const struct node *node, const struct address *addre
 /* True: it is awake, is the holder of ADDRESS by its records, and has yielded it to another machine. */
 bool lbtrafficd_has_yielded(const struct node *node, const struct address *address);
 
+/* True: it is awake, and hasn't heard the holder of the staged ADDRESS serve. */
+bool lbtrafficd_awaits_holder(const struct node *node, const struct address *address);
+
 /* True: NODE draws the clients of ADDRESS that reach it. */
 bool node_attracts(const struct node *node, const struct address *address);
 

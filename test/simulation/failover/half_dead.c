@@ -17,6 +17,7 @@
 #include "traffic/health/reaction_rules.h"
 
 #include <netinet/in.h>
+#include <sys/param.h>
 
 #define SAMPLE_MS 100
 #define N_CLIENTS 4
@@ -31,6 +32,7 @@
 struct watched {
     struct port_history history;
     struct outcome pending[N_PENDING];
+    uint64_t excused_until_ms; /* The node may request a move until then. */
 };
 
 /* The diversions of the frozen backend of one address. */
@@ -119,8 +121,13 @@ static void judge(struct watched *watched, struct vip *vip)
     const struct finding *finding = findings_get(vip->findings, FINDING_MOVE);
     struct verdict verdict;
 
+    /* Such a node has no finding that explains its failing clients, unless another node is better. */
+    if (vip->gateway != NULL && vip->gateway->state == GATEWAY_UNROUTED &&
+        !findings_explain(vip->findings, OWNER_CLIENT_REPLIES)) {
+        watched->excused_until_ms = world.now_ms + VERDICT_MS;
+    }
     if (finding != NULL && finding->code == CODE_MOVE_REQUESTED &&
-        world.now_ms >= own.excused_until_ms) {
+        world.now_ms >= MAX(own.excused_until_ms, watched->excused_until_ms)) {
         world_fail("needless request: %s wants %s to move for its clients", running->node->name,
                    IP_TEXT(&vip->address));
     }

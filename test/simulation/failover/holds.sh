@@ -36,6 +36,14 @@ for seed in 407 456 646 750; do
     report=$("$simulate" --no-connections --no-records --seed "$seed") || fail "$report"
 done
 
+report=$("$simulate" --moves --seeds 50) || fail "$report"
+echo "$report" | grep -q ' calm moves on order$' || fail "no order has moved an address"
+echo "$report" | grep -q ' refused orders to move$' || fail "no order to move was refused"
+
+report=$("$simulate" --staging --seeds 50) || fail "$report"
+echo "$report" | grep -q ' calm take-overs$' || fail "no address was taken over"
+echo "$report" | grep -q ' calm give-backs$' || fail "no address was given back"
+
 # These seeds have found faults, or need rules of the protocol, that the first ones don't.
 rare="694 1849 5973 6046 6056 7420 7706 11222 14280 18586 20869 25100 26727 27286 27326 27495
     28357 28377 29323 31396 31458 31836 32357 36246 38327 39929 41186 41744 44851 49457 52915
@@ -46,7 +54,7 @@ for seed in $rare; do
 done
 
 # The same for the copies.
-for seed in 502 904 906 1598 2152 2202 2204 2522 3305 3323 4287 4315 4329 4891 5001; do
+for seed in 502 795 904 906 1598 2152 2202 2204 2522 3305 3323 4287 4315 4329 4891 5001; do
     report=$("$simulate" --seed "$seed") || fail "$report"
 done
 

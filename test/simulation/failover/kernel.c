@@ -4,6 +4,7 @@
 #include "test/simulation/failover/exports.h"
 #include "test/simulation/failover/routes.h"
 #include "test/simulation/failover/single.h"
+#include "test/simulation/failover/staging.h"
 #include "test/simulation/failover/wire.h"
 #include "traffic/floating/mute.h"
 #include "traffic/kernel/forwarding.h"
@@ -24,6 +25,7 @@
 static struct kernel {
     bool translates[ADDRESSES_MAX];
     uint64_t floats_until_ms[ADDRESSES_MAX];
+    bool is_on_loopback[ADDRESSES_MAX];
     uint64_t
         vouched_until_ms[ADDRESSES_MAX]; /* The kernel is mute for MUTE_S from then. 0: never. */
     bool has_bond_fault[LINKS_MAX];
@@ -73,6 +75,11 @@ static void notify(struct node *node)
     routes_note_change(node);
 }
 
+void kernel_note_addresses(struct node *node)
+{
+    notify(node);
+}
+
 void kernel_set_carrier(struct node *node, unsigned link, bool has_carrier)
 {
     wire_port(node, link)->is_unplugged = !has_carrier;
@@ -104,7 +111,9 @@ bool kernel_answers_for(const struct node *node, const struct address *address)
     bool is_mute = until_ms != 0 && world.now_ms >= until_ms &&
                    world.now_ms < until_ms + MUTE_S * UINT64_C(1000);
 
-    return is_on_interface(node, address) && !is_mute;
+    /* For an address on loopback, Linux answers ARP, but no neighbour discovery. */
+    return is_on_interface(node, address) && !is_mute &&
+           (address->ip.family == 4 || !kernels[node->index].is_on_loopback[address->index]);
 }
 
 bool kernel_serves(const struct node *node, const struct address *address)
@@ -136,7 +145,7 @@ int inventory_read(struct inventory *inventory, struct error *error)
 
     (void)error;
     inventory->interfaces = allocate(world.n_links * sizeof *inventory->interfaces * 3);
-    inventory->addresses = allocate(world.n_links * sizeof *inventory->addresses * 2);
+    inventory->addresses = allocate((2 * LINKS_MAX + ADDRESSES_MAX) * sizeof *inventory->addresses);
     for (unsigned link = 0; link < world.n_links; link++) {
         struct interface *interface = &inventory->interfaces[inventory->n_interfaces++];
 
@@ -157,6 +166,13 @@ int inventory_read(struct inventory *inventory, struct error *error)
     }
     for (unsigned link = 0; link < world.n_links && world.has_bonds; link++) {
         add_bond_ports(inventory, link);
+    }
+    FOR_ADDRESSES(address) {
+        if (node == staging_get_owner()) {
+            inventory->addresses[inventory->n_addresses++] =
+                (struct interface_address){address->ip, ip_host_subnet(&address->ip),
+                                           wire_interface(address->link), RT_SCOPE_UNIVERSE};
+        }
     }
     qsort(inventory->addresses, inventory->n_addresses, sizeof *inventory->addresses,
           inventory_compare_addresses);
@@ -284,8 +300,11 @@ int addresses_list(struct buffer *all, struct error *error)
     buffer_reset(all);
     FOR_ADDRESSES(address) {
         if (world.now_ms < own()->floats_until_ms[address->index]) {
-            buffer_append(all, &(struct placed_address){address->ip, wire_interface(address->link)},
-                          sizeof(struct placed_address));
+            const struct placed_address placed = {address->ip, own()->is_on_loopback[address->index]
+                                                                   ? INTERFACE_LOOPBACK_INDEX
+                                                                   : wire_interface(address->link)};
+
+            buffer_append(all, &placed, sizeof placed);
         }
     }
     return ERROR_NONE;
@@ -297,6 +316,8 @@ int addresses_renew(const struct placed_address *address, unsigned lifetime_s, s
     (void)error;
     if (running->runs) {
         own()->floats_until_ms[index_of(&address->ip)] = world.now_ms + lifetime_s * UINT64_C(1000);
+        own()->is_on_loopback[index_of(&address->ip)] =
+            address->interface == INTERFACE_LOOPBACK_INDEX;
     }
     return ERROR_NONE;
 }

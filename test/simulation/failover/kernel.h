@@ -14,6 +14,9 @@ void kernel_flush_rules(const struct node *node);
 
 void kernel_set_carrier(struct node *node, unsigned link, bool has_carrier);
 
+/* The other program of staging.h has added or removed its addresses on NODE. */
+void kernel_note_addresses(struct node *node);
+
 /* Sets whether the second link of a bond is dead. The bond keeps its carrier. */
 void kernel_set_bond_fault(struct node *node, unsigned link, bool has_fault);
 bool kernel_has_bond_fault(const struct node *node, unsigned link);

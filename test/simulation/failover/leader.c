@@ -254,6 +254,24 @@ void leader_rebalance(void)
     }
 }
 
+int leader_move(const struct address *address, const struct node *taker, struct error *error)
+{
+    struct traffic_order order = {.address = address->ip,
+                                  .taker = taker == NULL ? NULL : taker->name};
+    struct store_assign_request request = {.order = &order};
+    int rv;
+
+    running = &replicas.leader->lbstated;
+    rv = assigner_prepare_order(&own()->api, &request.base.arena, &request)
+             ? store_traffic_assign(&request.base, NULL, error)
+             : error_set(error, ERROR_UNAVAILABLE, "The leader has no recent leases");
+    if (rv == ERROR_NONE && request.moves != NULL) {
+        assigner_note_order(&own()->api, &request);
+    }
+    arena_close(&request.base.arena);
+    return rv;
+}
+
 /* -- The change feed ------------------------------------------------------- */
 
 /* The assigner reads no record in a change. */

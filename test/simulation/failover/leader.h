@@ -39,6 +39,9 @@ void leader_take_health(const struct node *sender, const struct buffer *body);
 /* As `lbctl cluster rebalance`. */
 void leader_rebalance(void);
 
+/* As `lbctl lb move`. TAKER may be NULL. ERROR_CONFLICT, ERROR_UNAVAILABLE: the leader refuses. */
+int leader_move(const struct address *address, const struct node *taker, struct error *error);
+
 /* Returns what store_health_expire() leaves of the health TEXT. Both may be NULL. */
 const char *leader_expire_health(const char *text);
 

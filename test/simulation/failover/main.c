@@ -10,6 +10,7 @@
 #include "test/simulation/failover/orders.h"
 #include "test/simulation/failover/rules.h"
 #include "test/simulation/failover/single.h"
+#include "test/simulation/failover/staging.h"
 #include "test/simulation/failover/status.h"
 #include "test/simulation/failover/store.h"
 #include "test/simulation/failover/verdicts.h"
@@ -62,6 +63,7 @@ static void tick(void)
     tick_ms += TICK_MS;
     lbtrafficd_tick();
     faults_tick();
+    staging_tick();
     store_tick();
     bgp_tick();
     half_dead_tick();
@@ -114,7 +116,7 @@ static void run_quietly(void)
     while (!world.has_failed) {
         bool is_quiet = world.now_ms >= broken_ms + quiet_ms;
 
-        if (is_quiet && verdicts_check()) {
+        if (is_quiet && verdicts_check() && staging_check_status()) {
             return;
         }
         run_for(is_quiet ? STATUS_MS : 100);
@@ -151,6 +153,22 @@ static void run_episode(void)
     run_quietly();
 }
 
+static void pass_back_and_forth(void)
+{
+    for (unsigned n = 2 + random_below(6); n > 0 && !world.has_failed; n--) {
+        const unsigned choice = random_below(10);
+
+        staging_give_order();
+        if (choice < 2) {
+            run_episode();
+        } else if (choice < 4) {
+            pause_briefly();
+        } else {
+            run_quietly();
+        }
+    }
+}
+
 static void run_seed(uint64_t seed)
 {
     snprintf(crash_message, sizeof crash_message, "seed %" PRIu64 ": crash: fatal signal\n", seed);
@@ -167,6 +185,7 @@ static void run_seed(uint64_t seed)
     single_reset();
     lbtrafficd_delete_files();
     faults_reset();
+    staging_reset();
     run_for(START_MS);
     /* A node that forgets the first target would choose it again, which no rule could notice. */
     backends.refuses_single = true;
@@ -181,6 +200,12 @@ static void run_seed(uint64_t seed)
             half_dead_freeze_backend(run_for);
         }
         half_dead_run(run_for);
+        run_quietly();
+    }
+    if (world.has_staging) {
+        pass_back_and_forth();
+    } else if (world.has_moves) {
+        orders_move_one();
         run_quietly();
     }
     if (world.loses_records) {
@@ -199,6 +224,7 @@ static void run_seed(uint64_t seed)
     run_quietly();
     faults_power_off();
     half_dead_reset();
+    staging_close();
 }
 
 static bool parse_number(const char *text, uint64_t *ret_number)
@@ -217,7 +243,8 @@ static bool parse_options(int argc, char **argv, struct options *options)
         {"trace", no_argument, NULL, 't'},          {"frames", no_argument, NULL, 'f'},
         {"keep-going", no_argument, NULL, 'k'},     {"single", no_argument, NULL, '1'},
         {"no-records", no_argument, NULL, 'r'},     {"half-dead", no_argument, NULL, 'h'},
-        {"no-connections", no_argument, NULL, 'c'}, {NULL, 0, NULL, 0},
+        {"no-connections", no_argument, NULL, 'c'}, {"moves", no_argument, NULL, 'm'},
+        {"staging", no_argument, NULL, 'g'},        {NULL, 0, NULL, 0},
     };
     bool is_valid = true;
     int option;
@@ -233,7 +260,9 @@ static bool parse_options(int argc, char **argv, struct options *options)
         world.has_single |= option == '1';
         world.loses_records |= option == 'r';
         world.has_half_dead |= option == 'h';
-        world.has_connections &= option != 'c';
+        world.has_moves |= option == 'm';
+        world.has_staging |= option == 'g';
+        world.has_connections &= option != 'c' && option != 'g';
         options->keeps_going |= option == 'k';
         is_valid &= option != '?';
     }
@@ -249,7 +278,8 @@ int main(int argc, char **argv)
     if (!parse_options(argc, argv, &options)) {
         fprintf(stderr,
                 "Usage: %s [--seed FIRST] [--seeds COUNT] [--single] [--trace] [--frames] "
-                "[--no-records] [--half-dead] [--no-connections] [--keep-going]\n"
+                "[--no-records] [--half-dead] [--no-connections] [--moves] [--staging] "
+                "[--keep-going]\n"
                 "FIRST and COUNT are numbers from 1.\n",
                 argv[0]);
         return 2;

@@ -5,10 +5,13 @@
 #include "test/simulation/failover/facts.h"
 #include "test/simulation/failover/kernel.h"
 #include "test/simulation/failover/routes.h"
+#include "test/simulation/failover/rules.h"
 #include "test/simulation/failover/store.h"
 
 #define AFTER_FAULT_MS 20000 /* A node's addresses may still move. */
 #define AFTER_ORDER_MS 12000
+
+#define ARRIVED_MS 1000 /* After an order to move. */
 
 #define SHORT_SILENCE_MS 5000 /* Of a gateway. It moves nothing. */
 #define SHORT_REPAIR_MS  1000 /* It may lie between two probes, so it ends no silence. */
@@ -28,6 +31,8 @@ static struct judge {
 
     struct {
         uint64_t ordered_until_ms;
+        uint64_t moved_ms;  /* When an order has chosen KEEPER, until that has the address; or 0. */
+        unsigned n_changes; /* Those of rules.h at that time. */
         const struct node *keeper; /* It must keep the address. NULL: any move is right. */
     } addresses[ADDRESSES_MAX];
 } judge;
@@ -84,6 +89,16 @@ void moves_allow(const struct address *address)
 {
     FOR_GROUP(i, store_head(), address) {
         judge.addresses[i->index].ordered_until_ms = world.now_ms + AFTER_ORDER_MS;
+    }
+}
+
+void moves_note_order(const struct address *address, bool is_calm)
+{
+    FOR_GROUP(i, store_head(), address) {
+        judge.addresses[i->index].keeper =
+            is_calm ? world_find_node(store_record(i)->holder.member_id) : NULL;
+        judge.addresses[i->index].moved_ms = is_calm ? world.now_ms : 0;
+        judge.addresses[i->index].n_changes = rules_count_changes();
     }
 }
 
@@ -250,13 +265,33 @@ static void check_kept(const struct address *address)
     }
 }
 
+/* A further fault or order may delay the move. */
+static void check_arrived(const struct address *address)
+{
+    const struct node **keeper = &judge.addresses[address->index].keeper;
+    uint64_t *moved_ms = &judge.addresses[address->index].moved_ms;
+
+    if (rules_count_changes() != judge.addresses[address->index].n_changes) {
+        *keeper = NULL;
+        *moved_ms = 0;
+    } else if (world.now_ms >= *moved_ms + ARRIVED_MS) {
+        *moved_ms = 0;
+        world_count("calm moves on order");
+        if (!node_attracts(*keeper, address) || !kernel_serves(*keeper, address)) {
+            world_fail("wrong order: %s doesn't serve %s in time", (*keeper)->name, address->text);
+        }
+    }
+}
+
 void moves_check(void)
 {
     if (world.has_gateway_faults) {
         note_gateways();
     }
     FOR_ADDRESSES(address) {
-        if (store_record(address)->exists) {
+        if (judge.addresses[address->index].moved_ms != 0) {
+            check_arrived(address);
+        } else if (store_record(address)->exists) {
             check_kept(address);
         } else {
             judge.addresses[address->index].keeper = NULL;

@@ -16,6 +16,10 @@ void moves_count_gateway_faults(int n);
 /* An order may move ADDRESS, and those that are tied to it. */
 void moves_allow(const struct address *address);
 
+/* The leader has accepted an order to move ADDRESS. If the cluster IS_CALM, the new holder must get its
+ * group in time, and keep it. */
+void moves_note_order(const struct address *address, bool is_calm);
+
 /* All nodes lose their only uplink at once, or get it back. No address behind BGP may move for that. */
 void moves_note_shared_loss(void);
 

@@ -1,10 +1,14 @@
 #include "test/simulation/failover/orders.h"
 
 #include "test/simulation/failover/clients.h"
+#include "test/simulation/failover/daemon.h"
+#include "test/simulation/failover/faults.h"
 #include "test/simulation/failover/leader.h"
 #include "test/simulation/failover/moves.h"
 #include "test/simulation/failover/rules.h"
+#include "test/simulation/failover/staging.h"
 #include "test/simulation/failover/store.h"
+#include "test/simulation/failover/survival.h"
 
 static const struct address *random_address(void)
 {
@@ -48,6 +52,7 @@ static void create(const struct address *address)
         record =
             (struct record){.exists = true, .with = address->index > 0 ? world.addresses : NULL};
     }
+    record.stage = staging_get_stage();
     write_record("order: create", address, record);
     moves_allow(address);
 }
@@ -118,10 +123,67 @@ static void rebalance(void)
     leader_rebalance();
 }
 
+/* True: nothing keeps the group of ADDRESS from TAKER, or from all other nodes if that is NULL. */
+static bool can_move(const struct address *address, const struct node *taker)
+{
+    bool can = staging_get_stage() == STAGE_NONE &&
+               (taker == NULL ? world.n_nodes > 1 : !taker->only_votes);
+
+    FOR_GROUP(tied, store_head(), address) {
+        can &= store_record(tied)->prefers == NULL && !store_record(tied)->has_wrong_backend;
+    }
+    return can;
+}
+
+void orders_move_one(void)
+{
+    const struct address *address = random_address();
+    const struct node *taker = random_percent(70) ? random_node() : NULL;
+    const int64_t former_id = store_record(address)->holder.member_id;
+    const bool is_calm = rules_are_calm() && faults_count() == 0;
+    const struct node *holder;
+    struct error error;
+
+    if (!store_has_quorum() || !store_record(address)->exists) {
+        return;
+    }
+    TRACE("== order: move; %s to %s", address->text, taker == NULL ? "any node" : taker->name);
+    if (leader_move(address, taker, &error) != ERROR_NONE) {
+        TRACE("the leader refuses: %s", error.message);
+        world_count("refused orders to move");
+        if (is_calm && can_move(address, taker)) {
+            world_fail("wrong order: the leader refuses a move: %s", error.message);
+        }
+        return;
+    }
+    world_count("order: move");
+    holder = world_find_node(store_record(address)->holder.member_id);
+    if (staging_get_stage() != STAGE_NONE || holder == NULL ||
+        (taker != NULL ? holder != taker : holder->id == former_id) ||
+        (holder->id != former_id && store_head()->is_evacuated[holder->index])) {
+        world_fail("wrong order: the leader accepts a move of %s", address->text);
+    }
+    /* The leader learns of a shutdown only after the node has published its last flows. */
+    if (holder != NULL && holder->id != former_id && lbtrafficd_is_ending(holder)) {
+        world_count("moves to a node that shuts down");
+        survival_end_fault(survival_begin_fault(FAULT_DOUBLE));
+    }
+    rules_note_change();
+    moves_note_order(address, is_calm);
+}
+
 void orders_give_one(void)
 {
     unsigned choice = random_below(10);
 
+    if (world.has_staging && random_percent(50)) {
+        staging_give_order();
+        return;
+    }
+    if ((world.has_moves || world.has_staging) && random_percent(world.has_moves ? 50 : 20)) {
+        orders_move_one();
+        return;
+    }
     if (!store_has_quorum()) {
         return;
     }

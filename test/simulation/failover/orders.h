@@ -9,4 +9,7 @@ void orders_create_records(void);
 
 void orders_give_one(void);
 
+/* As `lbctl lb move`. Fails the run if the leader wrongly accepts or refuses the order. */
+void orders_move_one(void);
+
 #endif

@@ -76,24 +76,6 @@ static bool has_serving_member(const struct address *address)
     return has_any;
 }
 
-/* True: the holder by KNOWN has yielded ADDRESS, and nobody misses it. The backups' pings may ask for
- * another address that the holder still has, and its own pings for one that a stand-in has. */
-static bool is_hidden_from_pings(const struct state *known, const struct address *address)
-{
-    const struct node *holder = world_find_node(known->records[address->index].holder.member_id);
-    bool has_one = false;
-    bool has_yielded_one = false;
-
-    FOR_ADDRESSES(other) {
-        if (other != address && other->link == address->link && other->network != NETWORK_BGP) {
-            has_one |= lbtrafficd_answers_for(holder, other);
-            has_yielded_one |= lbtrafficd_has_yielded(holder, other) &&
-                               facts_find_answerer(wire_router(other->link), other) != NULL;
-        }
-    }
-    return lbtrafficd_has_yielded(holder, address) && has_one && has_yielded_one;
-}
-
 /* True: a stand-in has TIED, and a split keeps it from HOLDER on the link of ADDRESS. */
 static bool is_beyond_split(const struct address *tied, const struct address *address,
                             const struct node *holder)
@@ -148,9 +130,6 @@ const char *refusals_find(const struct node *node, const struct address *address
         if (is_unknown_to_holder(known, address)) {
             return "refusal: no leader, and the holder hasn't learnt of the address";
         }
-        if (holder == NULL && is_hidden_from_pings(known, address)) {
-            return "refusal: no leader, and two nodes have yielded to each other";
-        }
         if (holder != NULL && watch_revision(holder) == 0 && kernel_serves(holder, address)) {
             return "refusal: no leader, and the holder has no records";
         }
@@ -170,6 +149,18 @@ const char *refusals_find(const struct node *node, const struct address *address
         if (!store_is_answered(node) && is_beyond_split(tied, address, holder)) {
             return "refusal: no leader, and a stand-in beyond a split has a tied address";
         }
+    }
+    return NULL;
+}
+
+const char *refusals_find_staged(const struct node *node, const struct address *address)
+{
+    if (!store_is_answered(node) && watch_record(node, address)->stage == STAGE_TRUE) {
+        return "refusal: no leader, and the node has missed the take-over";
+    }
+    if ((!store_is_answered(node) || is_evacuated(node)) &&
+        lbtrafficd_awaits_holder(node, address)) {
+        return "refusal: the node hasn't heard the holder serve a staged address";
     }
     return NULL;
 }

@@ -14,4 +14,7 @@ const char *refusals_find(const struct node *node, const struct address *address
 const char *refusals_find_routed(const struct node *node, const struct address *address,
                                  const struct node *hop);
 
+/* The further cases of an address that is or was staged. None applies in a calm cluster. */
+const char *refusals_find_staged(const struct node *node, const struct address *address);
+
 #endif

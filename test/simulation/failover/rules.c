@@ -10,6 +10,7 @@
 #include "test/simulation/failover/reports.h"
 #include "test/simulation/failover/routes.h"
 #include "test/simulation/failover/single.h"
+#include "test/simulation/failover/staging.h"
 #include "test/simulation/failover/survival.h"
 #include "test/simulation/failover/watch.h"
 
@@ -38,6 +39,7 @@
 
 static struct judge {
     uint64_t changed_ms;
+    unsigned n_changes;
     bool expects_quick_failover;
     uint64_t bad_frames_ms[LINKS_MAX];
     bool holds; /* No rule is broken in the current check. */
@@ -65,7 +67,13 @@ void rules_reset(void)
 void rules_note_change(void)
 {
     judge.changed_ms = world.now_ms;
+    judge.n_changes++;
     judge.expects_quick_failover = false;
+}
+
+unsigned rules_count_changes(void)
+{
+    return judge.n_changes;
 }
 
 void rules_note_bad_frames(unsigned link)
@@ -190,8 +198,10 @@ static void check_known(const struct address *address, unsigned host_index)
 /* HOLDER answers the router, or is NULL. Each further node may add its turn. */
 static uint64_t get_served_ms(const struct node *holder)
 {
+    const uint64_t probed_ms = staging_get_stage() == STAGE_YIELD ? 2 * FAILOVER_PROBE_GAP_MS : 0;
+
     return judge.expects_quick_failover && holder == NULL
-               ? QUICK_MS + FAILOVER_TURN_MS * (uint64_t)(world.n_nodes - 2)
+               ? QUICK_MS + probed_ms + FAILOVER_TURN_MS * (uint64_t)(world.n_nodes - 2)
                : SERVED_MS;
 }
 
@@ -221,6 +231,9 @@ static void check_served(const struct address *address)
             continue;
         }
         refusal = refusals_find(node, address, holder);
+        if (refusal == NULL && !judge.expects_quick_failover) {
+            refusal = refusals_find_staged(node, address);
+        }
         if (refusal == NULL) {
             if (is_overdue(judge.changed_ms, get_served_ms(holder)) &&
                 world.now_ms > *served_ms + HAND_OVER_MS) {
@@ -382,7 +395,7 @@ bool rules_check(void)
         if (address->network == NETWORK_BGP) {
             check_withdrawn(address);
         }
-        if (!store_record(address)->exists) {
+        if (!store_record(address)->exists || staging_holds_back()) {
             continue;
         }
         if (address->network != NETWORK_BGP) {
@@ -400,6 +413,7 @@ bool rules_check(void)
         check_recorded(address);
     }
     moves_check();
+    judge.holds &= staging_check();
     judge.holds &= single_check();
     judge.holds &= survival_check();
     return reports_check(world.now_ms - judge.changed_ms) && judge.holds;

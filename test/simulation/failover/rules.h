@@ -9,6 +9,9 @@ void rules_reset(void);
 /* A fault has begun or ended, or an order was given. The times of the rules count from now. */
 void rules_note_change(void);
 
+/* Returns how often rules_note_change() was called in this run. */
+unsigned rules_count_changes(void);
+
 /* Announcements may have been lost or late on LINK until now, and no node could notice it. */
 void rules_note_bad_frames(unsigned link);
 

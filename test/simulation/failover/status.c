@@ -123,6 +123,11 @@ static struct verdict get_status(struct node *node, bool is_own_view)
     trace_problems(problems);
     verdict.severity = problems_verdict(problems);
     verdict.failing = find_named(&problems->lists[PROBLEM_ERROR]);
+    for (size_t i = 0; i < request->result.n_staged; i++) {
+        const struct judged_staged *staged = &request->result.staged[i];
+
+        verdict.answered_by[world_find_address(&staged->tie->address)->index] = staged->answered_by;
+    }
     if (verdict.severity != PROBLEM_WARNING) {
         snprintf(verdict.code, sizeof verdict.code, "%s",
                  problems->lists[verdict.severity].listed[0]->text.code);

@@ -11,6 +11,7 @@ struct verdict {
     enum problem_severity severity; /* PROBLEM_WARNING: the status is clean. */
     char code[64];                  /* Of the first problem with that severity; "": it is clean. */
     unsigned failing;               /* A bit for each address that an error names. */
+    const char *answered_by[ADDRESSES_MAX]; /* NULL: the status doesn't list it as staged. */
 };
 
 void status_reset(void);

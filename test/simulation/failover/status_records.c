@@ -162,6 +162,25 @@ int held_addresses_of_member(struct store_tx *tx, int64_t member_id, bool only_s
     return ERROR_NONE;
 }
 
+/* Only the stages, because the other keys cause only warnings. */
+int traffic_ties_read(struct store_tx *tx, struct ties *ret_ties, struct error *error)
+{
+    struct tie *all = take_list(tx, 2 * sizeof *all);
+    size_t n = 0;
+
+    FOR_ADDRESSES(address) {
+        if (record_of(address)->stage != STAGE_NONE) {
+            all[n++] = (struct tie){.address = address->ip,
+                                    .prefer = "",
+                                    .stage = record_of(address)->stage,
+                                    .project = "default",
+                                    .network = ""};
+        }
+    }
+    *ret_ties = ties_connect(all, n);
+    return ERROR_NONE;
+}
+
 /* -- Ports without a backend ----------------------------------------------- */
 
 static void decode(const struct json_type *type, const char *text, struct arena *arena,
@@ -225,7 +244,6 @@ int held_addresses_closed(struct store_tx *tx, struct traffic_closed_search *sea
 
 // clang-format off
 int store_https_read_ends(struct store_tx *tx, struct https_ends *ret_ends, struct error *error) { return ERROR_NONE; }
-int traffic_ties_read(struct store_tx *tx, struct ties *ret_ties, struct error *error) { return ERROR_NONE; }
 int traffic_ties_find_networks(struct store_tx *tx, const struct ip *address, struct db_rows *ret_rows,
                                struct error *error) { abort(); }
 int traffic_records_find_network(struct store_tx *tx, const char *project, const char *name, int64_t *ret_id,

@@ -4,6 +4,7 @@
 #define LBSTATE_TEST_FAILOVER_STORE_H
 
 #include "base/arena.h"
+#include "rules/keys/staged.h"
 #include "rules/traffic/assignment.h"
 #include "test/simulation/failover/world.h"
 
@@ -13,6 +14,7 @@ struct record {
     bool has_wrong_backend;     /* The target of its second port is an unused address. */
     const struct address *with; /* The key traffic.with, or NULL. */
     const struct node *prefers; /* The key traffic.prefer, or NULL. */
+    enum stage stage;
     struct assignment holder;
     const char *health; /* As a watch has it; NULL: none is stored. */
 };

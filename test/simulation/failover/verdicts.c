@@ -4,9 +4,11 @@
 #include "test/simulation/failover/bgp.h"
 #include "test/simulation/failover/daemon.h"
 #include "test/simulation/failover/facts.h"
+#include "test/simulation/failover/faults.h"
 #include "test/simulation/failover/kernel.h"
 #include "test/simulation/failover/routes.h"
 #include "test/simulation/failover/rules.h"
+#include "test/simulation/failover/staging.h"
 #include "test/simulation/failover/status.h"
 #include "test/simulation/failover/store.h"
 #include "test/simulation/failover/trials.h"
@@ -265,6 +267,11 @@ static struct outcome try_clients(void)
 
     FOR_ADDRESSES(address) {
         if (!store_record(address)->exists) {
+            continue;
+        }
+        /* The status reports the failing checks of a staged address, too. */
+        if (staging_holds_back()) {
+            outcome.are_served &= faults_count() == 0 && !facts_has_dead_port(address);
             continue;
         }
         (address->network == NETWORK_BGP ? try_routes : try_link)(&outcome, address);

@@ -99,7 +99,7 @@ void watch_write_record(struct buffer *out, const struct address *address,
 
     buffer_printf(out,
                   "{\"listen_address\":\"%s\",\"revision\":%" PRId64
-                  ",\"config\":{\"traffic.with\":\"%s\",\"traffic.prefer\":\"%s\"%s%s%s%s%s%s}",
+                  ",\"config\":{\"traffic.with\":\"%s\",\"traffic.prefer\":\"%s\"%s%s%s%s%s%s",
                   address->text, record->revision, record->with == NULL ? "" : record->with->text,
                   record->prefers == NULL ? "" : record->prefers->name,
                   address->is_checked ? CHECK_KEYS : "", single_is_used(address) ? SINGLE_KEY : "",
@@ -108,6 +108,10 @@ void watch_write_record(struct buffer *out, const struct address *address,
                   address->has_no_copies ? ",\"traffic.keep_connections\":\"false\"" : "",
                   address->is_checked && address->is_floating ? ",\"healthcheck.port\":\"80\""
                                                               : "");
+    if (record->stage != STAGE_NONE) {
+        buffer_printf(out, ",\"" STAGED_KEY "\":\"%s\"", stage_name(record->stage));
+    }
+    buffer_append_string(out, "}");
     if (!address->is_floating) {
         buffer_printf(
             out,

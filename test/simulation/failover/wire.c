@@ -3,6 +3,7 @@
 #include "test/simulation/failover/clients.h"
 #include "test/simulation/failover/kernel.h"
 #include "test/simulation/failover/relay.h"
+#include "test/simulation/failover/staging.h"
 #include "test/simulation/failover/store.h"
 #include "traffic/link/frame_socket.h"
 
@@ -130,6 +131,22 @@ static void answer(const struct port *port, const struct frame *request)
     transmit(port, &frame);
 }
 
+void wire_announce(const struct node *machine, const struct address *address)
+{
+    const struct port *port = wire_port(machine, address->link);
+
+    transmit(port,
+             &(struct frame){.kind = FRAME_CLAIM, .address = address->ip, .sender = port->mac});
+}
+
+static void answer_echo(const struct port *port, const struct frame *request)
+{
+    transmit(port, &(struct frame){.kind = FRAME_ECHO_REPLY,
+                                   .address = request->address,
+                                   .is_unicast = true,
+                                   .receiver = request->sender});
+}
+
 static void enqueue(struct node *node, enum socket_kind kind, int interface,
                     const struct frame *frame)
 {
@@ -191,10 +208,7 @@ static void pass_to_node(struct node *node, const struct port *port, const struc
         enqueue(node, is_ipv4 ? SOCKET_ECHO_IPV4 : SOCKET_ECHO_IPV6, 0, frame);
     } else if (frame->kind == FRAME_ECHO_REQUEST) {
         if (!node->is_stalled && address != NULL && kernel_serves(node, address)) {
-            transmit(port, &(struct frame){.kind = FRAME_ECHO_REPLY,
-                                           .address = frame->address,
-                                           .is_unicast = true,
-                                           .receiver = frame->sender});
+            answer_echo(port, frame);
         }
     } else {
         enqueue(node,
@@ -236,6 +250,23 @@ static bool arrives(const struct flight *flight, const struct port *to)
            wire_carries(flight->from, to) && !random_percent(wires[to->link].lost_percent);
 }
 
+/* The kernel of OWNER answers for the addresses of the other program. */
+static void pass_to_owner(const struct node *owner, const struct flight *flight)
+{
+    const struct port *port = wire_port(owner, flight->from->link);
+    const struct frame *frame = &flight->frame;
+
+    if (owner->is_stalled || world_find_address(&frame->address) == NULL ||
+        !arrives(flight, port)) {
+        return;
+    }
+    if (frame->kind == FRAME_ECHO_REQUEST) {
+        answer_echo(port, frame);
+    } else if (is_request(frame)) {
+        answer(port, frame);
+    }
+}
+
 uint64_t wire_due_ms(void)
 {
     return queue_empty(&flights) ? NEVER : flight_of(flights.next)->due_ms;
@@ -251,6 +282,9 @@ void wire_deliver(void)
             if (node->has_power && arrives(flight, &wire->ports[node->index])) {
                 pass_to_node(node, &wire->ports[node->index], &flight->frame);
             }
+        }
+        if (staging_get_owner() != NULL) {
+            pass_to_owner(staging_get_owner(), flight);
         }
         for (size_t i = 0; i < wire->n_hosts && !flight->frame.is_private; i++) {
             if (arrives(flight, &wire->hosts[i].port)) {

@@ -87,6 +87,9 @@ bool wire_connects(const struct port *a, const struct port *b);
 /* The same for NODE and HOST, and NODE can learn the host's MAC address. */
 bool wire_resolves(const struct node *node, const struct host *host);
 
+/* Sends the announcement of the other program of staging.h. */
+void wire_announce(const struct node *machine, const struct address *address);
+
 /* Returns when the next frame arrives, or NEVER. */
 uint64_t wire_due_ms(void);
 

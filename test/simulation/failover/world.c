@@ -126,6 +126,8 @@ void world_reset(uint64_t seed)
                            .has_single = world.has_single,
                            .loses_records = world.loses_records,
                            .has_half_dead = world.has_half_dead,
+                           .has_moves = world.has_moves,
+                           .has_staging = world.has_staging,
                            .has_connections = world.has_connections,
                            .is_traced = world.is_traced,
                            .traces_frames = world.traces_frames};
@@ -148,7 +150,7 @@ void world_reset(uint64_t seed)
         world.n_links = 2;
         floating_percent = 75;
     }
-    if (variant >= 45 && variant < 70) {
+    if (variant >= 45 && variant < 70 && !world.has_staging) {
         choose_bgp();
     }
     TRACE("%u nodes%s on %s%s, %s; the members talk over %s; " FAILOVER_KEY "=%u", world.n_nodes,

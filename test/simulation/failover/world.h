@@ -77,6 +77,8 @@ struct world {
     bool has_single;      /* See single.h. */
     bool loses_records;   /* See faults_lose_records(). */
     bool has_half_dead;   /* See half_dead_run(). */
+    bool has_moves;       /* Half of the orders move an address. */
+    bool has_staging;     /* See staging.h. */
     bool has_connections; /* Otherwise the daemons have no copies either. */
     bool is_traced;
     bool traces_frames;
