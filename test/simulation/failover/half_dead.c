@@ -126,6 +126,9 @@ static void judge(struct watched *watched, struct vip *vip)
         !findings_explain(vip->findings, OWNER_CLIENT_REPLIES)) {
         watched->excused_until_ms = world.now_ms + VERDICT_MS;
     }
+    if (world.now_ms < watched->excused_until_ms) {
+        moves_allow(world_find_address(&vip->address));
+    }
     if (finding != NULL && finding->code == CODE_MOVE_REQUESTED &&
         world.now_ms >= MAX(own.excused_until_ms, watched->excused_until_ms)) {
         world_fail("needless request: %s wants %s to move for its clients", running->node->name,

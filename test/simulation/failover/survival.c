@@ -381,6 +381,7 @@ static void check_warning(const struct node *node, const struct lease *lease)
             may_be_late = true;
             if (world.now_ms >= judge.silence_ms[node->index][holder->index] + WARNED_MS &&
                 holder != node && store_is_answered(node) &&
+                !wire_port(node, address->link)->is_unplugged &&
                 watch_revision(node) == store_head()->revision) {
                 silent = holder;
             }
