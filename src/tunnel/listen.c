@@ -43,8 +43,8 @@ static bool bind_and_listen(int fd, const struct addrinfo *address)
 
 /* Listens on a port on which OLD_FD listens, too. The kernel refuses that if one socket listens on
  * a single address and the other on all addresses, as when a member moves from one to the other.
- * SO_REUSEPORT on both sockets allows it. The option is removed at once, so that no other process
- * can share the port. */
+ * SO_REUSEPORT on both sockets allows it. The option is removed at once. Older kernels, such as
+ * 6.12, still let a process of the same user share the port, if that process sets the option. */
 static bool listen_beside(int fd, int old_fd, const struct addrinfo *address)
 {
     bool done = set_option(old_fd, SOL_SOCKET, SO_REUSEPORT, 1) &&

@@ -506,19 +506,28 @@ static void expect_reachable(struct fixture *f)
     close(end.fd);
 }
 
-/* True: another socket can listen on the port of ADDRESS, too. */
-static bool can_share_port(const char *address)
+/* Returns the value of SO_REUSEPORT on this process' only listener with the port of ADDRESS. */
+static int get_reuse_port(const char *address)
 {
-    struct sockaddr_in6 all = {.sin6_family = AF_INET6};
-    int fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    bool shared;
+    const uint16_t port = htons((uint16_t)atoi(strrchr(address, ':') + 1));
+    unsigned n_listeners = 0;
+    int reuses = -1;
 
-    assert_true(fd >= 0);
-    all.sin6_port = htons((uint16_t)atoi(strrchr(address, ':') + 1));
-    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &(int){1}, sizeof(int)), 0);
-    shared = bind(fd, (struct sockaddr *)&all, sizeof all) == 0 && listen(fd, 1) == 0;
-    close(fd);
-    return shared;
+    for (int fd = 3; fd < 256; fd++) {
+        struct sockaddr_in6 bound = {0}; /* An IPv4 address has its port at the same offset. */
+        socklen_t bound_size = sizeof bound;
+        int listens = 0;
+        socklen_t size = sizeof listens;
+
+        if (getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listens, &size) == 0 && listens &&
+            getsockname(fd, (struct sockaddr *)&bound, &bound_size) == 0 &&
+            bound.sin6_family != AF_UNIX && bound.sin6_port == port) {
+            assert_int_equal(getsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &reuses, &size), 0);
+            n_listeners++;
+        }
+    }
+    assert_int_equal(n_listeners, 1);
+    return reuses;
 }
 
 static void test_listener_moves(void **state)
@@ -564,8 +573,9 @@ static void test_listener_moves(void **state)
     close(in);
 }
 
-/* The kernel lets the old and the new listener share the port for a moment, and nobody after that. */
-static void test_port_of_a_moved_listener_is_not_shared(void **state)
+/* The old and the new listener share the port only for a moment. A bind() with SO_REUSEPORT wouldn't
+ * tell: Linux 6.1 and 6.12 go on permitting it to the same user after the option was removed. */
+static void test_moved_listener_stops_sharing_its_port(void **state)
 {
     struct fixture *f = *state;
     struct fixture_node *node = &f->nodes[1];
@@ -579,7 +589,7 @@ static void test_port_of_a_moved_listener_is_not_shared(void **state)
     link = fixture_connect(f, 1, 0);
     close(fixture_accepted(&f->nodes[0], NULL));
     close(link);
-    assert_false(can_share_port(all));
+    assert_int_equal(get_reuse_port(all), 0);
 }
 
 /* More than are accepted at once wait where the thread doesn't listen any more. */
@@ -628,7 +638,7 @@ int main(void)
         TEST(test_member_moves_while_it_is_connected_to),
         TEST(test_ipv6),
         TEST(test_listener_moves),
-        TEST(test_port_of_a_moved_listener_is_not_shared),
+        TEST(test_moved_listener_stops_sharing_its_port),
         TEST(test_who_waits_is_taken_along),
     };
 
