@@ -16,7 +16,7 @@ while read -r test; do
         ! grep -q '^\[  SKIPPED \]' /run/output; then
         say "$test: $(grep -c '^\[       OK \]' /run/output) cases have passed"
     else
-        grep -v -e '^\[ RUN  ' -e '^\[  *OK \]' /run/output | tail -n 40
+        grep -v -e '^\[ RUN  ' -e '^\[  *OK \]' -e '"level":"info"' /run/output | tail -n 40
         say "$test has FAILED"
         failed="$failed $test"
     fi

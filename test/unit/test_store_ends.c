@@ -7,6 +7,7 @@
 #include "test/lib/store_fixture.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 #define TIMEOUT_MS 120000
 
@@ -146,6 +147,7 @@ static void deadline_ends_a_running_request(void **state)
     task_await(&passing);
     while (clock_monotonic_us() <= task->request.deadline_us) {
         uv_run(&f->loop, UV_RUN_NOWAIT);
+        usleep(1000);
     }
     sem_post(&task->leave);
     task_await(task);
