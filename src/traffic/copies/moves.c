@@ -39,6 +39,7 @@
 /* If no other daemon is heard, a released address counts as moved after this time. */
 #define RELEASED_MS 5000
 
+/* A traffic.failover_ms above the default adds its excess, because the next holder may die. */
 #define LEFT_MS (LATE_FLOWS_MS + 3000)
 
 /* By then, the next holder has announced the address. An earlier reset would go to the former. */
@@ -481,7 +482,7 @@ static void leave(struct vip *vip, uint64_t now_us)
     const bool keeps_carried = group != NULL && !vip->copies.move->gives_way && has_conntrackd();
 
     enter(vip, COPIES_LEFT);
-    vip->copies.move->until_us = now_us + LEFT_MS * MS;
+    vip->copies.move->until_us = now_us + (LEFT_MS + vip->vips->liveness.extra_failover_ms) * MS;
     vip->copies.probe_us = 0;
     follow_flows(vip, vip->is_held);
     if (group == NULL) {
