@@ -89,7 +89,8 @@ void copies_forget(struct vip *vip);
 /* Call it when another daemon claims VIP on the link. PEER_ID is its liveness_id_of(). */
 void copies_note_claim(struct vip *vip, uint64_t peer_id);
 
-/* Call it when another daemon shows by a challenge that it has VIP, too. It may yield without a claim. */
+/* Call it when another daemon shows by a challenge that it has VIP, too. It may yield without a claim.
+ * Also call it when this node yields, with a PEER_ID of 0: the node then waits for no flows. */
 void copies_note_rival(struct vip *vip, uint64_t peer_id);
 
 /* Call it when another node may have had this node's addresses for a while. */

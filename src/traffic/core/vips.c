@@ -236,6 +236,7 @@ static void on_yielded(void *data, const struct frame *frame)
     }
     assert(vip_is_answered(vip));
     forwarding_distrust_adopted(vips->forwarding);
+    copies_note_rival(vip, 0); /* on_usage() may not get FRAME, as after a restart. */
     vip_failover_on_yielded(vip, frame);
     vips_mark(vip);
 }

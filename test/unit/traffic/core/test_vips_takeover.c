@@ -143,6 +143,21 @@ static void test_a_yielded_address_returns_with_a_confirmation(void **state)
     finish_commit(NULL, "answer " VIP "\n");
 }
 
+/* The other node may have reset one end of a connection, and the address may return at once. */
+static void test_a_restarted_daemon_that_yields_plans_to_probe_its_flows(void **state)
+{
+    const struct ip address = world_ip(VIP);
+    struct vip_copies *copies;
+
+    (void)state;
+    start_as(MINE, PLAIN);
+    copies = &vips_find(&vips, &address)->copies;
+    copies->is_adopted = true;
+    assert_int_equal(copies->probe_us, 0);
+    yield_to(2, NULL);
+    assert_int_not_equal(copies->probe_us, 0);
+}
+
 static void expect_in_lease(const char *text, bool is_there)
 {
     struct buffer body = {0};
@@ -542,6 +557,7 @@ int main(void)
         TEST(test_only_a_served_staged_address_gets_a_stand_in),
         TEST(test_a_lease_lists_the_local_staged_addresses_first),
         TEST(test_a_yielded_address_returns_with_a_confirmation),
+        TEST(test_a_restarted_daemon_that_yields_plans_to_probe_its_flows),
         TEST(test_a_yielded_address_follows_its_successor),
         TEST(test_silence_has_its_times),
         TEST(test_a_stand_in_becomes_the_holder_without_a_pause),
