@@ -55,7 +55,7 @@ done
 
 # The same for the copies.
 for seed in 502 795 904 906 1598 2152 2202 2204 2522 3305 3323 4287 4315 4329 4891 5001 6926 7129 \
-    9803 10142; do
+    8178 9803 10142; do
     report=$("$simulate" --seed "$seed") || fail "$report"
 done
 

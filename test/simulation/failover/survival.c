@@ -143,6 +143,20 @@ static const struct node *find_informant(const struct connection *connection,
     return NULL;
 }
 
+/* True: NODE has rebooted before a takeover, and its shutdown has moved nothing, because each
+ * partner is evacuated. */
+static bool has_rebooted_alone(const struct connection *connection, const struct node *node)
+{
+    bool has = count_faults(connection->intact_ms) == 1 &&
+               judge.holdings[connection->address->index].last == node &&
+               (connection->known_by & bit_of(node)) == 0;
+
+    FOR_NODES(other) {
+        has &= other->only_votes || store_head()->is_evacuated[other->index] == (other != node);
+    }
+    return has;
+}
+
 void survival_judge_loss(const struct connection *connection, const struct node *node)
 {
     const struct address *address = connection->address;
@@ -151,7 +165,7 @@ void survival_judge_loss(const struct connection *connection, const struct node 
     TRACE("#%u to %s is lost at %s", connection->port, address->text, node->name);
     if (!can_move(address)) {
         world_count("connections: lost, because they can't move");
-    } else if (is_planned(connection)) {
+    } else if (is_planned(connection) && !has_rebooted_alone(connection, node)) {
         world_fail("lost connection: a planned move of %s loses #%u at %s", address->text,
                    connection->port, node->name);
     } else if ((connection->copied_by & bit_of(node)) != 0 && !has_double_fault(connection)) {
