@@ -126,7 +126,7 @@ static void repeat(struct target_routes *target_routes, uv_loop_t *loop, enum ho
 
 static void a_service_follows_the_routes(void **state)
 {
-    struct target target = {.port = 80, .weight = 1};
+    struct target target = {.port = 80, .weight = 1, .check = SERVICE_NO_CHECK};
     struct service_port port = {
         .protocol = IPPROTO_TCP, .first = 80, .last = 80, .targets = &target, .n_targets = 1};
     const struct service service = {.ports = &port, .n_ports = 1};
