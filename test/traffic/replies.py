@@ -580,15 +580,22 @@ def test_unusual_clients_that_are_served_do_not_fail_the_status(site):
 def test_a_static_arp_entry_is_noticed_after_a_move(site):
     """The router never sends packets for the last address back to their link, which is no fault.
     A client on the link is served all along, which excuses nothing."""
-    first, second = site.nodes
-    config = CHECKED | {"traffic.prefer": first.name}
-    pinned = [site.free_address(family) for family in FAMILIES]
-    filtered = site.free_address()
-
     def count_tries():
         return map(int, re.findall(r"packets (\d+)", site.router.run("nft", "list ruleset")))
 
-    def scenario(stalls):
+    def let_the_standby_try(addresses):
+        """The router counts a failed try, too. So the tries begin only when the holder serves."""
+        for address in addresses:
+            site.create(site.backends[:1], "ipv6" if ":" in address else "ipv4", str(PORT),
+                        config=config, address=address)
+        wait_for("the holder", lambda: all(site.holder(each) is first for each in addresses))
+        for address in addresses:
+            await_reply(site.client, address, TCP)
+            site.write("PATCH", f"networks/lan/load-balancers/{address}",
+                       {"config": {"traffic.self_test": "true"}})
+        wait_for("the tries of the standby", lambda: min(count_tries()) > 0, COMMAND_PAUSE_S)
+
+    def move(stalls, pinned, filtered):
         with Stopwatch(stalls, usual_s=12, limit_s=20) as watch:
             first.cut_off()
             try:
@@ -604,17 +611,25 @@ def test_a_static_arp_entry_is_noticed_after_a_move(site):
         await_errors(second, {})
         watch.check("the error")
 
-    site.router.ip(*(f"neighbour replace {each} lladdr {first.mac} dev eth0 nud permanent"
-                     for each in pinned))
-    with filtering([site.router], "forward", f"iif eth0 ip daddr {filtered} counter drop", *(
-            f"ether saddr {second.mac} {word(each)} daddr {each} tcp flags == rst counter"
-            for each in pinned)):
-        for address, family in zip((*pinned, filtered), (*FAMILIES, "ipv4")):
-            site.create(site.backends[:1], family, str(PORT), config=config, address=address)
-        wait_for("the holder", lambda: all(site.holder(each) is first for each in pinned))
-        wait_for("the tries of the standby", lambda: min(count_tries()) > 0, COMMAND_PAUSE_S)
-        with knocking(site.client, pinned[0], PORT), knocking(site.client, pinned[1], PORT):
-            site.with_stalls(scenario)
+    def scenario(stalls):
+        site.delete_all()  # After a void run, the standby has held the addresses.
+        start, n_logged = time.time(), len(second.traffic.log.read_text())
+        pinned, filtered = [site.free_address(family) for family in FAMILIES], site.free_address()
+        site.router.ip(*(f"neighbour replace {each} lladdr {first.mac} dev eth0 nud permanent"
+                         for each in pinned))
+        with filtering([site.router], "forward", f"iif eth0 ip daddr {filtered} counter drop", *(
+                f"ether saddr {second.mac} {word(each)} daddr {each} tcp flags == rst counter"
+                for each in pinned)):
+            let_the_standby_try([*pinned, filtered])
+            if re.search('"Holding addresses".*"before":0',
+                         second.traffic.log.read_text()[n_logged:]):
+                stalls.fail("the standby has held the addresses before the move", start)
+            with knocking(site.client, pinned[0], PORT), knocking(site.client, pinned[1], PORT):
+                move(stalls, pinned, filtered)
+
+    first, second = site.nodes
+    config = CHECKED | {"traffic.prefer": first.name, "traffic.self_test": "false"}
+    site.with_stalls(scenario)
 
 
 def test_a_filter_that_drops_only_routed_clients_is_named(site):
