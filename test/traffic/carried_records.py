@@ -16,8 +16,12 @@ from lab import LIMIT_S, Failure, wait_for
 from peers import TCP, UDP, Connections, ask
 from second_try import ruled
 from shares import ALL, LEAST, await_share
+from stalls import ENOUGH_S
 
 IDLE_S = 10
+# A stall of this length can end a lease. The next holder then awaits flows for 2 s, and meanwhile
+# drops the answers to the only probes of a daemon that exits.
+RENEWAL_S = 0.2
 SINGLE = {**CHECKED, "traffic.balance": "single", "healthcheck.type": "tcp",
           "healthcheck.port": "8080"}
 FLOW_SIZE = 27  # Of IPv4, in an answer of the RPC. The client's port follows three bytes.
@@ -103,7 +107,8 @@ def test_the_ends_of_a_connection_that_cannot_move_are_reset(site, move):
             time.sleep(COPIED_S if move is crash else 0)
             move(site, addresses, old, new)
             if left := find_unreset(opened, "client", *([] if move is crash else ["server"])):
-                stalls.fail(f"these ends still wait: {left}", start)
+                stalls.fail(f"these ends still wait: {left}", start,
+                            RENEWAL_S if move is shut_down else ENOUGH_S)
             assert find_flows(new, opened) == {}
 
     configs = [{"traffic.source": "node"}]
