@@ -206,6 +206,11 @@ bool lbtrafficd_is_ending(const struct node *node)
     return node->lbtrafficd.runs && daemons[node->index].is_ending;
 }
 
+bool lbtrafficd_is_shutting_down(const struct node *node)
+{
+    return lbtrafficd_is_ending(node) && daemons[node->index].signal.run == on_leave;
+}
+
 bool lbtrafficd_is_evacuated(const struct node *node)
 {
     return node->lbtrafficd.runs && daemons[node->index].vips.is_evacuated;

@@ -26,6 +26,9 @@ bool lbtrafficd_has_exited(const struct node *node);
 /* True: it has been told to stop or to leave. */
 bool lbtrafficd_is_ending(const struct node *node);
 
+/* True: it has been told to leave. */
+bool lbtrafficd_is_shutting_down(const struct node *node);
+
 /* True: the last response to a lease has said so. */
 bool lbtrafficd_is_evacuated(const struct node *node);
 

@@ -164,7 +164,7 @@ void orders_move_one(void)
         world_fail("wrong order: the leader accepts a move of %s", address->text);
     }
     /* The leader learns of a shutdown only after the node has published its last flows. */
-    if (holder != NULL && holder->id != former_id && lbtrafficd_is_ending(holder)) {
+    if (holder != NULL && holder->id != former_id && lbtrafficd_is_shutting_down(holder)) {
         world_count("moves to a node that shuts down");
         survival_end_fault(survival_begin_fault(FAULT_DOUBLE));
     }
