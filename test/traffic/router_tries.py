@@ -56,8 +56,10 @@ def ended_try(site, node, address):
 
 
 def report(node, address):
+    """Matches a router report that names a port. One without says only that clients have come."""
     number = int.from_bytes(socket.inet_aton(address), "big")
-    return f"ether saddr {node.mac} ether type 0x88b5 @ll,144,8 9 @ll,208,32 {number}"
+    return (f"ether saddr {node.mac} ether type 0x88b5 @ll,144,8 9 @ll,208,32 {number}"
+            " @ll,624,8 != 0")
 
 
 @contextlib.contextmanager
