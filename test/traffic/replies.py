@@ -460,15 +460,18 @@ def test_one_backend_that_fails_its_clients_is_named(site):
 
 def test_a_client_is_sampled_right_after_it_has_reset_a_handshake(site):
     """A client does that if it has given up before a late SYN-ACK."""
-    address = create_nat(site)
-    serve(site.remote, [address])
-    holder = site.holder(address)
-    send_segment(site.client, (site.client.ipv4, 2000), (address, PORT), 1, 0, SYN)
-    time.sleep(0.1)
-    wait_for("the reset", lambda: f" {site.client.ipv4} " not in holder.run(
-        "nft", "list set inet lbstate attempt_arrived_ip"))
-    ask(site.client, address, PORT)
-    await_told(site, holder, [address], 2)
+    def scenario():
+        address = create_nat(site)
+        serve(site.remote, [address])
+        holder = site.holder(address)
+        send_segment(site.client, (site.client.ipv4, 2000), (address, PORT), 1, 0, SYN)
+        time.sleep(0.1)
+        wait_for("the reset", lambda: f" {site.client.ipv4} " not in holder.run(
+            "nft", "list set inet lbstate attempt_arrived_ip"))
+        ask(site.client, address, PORT)
+        await_told(site, holder, [address], 2)
+
+    site.unless_moved(scenario)
 
 
 def test_backends_that_see_the_clients_may_ban_one(site):
