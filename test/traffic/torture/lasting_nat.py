@@ -3,6 +3,7 @@ import contextlib
 import dataclasses
 import enum
 import itertools
+import re
 import socket
 import time
 
@@ -216,6 +217,18 @@ class LastingNat(Lasting):
         return ((is_first_step and long_stall(connection.opened, connection.opened + COPIED_S)) or
                 (ends_unused(record) and long_stall(connection.answered)))
 
+    def print_traces(self, connection):
+        """Prints the sockets and flows with the client's port, which the lab's end would delete."""
+        port = connection.socket.getsockname()[1]
+        print(f"-- the connection from port {port}, opened at",
+              time.strftime("%T", time.localtime(connection.opened)))
+        for name, host in self.network.hosts.items():
+            sockets = host.attempt("ss", "-tnoiHO", f"sport = {port} or dport = {port}").stdout
+            flows = host.attempt("conntrack", "-L", "-f", connection.record.family).stdout
+            for line in (sockets + flows).splitlines():
+                if re.search(rf"[:=]{port} ", line):
+                    print(f"{name}: {line}", flush=True)
+
     def check(self, kind, earlier):
         """KIND is that of the step, and EARLIER has those of the faults that have lasted through
         it. Returns the numbers of connections that have answered, and that have rightly ended."""
@@ -230,6 +243,7 @@ class LastingNat(Lasting):
         self.review(kind, earlier)
         for each, ends, outcome in zip(due, learned, outcomes):
             if complaint := find_complaint(each.allowed, *ends, outcome):
+                self.print_traces(each)
                 self.judge.excuse(
                     f"the {'busy' if each.is_busy else 'idle'} connection from port "
                     f"{each.socket.getsockname()[1]} of {each.client} over {each.record.address} "
