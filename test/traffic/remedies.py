@@ -337,6 +337,9 @@ def gateway(scene, family, company):
     scene.create_direct(family)
     remedy = yield
     scene.restart()
+    # Without the option, lbtrafficd switches its own forwarding off once it has the records.
+    wait_for("the end of the forwarding", lambda: scene.node.run(
+        "sysctl", "-n", "net.ipv6.conf.all.forwarding").strip() == "0")
     route_replies(scene, family, remedy)
 
 
