@@ -1,6 +1,9 @@
 """Connections to direct load balancers that stay open from step to step."""
 import collections
 import contextlib
+import fcntl
+import struct
+import termios
 import threading
 
 from peers import connect, exchange, start_thread
@@ -8,8 +11,15 @@ from peers import connect, exchange, start_thread
 N_CONNECTIONS = 6  # That each record gets in a step.
 SHARING_S = 1.5  # The nodes tell each other of new flows.
 BUSY_PERIOD_S = 0.05
+# Single bytes take much room: about 900 fill a socket's buffer, which then refuses the question.
+QUEUED_MAX = 100
 
 Connection = collections.namedtuple("Connection", "number client backend socket is_busy")
+
+
+def count_queued(opened):
+    """Returns how many bytes the other end hasn't acknowledged."""
+    return struct.unpack("i", fcntl.ioctl(opened, termios.TIOCOUTQ, bytes(4)))[0]
 
 
 class Lasting:
@@ -35,7 +45,7 @@ class Lasting:
         while not self.is_over.wait(BUSY_PERIOD_S):
             with self.lock:
                 for each in self.connections:
-                    if each.is_busy:
+                    if each.is_busy and count_queued(each.socket) < QUEUED_MAX:
                         with contextlib.suppress(OSError):
                             each.socket.send(b"?")
 
