@@ -157,9 +157,9 @@ def test_verdict_needs_no_majority(site):
         await_verdict(holder, "served")
         await_offline(holder, 0)
 
-        # Another member knows the holder only from the link.
+        # Another member knows the holder only from the link. It is the first that would stand in.
         holder.store.stop(signal.SIGKILL)
-        witness = next(node for node in site.nodes if node is not holder)
+        witness = site.nodes[(site.nodes.index(holder) + 1) % len(site.nodes)]
         witness.store.start()
         await_verdict(witness, "served", f"{holder.name} was just heard on the link")
         await_offline(witness, "unknown", f"what the checks of {holder.name} find now")
