@@ -116,10 +116,10 @@ static bool write_requests(struct buffer *out, struct api *api)
     struct observed observed;
     bool ok = observed_init(&observed, api->requests);
 
-    write_outcomes(out, "lbstate_requests_total", "Requests to the store, by outcome.", "request",
+    write_outcomes(out, "lbstate_requests_total", "Database requests, by outcome.", "request",
                    &observed);
-    write_durations(out, "lbstate_request_duration_seconds",
-                    "Time from a request to the store to its answer.", "request", &observed, 1);
+    write_durations(out, "lbstate_request_duration_seconds", "Response time of database requests.",
+                    "request", &observed, 1);
     observed_close(&observed);
     return ok;
 }
@@ -140,9 +140,8 @@ static bool write_statements(struct buffer *out, struct api *api)
 
         prometheus_sample(out, rows, labels, 1, observed.all[i].rows);
     }
-    write_durations(out, "lbstate_statement_duration_seconds",
-                    "Time from an SQL statement to its answer.", "statement", &observed,
-                    STATEMENT_HISTOGRAM_RUNS_MIN);
+    write_durations(out, "lbstate_statement_duration_seconds", "Response time of SQL statements.",
+                    "statement", &observed, STATEMENT_HISTOGRAM_RUNS_MIN);
     observed_close(&observed);
     return ok;
 }
@@ -158,16 +157,17 @@ static void write_http(struct buffer *out, const struct api *api)
     }
     http_server_metrics(api->http, &http);
     prometheus_single(out, "lbstate_http_connections", PROMETHEUS_GAUGE,
-                      "Open connections of clients.", http.connections);
+                      "Open connections of API clients.", http.connections);
     prometheus_single(out, "lbstate_http_memory_bytes", PROMETHEUS_GAUGE,
-                      "Memory of requests and answers in transfer.", http.memory);
+                      "Memory used by API requests and responses in progress.", http.memory);
     prometheus_single(out, "lbstate_http_gave_way_total", PROMETHEUS_COUNTER,
-                      "Idle or stalled connections that were closed to make room.", http.gave_way);
+                      "Idle or stalled API connections closed to make room for others.",
+                      http.gave_way);
     prometheus_single(out, "lbstate_http_refused_total", PROMETHEUS_COUNTER,
-                      "Connections that were refused for lack of room.", http.refused);
+                      "API connections refused because lbstated was at capacity.", http.refused);
     prometheus_single(out, "lbstate_http_requests_total", PROMETHEUS_COUNTER,
-                      "HTTP requests that were answered.", http.requests);
-    prometheus_family(out, responses, PROMETHEUS_COUNTER, "HTTP answers, by class of status.");
+                      "API requests that were answered.", http.requests);
+    prometheus_family(out, responses, PROMETHEUS_COUNTER, "API responses, by HTTP status class.");
     for (size_t i = 1; i < sizeof classes / sizeof classes[0]; i++) {
         const struct prometheus_label labels[] = {{"code", classes[i]}};
 
@@ -193,14 +193,15 @@ static void write_https(struct buffer *out, const struct api *api)
 
     https_get_metrics(api, &https);
     prometheus_single(out, "lbstate_https_connections", PROMETHEUS_GAUGE,
-                      "Open connections of remote clients.", https.links);
+                      "Open HTTPS connections of API clients.", https.links);
     prometheus_single(out, "lbstate_https_handshakes_total", PROMETHEUS_COUNTER,
-                      "Completed handshakes of remote clients.", https.accepted);
+                      "Completed TLS handshakes of API clients.", https.accepted);
     prometheus_single(out, "lbstate_https_refused_total", PROMETHEUS_COUNTER,
-                      "Connections of remote clients that ended before or in their handshake.",
+                      "HTTPS connections that ended without a completed TLS handshake.",
                       https.refused);
-    prometheus_family(out, ENDS, PROMETHEUS_GAUGE,
-                      "Expiry of the server's certificate, and the earliest expiry of a client's.");
+    prometheus_family(
+        out, ENDS, PROMETHEUS_GAUGE,
+        "When the server's certificate expires, and when the first client certificate does.");
     write_end(out, "server", ends.server_s);
     write_end(out, "client", ends.client_s);
 }
@@ -211,7 +212,8 @@ static void write_events(struct buffer *out, const struct api *api)
 
     prometheus_single(out, "lbstate_event_listeners", PROMETHEUS_GAUGE,
                       "Open connections to /1.0/events.", api->event_sockets.n_sockets);
-    prometheus_family(out, family, PROMETHEUS_COUNTER, "Events, with or without subscribers.");
+    prometheus_family(out, family, PROMETHEUS_COUNTER,
+                      "Events published at /1.0/events, even if nobody listened.");
     for (size_t i = 0; i < EVENT_N_TYPES; i++) {
         const struct prometheus_label labels[] = {{"type", event_type_name((enum event_type)i)}};
 
@@ -223,12 +225,12 @@ static void write_watchers(struct buffer *out, const struct api *api)
 {
     struct watch_metrics watch = watchers_get_metrics(api->watchers);
 
-    prometheus_single(out, "lbstate_watchers", PROMETHEUS_GAUGE, "Open streams of /2.0/watch.",
-                      watch.watchers);
+    prometheus_single(out, "lbstate_watchers", PROMETHEUS_GAUGE,
+                      "API clients that follow changes through /2.0/watch.", watch.watchers);
     prometheus_single(out, "lbstate_watch_unsent_bytes", PROMETHEUS_GAUGE,
-                      "Size of the output that watchers haven't read yet.", watch.memory);
+                      "Bytes that clients of /2.0/watch haven't read yet.", watch.memory);
     prometheus_single(out, "lbstate_watch_resets_total", PROMETHEUS_COUNTER,
-                      "Times that a watcher was told to start again.", watch.resets);
+                      "Times that a client of /2.0/watch had to reload all records.", watch.resets);
 }
 
 static void write_store(struct buffer *out, struct api *api)
@@ -241,27 +243,30 @@ static void write_store(struct buffer *out, struct api *api)
 
     if (size.size > 0) {
         prometheus_single(out, "lbstate_database_size_bytes", PROMETHEUS_GAUGE,
-                          "Size of the database, without its free pages.", size.size);
+                          "Size of the database, excluding its unused pages.", size.size);
         prometheus_single(out, "lbstate_database_free_bytes", PROMETHEUS_GAUGE,
-                          "Size of the database's free pages.", size.free);
+                          "Size of the database's unused pages.", size.free);
     }
     prometheus_single(out, "lbstate_database_size_limit_bytes", PROMETHEUS_GAUGE,
-                      "Size from which writes that enlarge the database are refused.", size.limit);
+                      "Size at which the database refuses writes that would enlarge it.",
+                      size.limit);
     store_metrics(api->store, &store);
     prometheus_single(out, "lbstate_store_batches_total", PROMETHEUS_COUNTER,
-                      "Committed transactions, each of one or more writes.", store.batches);
+                      "Committed database transactions; each contains one or more writes.",
+                      store.batches);
     prometheus_single(out, "lbstate_store_batch_requests_total", PROMETHEUS_COUNTER,
                       "Writes in committed transactions.", store.batch_requests);
     prometheus_single(out, "lbstate_store_batch_requests_largest", PROMETHEUS_GAUGE,
                       "Writes in the largest committed transaction.", store.batch_largest);
     prometheus_single(out, "lbstate_store_reconnects_total", PROMETHEUS_COUNTER,
-                      "Reconnects to the engine.", store.reconnects);
+                      "Reconnects to dqlite or cowsql.", store.reconnects);
     prometheus_single(out, "lbstate_store_replays_total", PROMETHEUS_COUNTER,
-                      "Repeated writes that were answered without applying them again.",
+                      "Retried writes that lbstated recognised and didn't apply twice.",
                       store.replays);
     prometheus_single(out, "lbstate_store_unknown_outcomes_total", PROMETHEUS_COUNTER,
-                      "Commits whose outcome was unknown at first.", store.unknown_outcomes);
-    prometheus_family(out, waiting, PROMETHEUS_GAUGE, "Requests that are waiting for the store.");
+                      "Database commits whose confirmation was lost.", store.unknown_outcomes);
+    prometheus_family(out, waiting, PROMETHEUS_GAUGE,
+                      "Requests that are waiting for the database.");
     prometheus_sample(out, waiting, &reads, 1, store.waiting_reads);
     prometheus_sample(out, waiting, &writes, 1, store.waiting_writes);
 }
@@ -280,7 +285,8 @@ static void write_engine(struct buffer *out, const char *engine)
         labels[0].value = name;
         labels[1].value = blank + 1;
     }
-    prometheus_family(out, family, PROMETHEUS_GAUGE, "The engine that replicates the database.");
+    prometheus_family(out, family, PROMETHEUS_GAUGE,
+                      "The library that replicates the database: dqlite or cowsql.");
     prometheus_sample(out, family, labels, 2, 1);
 }
 
@@ -293,11 +299,9 @@ static void write_raft(struct buffer *out, struct node *node)
         return;
     }
     prometheus_single(out, "lbstate_leader_changes_total", PROMETHEUS_COUNTER,
-                      "Elected leaders that this member has seen, without the first one.",
-                      raft.leader_changes);
+                      "Changes of the leader that this member has seen.", raft.leader_changes);
     prometheus_single(out, "lbstate_raft_term", PROMETHEUS_GAUGE,
-                      "Raft's term, which rises with each election, also with a failed one.",
-                      raft.term);
+                      "Raft's term, which rises with each election, even a failed one.", raft.term);
     prometheus_family(out, flushes, PROMETHEUS_HISTOGRAM,
                       "Time to write entries to Raft's log and flush them to the disk.");
     prometheus_histogram(out, flushes, NULL, 0, raft.flush_buckets, OBSERVER_BUCKETS,

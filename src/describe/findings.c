@@ -10,18 +10,17 @@ static const char introduction[] =
     "edit it. "
     "-->\n"
     "\n"
-    "Each problem of [the status](status.md#problems) has a `code` and a `topic`, in `lbctl status "
-    "--format json` and as labels of [the metric](metrics.md) `lbstate_traffic_problem`. Let "
-    "scripts and alerts test the code or the topic, because the wording of the messages may "
-    "change. A later release may add codes and topics.\n"
+    "Each problem of [the status](status.md#problems) has a `code` and a `topic`. Both appear in "
+    "`lbctl status --format json`, and as labels of [the metric](metrics.md) "
+    "`lbstate_traffic_problem`. Let scripts and alerts test the code or the topic, because the "
+    "wording of the messages may change. A later release may add codes and topics.\n"
     "\n"
-    "`lbctl status` prints each problem's cause and remedy. This page lists each code under its "
-    "topic and its highest severity, and links it to its explanation. A code that is listed under "
-    "*Error* appears as a `warning` while clients are still served. It appears as `unknown` if the "
-    "node can't tell whether they are served, as can happen without a quorum. *Unfit* marks a "
-    "fault of a node that "
-    "makes the VIP move to another node. The status shows such a fault as an `error` until another "
-    "node serves the clients, and then as a `warning`.\n";
+    "This page groups the codes by topic, and then by the highest severity that they can have. "
+    "Each code links to its explanation. A code under *Error* appears as a `warning` while clients "
+    "are still served. Such a code appears as `unknown` if the node can't tell whether they are "
+    "served, as can happen without a quorum. *Unfit* marks a node's fault that makes the VIP move "
+    "to another node, like keepalived's FAULT state. The status shows such a fault as an `error` "
+    "until another node serves the clients, and then as a `warning`.\n";
 
 /* Prints an item of a list, or nothing if TOPIC has no code of that severity. */
 static void print_codes(FILE *out, enum finding_topic topic, enum code_severity severity,

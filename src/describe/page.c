@@ -12,7 +12,7 @@ static const char introduction[] =
     "\n"
     "<!-- `make update-keys` writes this page from src/rules/keys*.c. Don't edit it. -->\n"
     "\n"
-    "Each record has a config of keys and values. Set them with `create` and `set`, or under "
+    "Keys are the options of a record. Set them with lbctl's `create` and `set` commands, or under "
     "`config:` in a file for `lbctl apply`. `unset` restores a key's default.\n"
     "\n"
     "    lbctl network set lan traffic.failover_ms=300\n"
@@ -21,14 +21,14 @@ static const char introduction[] =
     "    lbctl config set cluster.max_voters=5\n"
     "\n"
     "An unknown key is refused. Keys that begin with `user.` are for your own use, and take any "
-    "value. A cluster group has only such keys. For `true` and `false`, lbstate also reads `yes` "
-    "and `no`, `on` and `off`, and `1` and `0`.\n"
+    "value. Cluster groups (`lbctl cluster group`) take only `user.` keys. For `true` and `false`, "
+    "lbstate also accepts `yes` and `no`, `on` and `off`, and `1` and `0`.\n"
     "\n"
     "The mark *new* means that release 0.5.0 lacks the key, or some of its values. You can use "
-    "those only when [all nodes are upgraded](releases.md#the-schema).\n"
+    "such keys and values only when [all nodes are upgraded](releases.md#the-schema).\n"
     "\n"
-    "`lbctl lb set --help` and the other `set` commands print their keys. The settings of the "
-    "daemons themselves are in lbstated(8) and lbtrafficd(8).\n";
+    "`lbctl lb set --help` and the other `set` commands list the keys that they accept. The "
+    "settings of the daemons themselves are in lbstated(8) and lbtrafficd(8).\n";
 
 /* Markdown would take these characters for markup. */
 static void print_escaped(FILE *out, const char *text)

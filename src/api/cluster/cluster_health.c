@@ -55,17 +55,18 @@ static void write_cluster(struct buffer *out, struct cluster *cluster)
 
     cluster_get_status(cluster, cluster_own_id(cluster), &own);
     prometheus_single(out, "lbstate_cluster_leader", PROMETHEUS_GAUGE,
-                      "1 if this member leads, else 0.", own.leads);
+                      "1 if this member is the leader, else 0.", own.leads);
     if (!own.leads || !own.in_raft) {
         return;
     }
     cluster_get_health(cluster, &health, line, sizeof line);
     prometheus_single(out, "lbstate_cluster_survivable_failures", PROMETHEUS_GAUGE,
-                      "Voters that may still fail without a loss of the quorum.", health.survives);
+                      "How many more voting nodes can fail without losing the quorum.",
+                      health.survives);
     write_members(out, cluster, "lbstate_cluster_member_healthy",
-                  "1 if the member answers and stores changes, else 0.", is_healthy);
+                  "1 if the member answers the leader and stores changes, else 0.", is_healthy);
     write_members(out, cluster, "lbstate_cluster_member_lag_entries",
-                  "Entries of the leader's log that the member hasn't stored.", count_lacking);
+                  "Entries of the leader's Raft log that the member hasn't stored.", count_lacking);
 }
 
 static void write_links(struct buffer *out, struct cluster *cluster)
@@ -76,18 +77,19 @@ static void write_links(struct buffer *out, struct cluster *cluster)
     prometheus_single(out, "lbstate_links", PROMETHEUS_GAUGE,
                       "Open TLS connections with other members.", tunnel.links);
     prometheus_single(out, "lbstate_link_accepts_total", PROMETHEUS_COUNTER,
-                      "TLS connections that this member accepted.", tunnel.accepted);
+                      "TLS connections accepted from other members.", tunnel.accepted);
     prometheus_single(out, "lbstate_link_refusals_total", PROMETHEUS_COUNTER,
-                      "TLS connections that this member refused for their key or a limit.",
+                      "Incoming cluster connections refused because of an untrusted TLS key or a "
+                      "connection limit.",
                       tunnel.refused);
     prometheus_single(out, "lbstate_link_connects_total", PROMETHEUS_COUNTER,
-                      "TLS connections that this member opened.", tunnel.connects);
+                      "TLS connections opened to other members.", tunnel.connects);
     prometheus_single(out, "lbstate_link_connect_failures_total", PROMETHEUS_COUNTER,
-                      "TLS connections that this member failed to open.", tunnel.failures);
+                      "Failed attempts to connect to other members.", tunnel.failures);
     prometheus_single(out, "lbstate_link_received_bytes_total", PROMETHEUS_COUNTER,
-                      "Data from other members, after decryption.", tunnel.bytes_in);
+                      "Bytes received from other members, after decryption.", tunnel.bytes_in);
     prometheus_single(out, "lbstate_link_sent_bytes_total", PROMETHEUS_COUNTER,
-                      "Data for other members, before encryption.", tunnel.bytes_out);
+                      "Bytes sent to other members, before encryption.", tunnel.bytes_out);
 }
 
 void api_write_health_metrics(const struct api *api, struct buffer *out)
@@ -95,16 +97,17 @@ void api_write_health_metrics(const struct api *api, struct buffer *out)
     struct error reason;
 
     prometheus_single(out, "lbstate_ready", PROMETHEUS_GAUGE,
-                      "1 if the daemon serves requests, else 0.",
+                      "1 if lbstated can serve API requests, else 0.",
                       api_check_ready(api, &reason) == ERROR_NONE);
     if (api->cluster != NULL) {
+        prometheus_single(out, "lbstate_copy_intact", PROMETHEUS_GAUGE,
+                          "0 if this node's database replica is damaged or conflicts with other "
+                          "replicas, else 1.",
+                          cluster_copy_trouble(api->cluster) == COPY_TROUBLE_NONE);
         prometheus_single(
-            out, "lbstate_copy_intact", PROMETHEUS_GAUGE,
-            "0 if this node's copy of the database is damaged, malformed or disputed, else 1.",
-            cluster_copy_trouble(api->cluster) == COPY_TROUBLE_NONE);
-        prometheus_single(out, "lbstate_copy_set_aside", PROMETHEUS_GAUGE,
-                          "1 if the state directory keeps a copy that was replaced, else 0.",
-                          cluster_has_copy_set_aside(api->cluster));
+            out, "lbstate_copy_set_aside", PROMETHEUS_GAUGE,
+            "1 if a repair has left a damaged replica in the state directory, else 0.",
+            cluster_has_copy_set_aside(api->cluster));
     }
     if (api_is_clustered(api)) {
         write_cluster(out, api->cluster);

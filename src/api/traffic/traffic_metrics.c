@@ -89,17 +89,16 @@ static void write_problems(struct buffer *out, const struct traffic_problems *pr
     static const char count[] = "lbstate_traffic_problems";
     static const char each[] = "lbstate_traffic_problem";
 
-    prometheus_family(out, count, PROMETHEUS_GAUGE,
-                      "Problems of the traffic that the status names.");
+    prometheus_family(out, count, PROMETHEUS_GAUGE, "Traffic problems that lbctl status reports.");
     for (enum problem_severity i = 0; problems != NULL && i < PROBLEM_SEVERITIES; i++) {
         const struct prometheus_label label = {"severity", problem_severity_name(i)};
 
         prometheus_sample(out, count, &label, 1,
                           problems->lists[i].n_listed + (uint64_t)problems->lists[i].n_omitted);
     }
-    prometheus_family(out, each, PROMETHEUS_GAUGE,
-                      "Listen addresses that a problem affects; one series for each problem, and "
-                      "at most 100 of a severity.");
+    prometheus_family(
+        out, each, PROMETHEUS_GAUGE,
+        "How many VIPs a problem affects; one series per problem, at most 100 per severity.");
     for (enum problem_severity i = 0; problems != NULL && i < PROBLEM_SEVERITIES; i++) {
         for (size_t j = 0; j < problems->lists[i].n_listed; j++) {
             write_problem(out, each, i, problems->lists[i].listed[j]);
@@ -116,7 +115,7 @@ void traffic_metrics_write(struct buffer *out, const struct problems_request *fo
     int64_t n_unheld = summary != NULL ? summary->n_unheld : 0;
 
     write_problems(out, found != NULL ? &found->result.problems : NULL);
-    prometheus_family(out, held, PROMETHEUS_GAUGE, "Listen addresses that the member holds.");
+    prometheus_family(out, held, PROMETHEUS_GAUGE, "VIPs that are active on the member.");
     for (size_t i = 0; summary != NULL && i < summary->members.n; i++) {
         const struct prometheus_label label = {"member", summary->members.all[i].name};
         const int64_t n_held = found->result.members[i].n_held;
@@ -125,7 +124,7 @@ void traffic_metrics_write(struct buffer *out, const struct problems_request *fo
         n_unheld -= n_held - summary->members.all[i].n_held; /* Stranded, but served. */
     }
     write_count(out, "lbstate_traffic_unheld_addresses",
-                "Listen addresses of served networks without a working holder.",
+                "VIPs that should be served, but have no working active node.",
                 summary != NULL ? &n_unheld : NULL);
     write_count(out, "lbstate_traffic_offline_targets", "Targets that fail their health checks.",
                 summary != NULL ? &summary->offline.n_targets : NULL);
@@ -134,9 +133,8 @@ void traffic_metrics_write(struct buffer *out, const struct problems_request *fo
     for (size_t i = 0; summary != NULL && i < summary->offline.n_listed_targets; i++) {
         write_target(out, target, &summary->offline.targets[i]);
     }
-    prometheus_family(
-        out, host, PROMETHEUS_GAUGE,
-        "Load balancers in which a target of the host is offline; at most 100 hosts.");
+    prometheus_family(out, host, PROMETHEUS_GAUGE,
+                      "Load balancers in which this backend host is offline; at most 100 hosts.");
     for (size_t i = 0; summary != NULL && i < summary->offline.n_listed_hosts; i++) {
         const struct traffic_offline_host *listed = &summary->offline.hosts[i];
         const struct prometheus_label label = {"target_address", listed->first.target.address};

@@ -13,28 +13,27 @@
 /* The keys of frontends come first, because most lookups are for them. */
 const struct key_group key_groups[] = {
     {"Load balancers, forwards and floating addresses", .rules = keys_of_traffic,
-     .notes = "A listen address is a VIP, and a member is a node. "
-              "To set traffic.balance or traffic.udp_timeout for one port, put the protocol and "
-              "the listen port before it, as in tcp.3306.traffic.balance."},
+     .notes = "To set traffic.balance or traffic.udp_timeout for one port, put the protocol and "
+              "the listen port before the key, as in tcp.3306.traffic.balance."},
     {"Health checks", .rules = keys_of_checks,
-     .notes = "The keys healthcheck.* need the health checks to be switched on. For the times and "
-              "counts, 0 means the default. To set a key for one port of a load balancer, put the "
-              "protocol and the listen port before the key, as in tcp.443.healthcheck.interval."},
-    {"Networks", .rules = keys_of_networks,
      .notes =
-         "A network of the type lan is all that load balancing needs. An ovn network takes the "
-         "same traffic keys when lbstate serves it."},
+         "The healthcheck.* keys need health checks to be on (the key healthcheck). For times and "
+         "counts, 0 means the default. To set a key for one port of a load balancer, put the "
+         "protocol and the listen port before the key, as in tcp.443.healthcheck.interval."},
+    {"Networks", .rules = keys_of_networks,
+     .notes = "Load balancing needs only a network of the type lan. The traffic.* keys also apply "
+              "to an ovn network (for Incus) that has traffic.serve=true."},
     {"OVN networks and their uplinks", .rules = keys_of_ovn,
-     .notes = "An uplink is a network of the type physical or bridge."},
+     .notes = "These networks exist for Incus. An uplink is a physical or bridge network from "
+              "which OVN networks take their VIPs."},
     {"Projects", .rules = keys_of_projects},
     {"The server", .rules = keys_of_server,
      .notes = "Each member has its own core.https_address and cluster.https_address. The other "
               "keys apply to the whole cluster."},
     {"Incus' other keys of networks", .rules = keys_of_incus_networks, .is_for_incus = true,
-     .notes =
-         "lbstate checks and stores the keys from here on for Incus' clients, and for programs "
-         "that apply the records to OVN. These keys have no effect on lbstate's traffic. "
-         "/usr/share/lbstate/apply.schema.json has their meanings and values."},
+     .notes = "lbstate only validates and stores the keys in the remaining sections, for Incus "
+              "clients and for programs that configure OVN. These keys have no effect on lbstate's "
+              "traffic. /usr/share/lbstate/apply.schema.json has their meanings and values."},
     {"Incus' other keys of projects", .rules = keys_of_incus_projects, .is_for_incus = true},
     {"Incus' other keys of members and the server", .rules = keys_of_incus_cluster,
      .is_for_incus = true},

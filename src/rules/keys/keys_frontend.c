@@ -44,18 +44,19 @@ const struct config_rule keys_of_traffic[] = {
                 "backends answer the clients themselves."},
     {"target_address", OF_FORWARD, .values = "an IP address",
      .default_note = "those ports aren't forwarded",
-     .meaning = "The host that gets all ports which the forward doesn't list (one-to-one NAT)."},
+     .meaning = "The host that gets the traffic to all ports that the forward doesn't list "
+                "(one-to-one NAT)."},
     {SOURCE_KEY, OF_TRANSLATED, .words = SOURCE_WORDS, .default_note = "that of the network",
      .meaning = "The source address that backends see: the VIP (listen), the active node's address "
                 "(node), or the client's address without SNAT (client)."},
     {SOURCE_PRESERVE_KEY, OF_TRANSLATED, KEY_BOOL, .has_bare_message = true,
      .meaning = "Lets backends see the client's address; this is an older form of "
-                "traffic.source=client, and the two keys must agree."},
+                "traffic.source=client, and must not contradict traffic.source."},
     {SOURCE_POOL_KEY, OF_LOAD_BALANCER,
      .values = "up to " KEY_TEXT(SOURCE_POOL_MAX) " addresses from the routes of its lan network, "
                                                   "with commas",
-     .meaning = "Further source addresses for SNAT (a SNAT pool), each with source ports of its "
-                "own."},
+     .meaning =
+         "Additional source addresses for SNAT (a SNAT pool), which provide more source ports."},
     {BALANCE_KEY, OF_LOAD_BALANCER, .words = BALANCE_WORDS, .hints = balance_hints,
      .fallback = "random",
      .meaning =
@@ -63,39 +64,40 @@ const struct config_rule keys_of_traffic[] = {
          "(single), or preferring backends with few open connections (least-connections)."},
     {SLOW_START_KEY, OF_LOAD_BALANCER, KEY_RANGE, .low = 1, .high = SLOW_START_MAX_S,
      .unit = "seconds", .default_note = "the full weight at once",
-     .meaning = "The seconds over which a backend that has come back rises to its full weight."},
+     .meaning = "The seconds that a recovered or added backend takes to reach its full weight."},
     {AFFINITY_KEY, OF_LOAD_BALANCER, KEY_BOOL, .has_bare_message = true, .fallback = "false",
      .default_note = "true with " AFFINITY_TIMEOUT_KEY,
      .meaning = "Sends all connections from one client address to the same backend (source "
-                "persistence), while the backends stay the same."},
+                "persistence), as long as the set of backends doesn't change."},
     {AFFINITY_TIMEOUT_KEY, OF_LOAD_BALANCER, KEY_RANGE, .low = 1, .high = AFFINITY_TIMEOUT_MAX_S,
      .unit = "seconds", .default_note = "no client is remembered",
      .meaning = "The seconds for which a client keeps its backend (a persistence timeout), even if "
                 "other backends come or go."},
     {CLOSE_OFFLINE_KEY, OF_LOAD_BALANCER, KEY_BOOL, .words = CLOSE_OFFLINE_DEAD,
      .fallback = "false",
-     .meaning = "The value true resets the connections of offline backends and of backup servers "
-                "that are no longer needed; the value dead resets only those of a backend that "
-                "times out or refuses while another backend works."},
+     .meaning = "Which backends have their connections reset: offline backends and backup servers "
+                "that are no longer needed (true), or only backends whose probes time out or are "
+                "refused while another backend works (dead)."},
     {KEEP_CONNECTIONS_KEY, OF_TRANSLATED, KEY_BOOL, .fallback = "true",
      .meaning = "Copies the open NAT connections to the other nodes (connection synchronisation), "
-                "so that they go on when the VIP moves; DSR doesn't need this key."},
+                "so that they survive when the VIP moves; DSR doesn't need this key."},
     {IDLE_TIMEOUT_KEY, OF_TRANSLATED, KEY_RANGE, .low = 1, .high = IDLE_TIMEOUT_MAX_S,
      .unit = "seconds", .default_note = "5 days for TCP, and up to 120 s for UDP",
-     .meaning = "The seconds without a packet after which a TCP connection or UDP flow ends; the "
-                "value is rounded up, and DSR doesn't allow the key."},
+     .meaning = "The seconds without a packet after which a TCP connection or UDP flow ends (not "
+                "allowed with DSR); lbstate rounds the value up to a fixed timeout."},
     {UDP_TIMEOUT_KEY, OF_TRANSLATED, KEY_RANGE, .low = 1, .high = IDLE_TIMEOUT_MAX_S,
      .unit = "seconds", .default_note = "30 s for a single exchange, and 6 s on port 53",
-     .meaning = "The seconds without a packet after which any UDP flow ends, even after a single "
-                "exchange; the value is rounded up, and overrides " IDLE_TIMEOUT_KEY "."},
+     .meaning = "The seconds without a packet after which any UDP flow ends, even one with a "
+                "single request and reply; the value is rounded up to a fixed timeout, and "
+                "overrides " IDLE_TIMEOUT_KEY "."},
     {ALLOW_KEY, OF_TRANSLATED,
      .values = "up to " KEY_TEXT(ALLOW_SUBNETS_MAX) " subnets and addresses, with commas",
      .default_note = "all clients",
-     .meaning = "The clients that are served (an ACL); the others are refused."},
+     .meaning = "The client addresses that may connect (an ACL); all others are refused."},
     {OTHER_PORTS_KEY, OF_LOAD_BALANCER, .words = "closed " OTHER_PORTS_NODE, .fallback = "closed",
-     .meaning =
-         "What happens at the VIP's ports that aren't balanced: clients are refused (closed), or "
-         "reach the active node's own services (node); DSR and BGP allow only closed."},
+     .meaning = "What happens to clients at ports that the load balancer doesn't list: they are "
+                "refused (closed), or reach the active node's own services (node); DSR and BGP "
+                "allow only closed."},
     {PREFIX_LENGTH_KEY, OF_FRONTENDS,
      .values = KEY_TEXT(PREFIX_LENGTH_MIN_V4) " to 32 for IPv4, " KEY_TEXT(
          PREFIX_LENGTH_MIN_V6) " to 128 for IPv6",
@@ -104,33 +106,36 @@ const struct config_rule keys_of_traffic[] = {
                 "that subnet, except with BGP."},
     {CLIENT_PORTS_KEY, OF_FLOATING, KEY_CLIENT_PORTS,
      .default_note = "the port of the health check",
-     .meaning = "The ports that clients use, which the self-test tries and each node's firewall "
-                "must admit."},
+     .meaning = "The ports that clients use; the nodes send test connections to them, and each "
+                "node's firewall must admit them."},
     {LOCAL_CHECKS_KEY, OF_CHECKED, KEY_LOCAL_CHECKS,
-     .meaning = "Programs that must succeed on a node before it gets the VIP (track scripts); a "
-                "load balancer needs traffic.other_ports=node."},
+     .meaning = "Programs that must succeed on a node before it gets the VIP (track scripts); on a "
+                "load balancer, this key requires traffic.other_ports=node."},
     {TIES_PREFER_KEY, OF_FRONTENDS,
      .values = "up to " KEY_TEXT(TIES_PREFERRED_MAX) " names of members, with commas",
      .default_note = "any member",
-     .meaning = "The members that should be the VIP's active node (its holder), in the order of "
-                "their priority, with preemption."},
+     .meaning = "The preferred active nodes of the VIP, highest priority first, with preemption as "
+                "in VRRP."},
     {TIES_WITH_KEY, OF_FRONTENDS, .values = "a listen address of any network",
-     .meaning = "Another VIP that has the same active node as this VIP, as in a VRRP sync group."},
+     .meaning = "Another VIP with which this VIP shares its active node, as in a VRRP sync group."},
     {STAGED_KEY, OF_FRONTENDS, .words = "true yield", .hints = staged_hints,
      .default_note = "the VIP is served",
-     .meaning = "Leaves the VIP to another program, such as keepalived: lbstate only runs the "
-                "checks (true), or also serves the VIP whenever no other program has it (yield)."},
+     .meaning =
+         "Leaves the VIP to another program, such as keepalived: lbstate only runs the health "
+         "checks (true), or also serves the VIP whenever no other program has it (yield)."},
     {WITHDRAW_KEY, OF_LOAD_BALANCER, KEY_BOOL, .default_note = "that of the network",
      .meaning = "Withdraws the VIP's BGP route while no port has a usable backend."},
     {REACT_KEY, OF_LOAD_BALANCER, KEY_BOOL, .default_note = "that of the network",
-     .meaning = "With health checks, diverts a backend whose real clients fail, and moves the VIP "
-                "once if they fail on all backends."},
+     .meaning =
+         "When real clients fail although the health checks pass, lbstate takes their backend out "
+         "of rotation for a while, or moves the VIP once if all backends are affected."},
     {SELF_TEST_KEY, OF_CHECKED, KEY_BOOL, .default_note = "that of the network",
-     .meaning = "Lets another member connect to the VIP as a client, so that the status reports a "
-                "VIP that clients can't reach."},
+     .meaning = "Makes another node test the VIP as a client (the self-test), so that the status "
+                "reports an unreachable VIP."},
     {WATCH_CLIENTS_KEY, OF_CHECKED, KEY_BOOL,
      .default_note = "that of the network, or else that of traffic.self_test",
-     .meaning = "Lets the active node passively watch whether real clients are served."},
+     .meaning = "Makes the active node watch real clients' connections, so that the status reports "
+                "their failures."},
     {0},
 };
 
@@ -139,15 +144,16 @@ const struct config_rule keys_of_checks[] = {
      .default_note = "true with DSR",
      .meaning = "Switches the health checks on: an offline backend gets no new connections."},
     {"healthcheck", OF_FLOATING, KEY_BOOL, .fallback = "false",
-     .meaning = "Switches the health check on: only a node whose own service passes gets the VIP."},
+     .meaning = "Switches the health check on: a node gets the VIP only if its own service passes "
+                "the check."},
     {"healthcheck.type", OF_CHECKED, .words = "tcp http https udp dns",
      .default_note = "the port's protocol; http for a TCP port with healthcheck.http_path",
      .meaning = "The protocol of the probes."},
     {"healthcheck.port", OF_LOAD_BALANCER, KEY_PORT,
      .default_note = "the backend's port, or the first port of a range",
-     .meaning = "The port of the backends that is probed."},
+     .meaning = "The port to probe on each backend."},
     {"healthcheck.port", OF_FLOATING, KEY_PORT,
-     .meaning = "The port of the service on the nodes, which the health check needs."},
+     .meaning = "The port to probe on each node; the health check requires this key."},
     {"healthcheck.interval", OF_CHECKED, KEY_UINT32, .required = true, .has_bare_message = true,
      .unit = "seconds", .fallback = "2",
      .default_note = "10 on an OVN network, or if failure_count or success_count is set",
@@ -156,33 +162,33 @@ const struct config_rule keys_of_checks[] = {
      .unit = "seconds", .fallback = "30",
      .default_note =
          "on a lan network with an interval up to 3 s, a backend counts as slow after 3 s",
-     .meaning = "The seconds after which a probe has failed."},
+     .meaning = "The seconds after which an unanswered probe fails."},
     {"healthcheck.failure_count", OF_CHECKED, KEY_UINT32, .required = true,
      .has_bare_message = true, .fallback = "3",
-     .meaning = "The failed probes in a row that take a backend offline (fall)."},
+     .meaning = "How many failed probes in a row take a backend offline (HAProxy's fall)."},
     {"healthcheck.success_count", OF_CHECKED, KEY_UINT32, .required = true,
      .has_bare_message = true, .fallback = "3",
-     .meaning = "The passed probes in a row that bring a backend online again (rise)."},
+     .meaning = "How many passed probes in a row bring a backend online again (HAProxy's rise)."},
     {"healthcheck.initial", OF_LOAD_BALANCER, .words = "online offline", .fallback = "online",
      .meaning = "The status of a new backend; an offline one gets no connections before it has "
                 "passed a probe."},
     {"healthcheck.initial", OF_FLOATING, .words = "offline", .fallback = "offline",
-     .meaning = "A node never takes the VIP before its service has passed a probe."},
+     .meaning = "Always offline: a node takes the VIP only after its service has passed a probe."},
     {"healthcheck.second_try", OF_CHECKED, KEY_BOOL, .fallback = "true",
-     .meaning = "Gives a TCP client another backend if the first refuses or is silent "
-                "(redispatch); it has no effect on a floating address."},
+     .meaning = "Gives a TCP client another backend if the first refuses or doesn't answer "
+                "(redispatch); the key has no effect on a floating address."},
     {"healthcheck.role", OF_CHECKED, KEY_BOOL, .fallback = "false",
-     .meaning = "Makes the check ask for a role, such as primary: a backend with another answer "
-                "gets no clients, but isn't reported as a problem."},
+     .meaning = "Treats a wrong answer to a probe as another role, such as a database replica: "
+                "that backend gets no clients, but isn't reported as a problem."},
     {"healthcheck.http_path", OF_CHECKED, KEY_HTTP_PATH, .check_types = "http https",
      .has_bare_message = true, .fallback = CHECK_PATH_DEFAULT,
      .meaning = "The path that an http or https probe asks for."},
     {"healthcheck.http_host", OF_CHECKED, KEY_HOST, .check_types = "http https",
      .default_note = "the backend's address and port",
-     .meaning = "The Host header of an http or https probe, and the name that TLS asks for (SNI)."},
+     .meaning = "The Host header of an http or https probe, and the TLS server name (SNI)."},
     {"healthcheck.http_status", OF_CHECKED, KEY_STATUSES, .check_types = "http https",
      .fallback = CHECK_STATUSES_DEFAULT,
-     .meaning = "The statuses with which an http or https probe passes."},
+     .meaning = "The status codes that an http or https probe accepts."},
     {"healthcheck.tls_ca", OF_CHECKED, KEY_CA, .check_types = "https",
      .default_note = "any certificate passes",
      .meaning = "The certificates that an https probe trusts."},

@@ -15,60 +15,59 @@
 
 const struct config_rule keys_of_networks[] = {
     {"ipv4.routes", OF_LAN, KEY_NETWORK_V4, .list = true,
-     .meaning = "The address pool: the subnets that IPv4 VIPs may be in, including the first and "
-                "the last address."},
+     .meaning = "The address pool: the subnets for IPv4 VIPs; even a subnet's first and last "
+                "addresses are usable."},
     {"ipv6.routes", OF_LAN, KEY_NETWORK_V6, .list = true,
-     .meaning = "The address pool: the subnets that IPv6 VIPs may be in, including the first and "
-                "the last address."},
+     .meaning = "The address pool: the subnets for IPv6 VIPs; even a subnet's first and last "
+                "addresses are usable."},
     {"parent", OF_LAN, KEY_INTERFACE,
      .default_note = "the interface with an address in the same subnet",
-     .meaning = "The interface for the VIPs, which has this name on all nodes."},
+     .meaning = "The interface for the VIPs; it must have the same name on all nodes."},
     {ANNOUNCE_KEY, OF_SERVED, .words = "arp bgp bgp-routes notify", .fallback = "arp",
-     .meaning = "How clients find the active node: by gratuitous ARP and neighbour discovery, "
-                "by BGP with a route for each VIP (bgp) or for each whole subnet (bgp-routes), or "
-                "by a route that the node's notify program sets (notify)."},
+     .meaning = "How clients find the active node: by gratuitous ARP and neighbour discovery, by "
+                "BGP with a route for each VIP (bgp) or for each whole subnet (bgp-routes), or by "
+                "a route that your --notify program sets (notify)."},
     {FAILOVER_KEY, OF_SERVED, KEY_RANGE, .low = FAILOVER_MIN_MS, .high = FAILOVER_MAX_MS,
      .unit = "milliseconds", .fallback = KEY_TEXT(FAILOVER_SILENT_MS),
-     .meaning = "The milliseconds of silence after which another node takes over the VIPs of a "
-                "dead machine, also without quorum."},
+     .meaning = "How many milliseconds a node may be unreachable before another node takes over "
+                "its VIPs, even without a quorum."},
     {GATEWAY_FAILOVER_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",
-     .meaning =
-         "Moves a VIP from a node that doesn't reach its default gateway to a node that does."},
+     .meaning = "Moves a VIP from a node that can't reach its default gateway to a node that can."},
     {SOURCE_KEY, OF_SERVED, .words = SOURCE_WORDS, .fallback = "listen",
-     .meaning = "The source address that backends see (SNAT), for the load balancers and forwards "
-                "without this key."},
+     .meaning = "The source address that backends see (SNAT); a load balancer or forward can "
+                "override this key."},
     {WITHDRAW_KEY, OF_SERVED, KEY_BOOL, .fallback = "false",
-     .meaning = "Withdraws the BGP route of a VIP without a usable backend, for the load balancers "
-                "without this key."},
+     .meaning = "Withdraws a VIP's BGP route while it has no usable backend; a load balancer can "
+                "override this key."},
     {REACT_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",
-     .meaning = "Diverts a backend or moves a VIP when real clients fail, for the load balancers "
-                "without this key."},
+     .meaning = "When real clients fail, takes their backend out of rotation or moves the VIP; a "
+                "load balancer can override this key."},
     {SELF_TEST_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",
-     .meaning = "Lets another member connect to each VIP as a client, for the records without "
-                "this key."},
+     .meaning = "Makes another node test each VIP as a client; a load balancer or floating address "
+                "can override this key."},
     {WATCH_CLIENTS_KEY, OF_SERVED, KEY_BOOL,
      .default_note = "that of each record's traffic.self_test",
-     .meaning = "Lets the active nodes watch whether real clients are served, for the records "
-                "without this key."},
+     .meaning = "Makes the active nodes watch whether real clients are served; a load balancer or "
+                "floating address can override this key."},
     {TENANT_TARGETS_KEY, OF_SERVED, KEY_TARGETS,
      .default_note = "any for an administrator, and none for a tenant",
-     .meaning = "The subnets that backends and the targets of forwards may be in."},
+     .meaning = "The subnets allowed for backends and for the targets of forwards."},
     {0},
 };
 
 const struct config_rule keys_of_ovn[] = {
     {"traffic.serve", OF_OVN, KEY_BOOL, .fallback = "false",
-     .meaning = "Lets lbtrafficd serve the VIPs of the network, which no Incus server may do at "
-                "the same time."},
+     .meaning = "Makes lbtrafficd serve the network's VIPs; no Incus server may serve them at the "
+                "same time."},
     {"network", OF_OVN, .values = "the name of a network",
      .default_note = "the only uplink that the project may use",
-     .meaning = "The uplink, from whose routes the VIPs come."},
+     .meaning = "The uplink whose address pool supplies the VIPs."},
     {"ipv4.address", OF_OVN, KEY_CIDR_OR_SINGLE_V4, .words = "none auto",
      .default_note = "a new network gets a random subnet",
-     .meaning = "The IPv4 address of the router, whose subnet has the backends."},
+     .meaning = "The IPv4 address of the network's virtual router, and the backends' subnet."},
     {"ipv6.address", OF_OVN, KEY_CIDR_OR_SINGLE_V6, .words = "none auto",
      .default_note = "a new network gets a random subnet",
-     .meaning = "The IPv6 address of the router, whose subnet has the backends."},
+     .meaning = "The IPv6 address of the network's virtual router, and the backends' subnet."},
     {"ipv4.address", OF_BRIDGE, KEY_CIDR_V4, .words = "none auto",
      .default_note = "a new network gets a random subnet",
      .meaning = "The IPv4 address and subnet of the bridge."},
@@ -77,28 +76,28 @@ const struct config_rule keys_of_ovn[] = {
      .meaning = "The IPv6 address and subnet of the bridge."},
     {"ipv4.nat", OF_VIRTUAL, KEY_BOOL, .fallback = "false",
      .default_note = "true with a random subnet",
-     .meaning = "Says that the IPv4 subnet is behind SNAT; the subnet of an OVN network without "
-                "SNAT must be in the routes of its uplink."},
+     .meaning = "Whether the IPv4 subnet is behind SNAT; without SNAT, an OVN network's subnet "
+                "must be within its uplink's ipv4.routes."},
     {"ipv6.nat", OF_VIRTUAL, KEY_BOOL, .fallback = "false",
      .default_note = "true with a random subnet",
-     .meaning = "Says that the IPv6 subnet is behind SNAT; the subnet of an OVN network without "
-                "SNAT must be in the routes of its uplink."},
+     .meaning = "Whether the IPv6 subnet is behind SNAT; without SNAT, an OVN network's subnet "
+                "must be within its uplink's ipv6.routes."},
     {"parent", OF_PHYSICAL, KEY_INTERFACE, .required = true,
-     .meaning = "The interface for the VIPs, which an uplink must name."},
+     .meaning = "The interface for the VIPs; this key is required."},
     {"vlan", OF_PHYSICAL, KEY_VLAN,
      .meaning = "The VLAN ID; for example, parent=eth0 and vlan=10 put the VIPs on eth0.10."},
     {"ipv4.routes", OF_UPLINKS, KEY_NETWORK_V4, .list = true,
-     .meaning = "The address pool: the subnets that the IPv4 VIPs of its OVN networks may be in."},
+     .meaning = "The address pool: the subnets for the IPv4 VIPs of this uplink's OVN networks."},
     {"ipv6.routes", OF_UPLINKS, KEY_NETWORK_V6, .list = true,
-     .meaning = "The address pool: the subnets that the IPv6 VIPs of its OVN networks may be in."},
+     .meaning = "The address pool: the subnets for the IPv6 VIPs of this uplink's OVN networks."},
     {"ipv4.gateway", OF_PHYSICAL, KEY_CIDR_V4,
      .meaning = "The IPv4 gateway and the subnet of the uplink."},
     {"ipv6.gateway", OF_PHYSICAL, KEY_CIDR_V6,
      .meaning = "The IPv6 gateway and the subnet of the uplink."},
     {"ipv4.ovn.ranges", OF_UPLINKS, KEY_RANGE_V4, .list = true,
-     .meaning = "The IPv4 addresses from which the router of each OVN network gets its own."},
+     .meaning = "The ranges from which each OVN network's virtual router gets its IPv4 address."},
     {"ipv6.ovn.ranges", OF_UPLINKS, KEY_RANGE_V6, .list = true,
-     .meaning = "The IPv6 addresses from which the router of each OVN network gets its own."},
+     .meaning = "The ranges from which each OVN network's virtual router gets its IPv6 address."},
     {0},
 };
 

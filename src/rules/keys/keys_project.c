@@ -10,24 +10,24 @@
 const struct config_rule keys_of_projects[] = {
     {"features.networks", OF_PROJECT, KEY_BOOL, .fallback = "false",
      .meaning = "Gives the project its own networks and VIPs, instead of sharing those of the "
-                "project named default."},
+                "default project."},
     {"limits.networks", OF_PROJECT, KEY_UINT32, .default_note = "no limit",
      .meaning = "The number of networks that the project may have."},
     {"restricted", OF_PROJECT, KEY_BOOL, .fallback = "false",
      .meaning = "Switches the project's restricted.* keys on."},
     {"restricted.networks.uplinks", OF_PROJECT, .values = "names of networks, with commas",
      .default_note = "none",
-     .meaning = "The networks in which a restricted project may have VIPs: uplinks, and lan "
-                "networks of the project named default."},
+     .meaning = "The networks from which a restricted project may take VIPs: lan networks of the "
+                "default project, or OVN uplinks."},
     {"restricted.networks.subnets", OF_PROJECT, KEY_UPLINK_SUBNETS,
      .default_note = "all their routes",
-     .meaning = "The subnets in which a restricted project may have VIPs, for each network in "
+     .meaning = "Limits a restricted project's VIPs to these subnets of the networks in "
                 "restricted.networks.uplinks."},
     {"restricted.networks.access", OF_PROJECT, .values = "names of networks, with commas",
      .default_note = "all, or none with features.networks",
-     .meaning = "The networks that a restricted project sees in the project named default."},
+     .meaning = "Which networks of the default project a restricted project can see."},
     {"restricted.devices.nic", OF_PROJECT, .words = ALLOW_OR_BLOCK_OR_MANAGED,
-     .meaning = "The value block hides all networks from a restricted project."},
+     .meaning = "If set to block, hides all networks from a restricted project."},
     {0},
 };
 

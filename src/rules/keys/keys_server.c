@@ -7,14 +7,14 @@ const struct config_rule keys_of_server[] = {
      .meaning =
          "The number of members that vote in Raft; a write needs a quorum (majority) of them."},
     {"cluster.max_standby", OF_SERVER, KEY_STANDBYS, .low = 0, .high = 5, .fallback = "2",
-     .meaning = "The number of stand-bys: non-voters that have a replica, and take over the vote "
-                "of a failed voter."},
+     .meaning = "The number of stand-bys: non-voting members that replicate the database and can "
+                "replace a failed voter."},
     {"cluster.offline_threshold", OF_SERVER, KEY_THRESHOLD, .low = 2, .high = 3600, .fallback = "5",
      .unit = "seconds",
-     .meaning = "The seconds without a heartbeat after which a member is OFFLINE, and its vote "
-                "goes to another member."},
+     .meaning = "The seconds without a heartbeat after which a member is OFFLINE, and another "
+                "member replaces it as a voter."},
     {SERVER_CONFIG_JOIN_TOKEN_EXPIRY, OF_SERVER, KEY_EXPIRY, .fallback = "3H",
-     .meaning = "How long the token for a new member is valid."},
+     .meaning = "How long a token for joining the cluster is valid."},
     {SERVER_CONFIG_REMOTE_TOKEN_EXPIRY, OF_SERVER, KEY_EXPIRY, .default_note = "no limit",
      .meaning = "How long the token for a new remote client is valid."},
     {SERVER_CONFIG_CORE_ADDRESS, OF_SERVER, KEY_LISTEN_ADDRESS, .default_note = "no port is open",

@@ -15,14 +15,13 @@ static const struct {
     const char *help;
 } families[N_FAMILIES] = {
     {"lbtraffic_backend_state", PROMETHEUS_GAUGE, "state",
-     "Always 1; the label has the backend's state: active, drain or off."},
-    {"lbtraffic_backend_weight", PROMETHEUS_GAUGE, NULL, "The backend's share of new connections."},
-    {"lbtraffic_backend_backup", PROMETHEUS_GAUGE, NULL, "1 if the backend is a backup."},
+     "Always 1; the state label is active, drain or off."},
+    {"lbtraffic_backend_weight", PROMETHEUS_GAUGE, NULL, "The backend's configured weight."},
+    {"lbtraffic_backend_backup", PROMETHEUS_GAUGE, NULL, "1 if the backend is a backup server."},
     {"lbtraffic_backend_health", PROMETHEUS_GAUGE, "health",
-     "Always 1; the label has the backend's health: online, degraded, offline, unknown or "
-     "unchecked."},
+     "Always 1; the health label is online, degraded, offline, unknown or unchecked."},
     {"lbtraffic_backend_open_connections", PROMETHEUS_GAUGE, NULL,
-     "Connections to the backend that are open."},
+     "Open connections to the backend."},
     {"lbtraffic_backend_connections_total", PROMETHEUS_COUNTER, NULL,
      "Connections that this node has sent to the backend."},
 };
@@ -102,9 +101,8 @@ bool backend_metrics_write(struct buffer *out, const struct vips *vips, const st
         ok = ok && !buffer_failed(&listing.texts[i]);
         buffer_close(&listing.texts[i]);
     }
-    prometheus_single(
-        out, "lbtraffic_unlisted_backends", PROMETHEUS_GAUGE,
-        "Backends of held addresses that have no samples, because there are too many.",
-        listing.n_unlisted);
+    prometheus_single(out, "lbtraffic_unlisted_backends", PROMETHEUS_GAUGE,
+                      "Backends missing from these metrics because this node serves too many.",
+                      listing.n_unlisted);
     return ok;
 }

@@ -50,8 +50,9 @@ static void write_second_tries(struct buffer *out, const struct vips *vips,
 {
     static const char name[] = "lbtraffic_second_tries_total";
 
-    prometheus_family(out, name, PROMETHEUS_COUNTER,
-                      "Times that this node has let a client try again after a backend failed it.");
+    prometheus_family(
+        out, name, PROMETHEUS_COUNTER,
+        "Redispatches: times that a client got a second try because its backend failed.");
     for (size_t i = 0; i < counts->n; i++) {
         const struct count *count = &counts->all[i];
         const struct vip *vip =
@@ -76,8 +77,9 @@ static void write_source_ports(struct buffer *out, const struct counts *counts)
 {
     static const char name[] = "lbtraffic_source_ports_used";
 
-    prometheus_family(out, name, PROMETHEUS_GAUGE,
-                      "Source ports in use, of 64512, for the busiest port of a backend host.");
+    prometheus_family(
+        out, name, PROMETHEUS_GAUGE,
+        "SNAT source ports in use (out of 64512) towards a backend host's busiest port.");
     for (size_t i = 0; i < counts->n_ports; i++) {
         const struct port_use *use = &counts->ports[i];
         const struct prometheus_label labels[] = {
@@ -94,7 +96,7 @@ static void write_copies_lag(struct buffer *out, const struct copies *copies)
     static const char name[] = "lbtraffic_copies_lag_seconds";
 
     prometheus_family(out, name, PROMETHEUS_GAUGE,
-                      "How far this node's copies of other nodes' connections may be behind.");
+                      "How far this node may lag in copying other nodes' open connections.");
     prometheus_sample_us(out, name, NULL, 0, copies_get_lag_ms(copies) * 1000);
 }
 
@@ -118,21 +120,22 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
     bool is_complete = true;
 
     prometheus_single(&out, "lbtraffic_held_addresses", PROMETHEUS_GAUGE,
-                      "Listen addresses for which this node answers.", vips_count_answered(vips));
+                      "VIPs that are active on this node.", vips_count_answered(vips));
     prometheus_single(&out, "lbtraffic_offered_addresses", PROMETHEUS_GAUGE,
-                      "Listen addresses that this node offers to its routing daemon.",
+                      "VIPs that this node gives its BGP daemon to announce.",
                       vips->advertisements.n_offered);
-    prometheus_single(&out, "lbtraffic_refused_records", PROMETHEUS_GAUGE,
-                      "Records that this node can't serve; failed health checks don't count.",
-                      vips->n_refused);
+    prometheus_single(
+        &out, "lbtraffic_refused_records", PROMETHEUS_GAUGE,
+        "VIPs that this node can't serve for reasons other than failed health checks.",
+        vips->n_refused);
     prometheus_single(&out, "lbtraffic_rules_applied", PROMETHEUS_GAUGE,
-                      "1 if the kernel has the rules of the records that this node knows.",
+                      "1 if the kernel has accepted lbtrafficd's latest nftables rules.",
                       vips->has_committed && vips->failure[0] == '\0');
     prometheus_single(&out, "lbtraffic_store_connected", PROMETHEUS_GAUGE,
-                      "1 if this node gets the changes of the records from lbstated.",
+                      "1 if lbtrafficd receives configuration changes from lbstated.",
                       metrics->session->is_connected);
     write_copies_lag(&out, vips->copies);
-    write_setting(&out, "lbtraffic_flows", "Entries in the kernel's table of connection tracking.",
+    write_setting(&out, "lbtraffic_flows", "Entries in the kernel's conntrack table.",
                   sysctl_read("netfilter/nf_conntrack_count"));
     write_setting(&out, "lbtraffic_flows_limit",
                   "The size of the conntrack table; 0 if it has no limit.",
@@ -142,7 +145,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
         write_counter(&out, &vips->catalog, counts, SET_CONNECTIONS, "lbtraffic_connections_total",
                       "Connections that this node has sent to a backend.");
         write_counter(&out, &vips->catalog, counts, SET_REFUSED, "lbtraffic_refused_total",
-                      "Connections that this node has refused for lack of a backend.");
+                      "Connections that this node has refused because no backend was usable.");
         write_counter(&out, &vips->catalog, counts, SET_DENIED, "lbtraffic_denied_total",
                       "Connections that this node has refused because of traffic.allow.");
         write_second_tries(&out, vips, counts);
