@@ -199,9 +199,9 @@ static void write_https(struct buffer *out, const struct api *api)
     prometheus_single(out, "lbstate_https_refused_total", PROMETHEUS_COUNTER,
                       "HTTPS connections that ended without a completed TLS handshake.",
                       https.refused);
-    prometheus_family(
-        out, ENDS, PROMETHEUS_GAUGE,
-        "When the server's certificate expires, and when the first client certificate does.");
+    prometheus_family(out, ENDS, PROMETHEUS_GAUGE,
+                      "Expiry time of the server's certificate, and of the client certificate that "
+                      "expires first.");
     write_end(out, "server", ends.server_s);
     write_end(out, "client", ends.client_s);
 }
@@ -263,8 +263,10 @@ static void write_store(struct buffer *out, struct api *api)
     prometheus_single(out, "lbstate_store_replays_total", PROMETHEUS_COUNTER,
                       "Retried writes that lbstated recognised and didn't apply twice.",
                       store.replays);
-    prometheus_single(out, "lbstate_store_unknown_outcomes_total", PROMETHEUS_COUNTER,
-                      "Database commits whose confirmation was lost.", store.unknown_outcomes);
+    prometheus_single(
+        out, "lbstate_store_unknown_outcomes_total", PROMETHEUS_COUNTER,
+        "Database commits whose confirmation was lost, so that lbstated had to look up the result.",
+        store.unknown_outcomes);
     prometheus_family(out, waiting, PROMETHEUS_GAUGE,
                       "Requests that are waiting for the database.");
     prometheus_sample(out, waiting, &reads, 1, store.waiting_reads);

@@ -16,11 +16,11 @@ static const char introduction[] =
     "wording of the messages may change. A later release may add codes and topics.\n"
     "\n"
     "This page groups the codes by topic, and then by the highest severity that they can have. "
-    "Each code links to its explanation. A code under *Error* appears as a `warning` while clients "
-    "are still served. Such a code appears as `unknown` if the node can't tell whether they are "
-    "served, as can happen without a quorum. *Unfit* marks a node's fault that makes the VIP move "
-    "to another node, like keepalived's FAULT state. The status shows such a fault as an `error` "
-    "until another node serves the clients, and then as a `warning`.\n";
+    "A problem listed under *Error* is only a `warning` while clients are still served. Its "
+    "severity is `unknown` if the node can't tell whether clients are served, as can happen "
+    "without a quorum. *Unfit* marks a node's fault that makes the VIP move to another node, like "
+    "keepalived's FAULT state. The status shows such a fault as an `error` until another node "
+    "serves the clients, and then as a `warning`.\n";
 
 /* Prints an item of a list, or nothing if TOPIC has no code of that severity. */
 static void print_codes(FILE *out, enum finding_topic topic, enum code_severity severity,

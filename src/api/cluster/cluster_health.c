@@ -104,10 +104,10 @@ void api_write_health_metrics(const struct api *api, struct buffer *out)
                           "0 if this node's database replica is damaged or conflicts with other "
                           "replicas, else 1.",
                           cluster_copy_trouble(api->cluster) == COPY_TROUBLE_NONE);
-        prometheus_single(
-            out, "lbstate_copy_set_aside", PROMETHEUS_GAUGE,
-            "1 if a repair has left a damaged replica in the state directory, else 0.",
-            cluster_has_copy_set_aside(api->cluster));
+        prometheus_single(out, "lbstate_copy_set_aside", PROMETHEUS_GAUGE,
+                          "1 if the state directory still has damaged database files from before a "
+                          "repair, else 0.",
+                          cluster_has_copy_set_aside(api->cluster));
     }
     if (api_is_clustered(api)) {
         write_cluster(out, api->cluster);

@@ -133,8 +133,9 @@ void traffic_metrics_write(struct buffer *out, const struct problems_request *fo
     for (size_t i = 0; summary != NULL && i < summary->offline.n_listed_targets; i++) {
         write_target(out, target, &summary->offline.targets[i]);
     }
-    prometheus_family(out, host, PROMETHEUS_GAUGE,
-                      "Load balancers in which this backend host is offline; at most 100 hosts.");
+    prometheus_family(
+        out, host, PROMETHEUS_GAUGE,
+        "How many load balancers have an offline target on this host; at most 100 hosts.");
     for (size_t i = 0; summary != NULL && i < summary->offline.n_listed_hosts; i++) {
         const struct traffic_offline_host *listed = &summary->offline.hosts[i];
         const struct prometheus_label label = {"target_address", listed->first.target.address};

@@ -16,13 +16,12 @@ const struct key_group key_groups[] = {
      .notes = "To set traffic.balance or traffic.udp_timeout for one port, put the protocol and "
               "the listen port before the key, as in tcp.3306.traffic.balance."},
     {"Health checks", .rules = keys_of_checks,
-     .notes =
-         "The healthcheck.* keys need health checks to be on (the key healthcheck). For times and "
-         "counts, 0 means the default. To set a key for one port of a load balancer, put the "
-         "protocol and the listen port before the key, as in tcp.443.healthcheck.interval."},
+     .notes = "The healthcheck.* keys require the key healthcheck to be true. For times and "
+              "counts, 0 means the default. To set a key for one port of a load balancer, put the "
+              "protocol and the listen port before the key, as in tcp.443.healthcheck.interval."},
     {"Networks", .rules = keys_of_networks,
-     .notes = "Load balancing needs only a network of the type lan. The traffic.* keys also apply "
-              "to an ovn network (for Incus) that has traffic.serve=true."},
+     .notes = "Unless you use Incus, you need only lan networks. The traffic.* keys also apply to "
+              "an ovn network that has traffic.serve=true."},
     {"OVN networks and their uplinks", .rules = keys_of_ovn,
      .notes = "These networks exist for Incus. An uplink is a physical or bridge network from "
               "which OVN networks take their VIPs."},
@@ -31,9 +30,9 @@ const struct key_group key_groups[] = {
      .notes = "Each member has its own core.https_address and cluster.https_address. The other "
               "keys apply to the whole cluster."},
     {"Incus' other keys of networks", .rules = keys_of_incus_networks, .is_for_incus = true,
-     .notes = "lbstate only validates and stores the keys in the remaining sections, for Incus "
-              "clients and for programs that configure OVN. These keys have no effect on lbstate's "
-              "traffic. /usr/share/lbstate/apply.schema.json has their meanings and values."},
+     .notes = "The remaining keys exist for Incus clients and for programs that configure OVN. "
+              "lbstate validates and stores these keys, but they don't affect its traffic. "
+              "/usr/share/lbstate/apply.schema.json has their meanings and values."},
     {"Incus' other keys of projects", .rules = keys_of_incus_projects, .is_for_incus = true},
     {"Incus' other keys of members and the server", .rules = keys_of_incus_cluster,
      .is_for_incus = true},

@@ -44,14 +44,14 @@ const struct config_rule keys_of_traffic[] = {
                 "backends answer the clients themselves."},
     {"target_address", OF_FORWARD, .values = "an IP address",
      .default_note = "those ports aren't forwarded",
-     .meaning = "The host that gets the traffic to all ports that the forward doesn't list "
+     .meaning = "The host that receives the traffic for every port that the forward doesn't list "
                 "(one-to-one NAT)."},
     {SOURCE_KEY, OF_TRANSLATED, .words = SOURCE_WORDS, .default_note = "that of the network",
      .meaning = "The source address that backends see: the VIP (listen), the active node's address "
                 "(node), or the client's address without SNAT (client)."},
     {SOURCE_PRESERVE_KEY, OF_TRANSLATED, KEY_BOOL, .has_bare_message = true,
-     .meaning = "Lets backends see the client's address; this is an older form of "
-                "traffic.source=client, and must not contradict traffic.source."},
+     .meaning = "An older form of traffic.source=client, which lets backends see the client's "
+                "address; if both keys are set, they must agree."},
     {SOURCE_POOL_KEY, OF_LOAD_BALANCER,
      .values = "up to " KEY_TEXT(SOURCE_POOL_MAX) " addresses from the routes of its lan network, "
                                                   "with commas",
@@ -75,29 +75,28 @@ const struct config_rule keys_of_traffic[] = {
                 "other backends come or go."},
     {CLOSE_OFFLINE_KEY, OF_LOAD_BALANCER, KEY_BOOL, .words = CLOSE_OFFLINE_DEAD,
      .fallback = "false",
-     .meaning = "Which backends have their connections reset: offline backends and backup servers "
-                "that are no longer needed (true), or only backends whose probes time out or are "
-                "refused while another backend works (dead)."},
+     .meaning = "The value true resets connections to offline backends, and to backup servers "
+                "after failback; the value dead resets connections only to backends that refuse or "
+                "don't answer probes, and only if another backend works."},
     {KEEP_CONNECTIONS_KEY, OF_TRANSLATED, KEY_BOOL, .fallback = "true",
-     .meaning = "Copies the open NAT connections to the other nodes (connection synchronisation), "
-                "so that they survive when the VIP moves; DSR doesn't need this key."},
+     .meaning = "Lets open NAT connections survive a failover, by copying their state to the other "
+                "nodes (connection synchronisation); DSR doesn't need this key."},
     {IDLE_TIMEOUT_KEY, OF_TRANSLATED, KEY_RANGE, .low = 1, .high = IDLE_TIMEOUT_MAX_S,
      .unit = "seconds", .default_note = "5 days for TCP, and up to 120 s for UDP",
-     .meaning = "The seconds without a packet after which a TCP connection or UDP flow ends (not "
-                "allowed with DSR); lbstate rounds the value up to a fixed timeout."},
+     .meaning = "The idle timeout of TCP connections and UDP flows in seconds, rounded up to the "
+                "next supported value (45 becomes 50); DSR doesn't allow this key."},
     {UDP_TIMEOUT_KEY, OF_TRANSLATED, KEY_RANGE, .low = 1, .high = IDLE_TIMEOUT_MAX_S,
      .unit = "seconds", .default_note = "30 s for a single exchange, and 6 s on port 53",
-     .meaning = "The seconds without a packet after which any UDP flow ends, even one with a "
-                "single request and reply; the value is rounded up to a fixed timeout, and "
-                "overrides " IDLE_TIMEOUT_KEY "."},
+     .meaning = "The idle timeout of all UDP flows in seconds, even those with only one request "
+                "and reply; it overrides traffic.idle_timeout, and is rounded up like that key."},
     {ALLOW_KEY, OF_TRANSLATED,
      .values = "up to " KEY_TEXT(ALLOW_SUBNETS_MAX) " subnets and addresses, with commas",
      .default_note = "all clients",
      .meaning = "The client addresses that may connect (an ACL); all others are refused."},
     {OTHER_PORTS_KEY, OF_LOAD_BALANCER, .words = "closed " OTHER_PORTS_NODE, .fallback = "closed",
-     .meaning = "What happens to clients at ports that the load balancer doesn't list: they are "
-                "refused (closed), or reach the active node's own services (node); DSR and BGP "
-                "allow only closed."},
+     .meaning =
+         "Whether connections to ports that the load balancer doesn't list are refused (closed) or "
+         "reach the active node's own services (node); DSR and BGP require closed."},
     {PREFIX_LENGTH_KEY, OF_FRONTENDS,
      .values = KEY_TEXT(PREFIX_LENGTH_MIN_V4) " to 32 for IPv4, " KEY_TEXT(
          PREFIX_LENGTH_MIN_V6) " to 128 for IPv6",
@@ -106,8 +105,8 @@ const struct config_rule keys_of_traffic[] = {
                 "that subnet, except with BGP."},
     {CLIENT_PORTS_KEY, OF_FLOATING, KEY_CLIENT_PORTS,
      .default_note = "the port of the health check",
-     .meaning = "The ports that clients use; the nodes send test connections to them, and each "
-                "node's firewall must admit them."},
+     .meaning = "The ports that clients use; lbstate tests these ports, and each node's firewall "
+                "must admit them."},
     {LOCAL_CHECKS_KEY, OF_CHECKED, KEY_LOCAL_CHECKS,
      .meaning = "Programs that must succeed on a node before it gets the VIP (track scripts); on a "
                 "load balancer, this key requires traffic.other_ports=node."},
@@ -117,25 +116,25 @@ const struct config_rule keys_of_traffic[] = {
      .meaning = "The preferred active nodes of the VIP, highest priority first, with preemption as "
                 "in VRRP."},
     {TIES_WITH_KEY, OF_FRONTENDS, .values = "a listen address of any network",
-     .meaning = "Another VIP with which this VIP shares its active node, as in a VRRP sync group."},
+     .meaning = "Keeps this VIP on the same node as the given VIP, as in a VRRP sync group."},
     {STAGED_KEY, OF_FRONTENDS, .words = "true yield", .hints = staged_hints,
      .default_note = "the VIP is served",
-     .meaning =
-         "Leaves the VIP to another program, such as keepalived: lbstate only runs the health "
-         "checks (true), or also serves the VIP whenever no other program has it (yield)."},
+     .meaning = "During a migration, leaves the VIP to a program such as keepalived: lbstate only "
+                "runs the health checks (true), or also serves the VIP whenever no other program "
+                "has it (yield)."},
     {WITHDRAW_KEY, OF_LOAD_BALANCER, KEY_BOOL, .default_note = "that of the network",
      .meaning = "Withdraws the VIP's BGP route while no port has a usable backend."},
     {REACT_KEY, OF_LOAD_BALANCER, KEY_BOOL, .default_note = "that of the network",
-     .meaning =
-         "When real clients fail although the health checks pass, lbstate takes their backend out "
-         "of rotation for a while, or moves the VIP once if all backends are affected."},
+     .meaning = "Takes a backend out of rotation for a while if clients' connections to it fail "
+                "although its health check passes; if all backends are affected, moves the VIP to "
+                "another node once."},
     {SELF_TEST_KEY, OF_CHECKED, KEY_BOOL, .default_note = "that of the network",
-     .meaning = "Makes another node test the VIP as a client (the self-test), so that the status "
-                "reports an unreachable VIP."},
+     .meaning = "Makes another node send test connections to the VIP (the self-test), so that "
+                "lbctl status reports an unreachable VIP."},
     {WATCH_CLIENTS_KEY, OF_CHECKED, KEY_BOOL,
      .default_note = "that of the network, or else that of traffic.self_test",
-     .meaning = "Makes the active node watch real clients' connections, so that the status reports "
-                "their failures."},
+     .meaning = "Makes the active node watch real clients' connections, so that lbctl status "
+                "reports their failures."},
     {0},
 };
 
@@ -170,16 +169,17 @@ const struct config_rule keys_of_checks[] = {
      .has_bare_message = true, .fallback = "3",
      .meaning = "How many passed probes in a row bring a backend online again (HAProxy's rise)."},
     {"healthcheck.initial", OF_LOAD_BALANCER, .words = "online offline", .fallback = "online",
-     .meaning = "The status of a new backend; an offline one gets no connections before it has "
-                "passed a probe."},
+     .meaning =
+         "Whether a new backend starts online, or stays offline until it has passed a probe."},
     {"healthcheck.initial", OF_FLOATING, .words = "offline", .fallback = "offline",
-     .meaning = "Always offline: a node takes the VIP only after its service has passed a probe."},
+     .meaning = "The only value is offline: a node takes the VIP only after its service has passed "
+                "a probe."},
     {"healthcheck.second_try", OF_CHECKED, KEY_BOOL, .fallback = "true",
      .meaning = "Gives a TCP client another backend if the first refuses or doesn't answer "
                 "(redispatch); the key has no effect on a floating address."},
     {"healthcheck.role", OF_CHECKED, KEY_BOOL, .fallback = "false",
-     .meaning = "Treats a wrong answer to a probe as another role, such as a database replica: "
-                "that backend gets no clients, but isn't reported as a problem."},
+     .meaning = "For checks that find the primary server: a backend with another answer, such as a "
+                "database replica, gets no clients but isn't reported as a problem."},
     {"healthcheck.http_path", OF_CHECKED, KEY_HTTP_PATH, .check_types = "http https",
      .has_bare_message = true, .fallback = CHECK_PATH_DEFAULT,
      .meaning = "The path that an http or https probe asks for."},

@@ -24,8 +24,8 @@ const struct config_rule keys_of_networks[] = {
      .default_note = "the interface with an address in the same subnet",
      .meaning = "The interface for the VIPs; it must have the same name on all nodes."},
     {ANNOUNCE_KEY, OF_SERVED, .words = "arp bgp bgp-routes notify", .fallback = "arp",
-     .meaning = "How clients find the active node: by gratuitous ARP and neighbour discovery, by "
-                "BGP with a route for each VIP (bgp) or for each whole subnet (bgp-routes), or by "
+     .meaning = "How clients find the active node: by gratuitous ARP and neighbour discovery "
+                "(arp), by a BGP route per VIP (bgp) or per subnet of the pool (bgp-routes), or by "
                 "a route that your --notify program sets (notify)."},
     {FAILOVER_KEY, OF_SERVED, KEY_RANGE, .low = FAILOVER_MIN_MS, .high = FAILOVER_MAX_MS,
      .unit = "milliseconds", .fallback = KEY_TEXT(FAILOVER_SILENT_MS),
@@ -37,14 +37,14 @@ const struct config_rule keys_of_networks[] = {
      .meaning = "The source address that backends see (SNAT); a load balancer or forward can "
                 "override this key."},
     {WITHDRAW_KEY, OF_SERVED, KEY_BOOL, .fallback = "false",
-     .meaning = "Withdraws a VIP's BGP route while it has no usable backend; a load balancer can "
-                "override this key."},
-    {REACT_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",
-     .meaning = "When real clients fail, takes their backend out of rotation or moves the VIP; a "
-                "load balancer can override this key."},
-    {SELF_TEST_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",
-     .meaning = "Makes another node test each VIP as a client; a load balancer or floating address "
+     .meaning = "Withdraws a VIP's BGP route while the VIP has no usable backend; a load balancer "
                 "can override this key."},
+    {REACT_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",
+     .meaning = "If clients' connections fail although health checks pass, takes the backend out "
+                "of rotation or moves the VIP; a load balancer can override this key."},
+    {SELF_TEST_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",
+     .meaning = "Makes another node send test connections to each VIP; a load balancer or floating "
+                "address can override this key."},
     {WATCH_CLIENTS_KEY, OF_SERVED, KEY_BOOL,
      .default_note = "that of each record's traffic.self_test",
      .meaning = "Makes the active nodes watch whether real clients are served; a load balancer or "
@@ -64,10 +64,12 @@ const struct config_rule keys_of_ovn[] = {
      .meaning = "The uplink whose address pool supplies the VIPs."},
     {"ipv4.address", OF_OVN, KEY_CIDR_OR_SINGLE_V4, .words = "none auto",
      .default_note = "a new network gets a random subnet",
-     .meaning = "The IPv4 address of the network's virtual router, and the backends' subnet."},
+     .meaning =
+         "The virtual router's IPv4 address, with the prefix length of the backends' subnet."},
     {"ipv6.address", OF_OVN, KEY_CIDR_OR_SINGLE_V6, .words = "none auto",
      .default_note = "a new network gets a random subnet",
-     .meaning = "The IPv6 address of the network's virtual router, and the backends' subnet."},
+     .meaning =
+         "The virtual router's IPv6 address, with the prefix length of the backends' subnet."},
     {"ipv4.address", OF_BRIDGE, KEY_CIDR_V4, .words = "none auto",
      .default_note = "a new network gets a random subnet",
      .meaning = "The IPv4 address and subnet of the bridge."},

@@ -20,9 +20,9 @@ const struct config_rule keys_of_projects[] = {
      .meaning = "The networks from which a restricted project may take VIPs: lan networks of the "
                 "default project, or OVN uplinks."},
     {"restricted.networks.subnets", OF_PROJECT, KEY_UPLINK_SUBNETS,
-     .default_note = "all their routes",
-     .meaning = "Limits a restricted project's VIPs to these subnets of the networks in "
-                "restricted.networks.uplinks."},
+     .default_note = "their whole pools",
+     .meaning = "The subnets from which a restricted project may take VIPs; each belongs to a "
+                "network in restricted.networks.uplinks."},
     {"restricted.networks.access", OF_PROJECT, .values = "names of networks, with commas",
      .default_note = "all, or none with features.networks",
      .meaning = "Which networks of the default project a restricted project can see."},

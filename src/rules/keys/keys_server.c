@@ -16,7 +16,7 @@ const struct config_rule keys_of_server[] = {
     {SERVER_CONFIG_JOIN_TOKEN_EXPIRY, OF_SERVER, KEY_EXPIRY, .fallback = "3H",
      .meaning = "How long a token for joining the cluster is valid."},
     {SERVER_CONFIG_REMOTE_TOKEN_EXPIRY, OF_SERVER, KEY_EXPIRY, .default_note = "no limit",
-     .meaning = "How long the token for a new remote client is valid."},
+     .meaning = "How long the token for a new API client is valid."},
     {SERVER_CONFIG_CORE_ADDRESS, OF_SERVER, KEY_LISTEN_ADDRESS, .default_note = "no port is open",
      .meaning = "The address at which this member serves the API over HTTPS, such as :8444."},
     {SERVER_CONFIG_CLUSTER_ADDRESS, OF_SERVER, KEY_MEMBER_ADDRESS,

@@ -95,8 +95,9 @@ static void write_copies_lag(struct buffer *out, const struct copies *copies)
 {
     static const char name[] = "lbtraffic_copies_lag_seconds";
 
-    prometheus_family(out, name, PROMETHEUS_GAUGE,
-                      "How far this node may lag in copying other nodes' open connections.");
+    prometheus_family(
+        out, name, PROMETHEUS_GAUGE,
+        "Upper bound on this node's lag in synchronising connections from other nodes.");
     prometheus_sample_us(out, name, NULL, 0, copies_get_lag_ms(copies) * 1000);
 }
 
@@ -126,7 +127,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
                       vips->advertisements.n_offered);
     prometheus_single(
         &out, "lbtraffic_refused_records", PROMETHEUS_GAUGE,
-        "VIPs that this node can't serve for reasons other than failed health checks.",
+        "VIPs that this node can't serve, excluding those that only fail a health check.",
         vips->n_refused);
     prometheus_single(&out, "lbtraffic_rules_applied", PROMETHEUS_GAUGE,
                       "1 if the kernel has accepted lbtrafficd's latest nftables rules.",
