@@ -212,8 +212,7 @@ static void write_events(struct buffer *out, const struct api *api)
 
     prometheus_single(out, "lbstate_event_listeners", PROMETHEUS_GAUGE,
                       "Open connections to /1.0/events.", api->event_sockets.n_sockets);
-    prometheus_family(out, family, PROMETHEUS_COUNTER,
-                      "Events published at /1.0/events, even if nobody listened.");
+    prometheus_family(out, family, PROMETHEUS_COUNTER, "Events published at /1.0/events.");
     for (size_t i = 0; i < EVENT_N_TYPES; i++) {
         const struct prometheus_label labels[] = {{"type", event_type_name((enum event_type)i)}};
 
@@ -230,7 +229,8 @@ static void write_watchers(struct buffer *out, const struct api *api)
     prometheus_single(out, "lbstate_watch_unsent_bytes", PROMETHEUS_GAUGE,
                       "Bytes that clients of /2.0/watch haven't read yet.", watch.memory);
     prometheus_single(out, "lbstate_watch_resets_total", PROMETHEUS_COUNTER,
-                      "Times that a client of /2.0/watch had to reload all records.", watch.resets);
+                      "How often an API client of /2.0/watch had to reload all records.",
+                      watch.resets);
 }
 
 static void write_store(struct buffer *out, struct api *api)
@@ -255,11 +255,11 @@ static void write_store(struct buffer *out, struct api *api)
                       "Committed database transactions; each contains one or more writes.",
                       store.batches);
     prometheus_single(out, "lbstate_store_batch_requests_total", PROMETHEUS_COUNTER,
-                      "Writes in committed transactions.", store.batch_requests);
+                      "Number of writes in committed transactions.", store.batch_requests);
     prometheus_single(out, "lbstate_store_batch_requests_largest", PROMETHEUS_GAUGE,
                       "Writes in the largest committed transaction.", store.batch_largest);
     prometheus_single(out, "lbstate_store_reconnects_total", PROMETHEUS_COUNTER,
-                      "Reconnects to dqlite or cowsql.", store.reconnects);
+                      "How often lbstated has reconnected to its database.", store.reconnects);
     prometheus_single(out, "lbstate_store_replays_total", PROMETHEUS_COUNTER,
                       "Retried writes that lbstated recognised and didn't apply twice.",
                       store.replays);

@@ -6,9 +6,7 @@
 static const char introduction[] =
     "# Codes of problems\n"
     "\n"
-    "<!-- `make update-findings` writes this page from src/rules/traffic/finding_table.h. Don't "
-    "edit it. "
-    "-->\n"
+    "<!-- `make update-findings` writes this page. Don't edit it. -->\n"
     "\n"
     "Each problem of [the status](status.md#problems) has a `code` and a `topic`. Both appear in "
     "`lbctl status --format json`, and as labels of [the metric](metrics.md) "
@@ -16,9 +14,9 @@ static const char introduction[] =
     "wording of the messages may change. A later release may add codes and topics.\n"
     "\n"
     "This page groups the codes by topic, and then by the highest severity that they can have. "
-    "A problem listed under *Error* is only a `warning` while clients are still served. Its "
-    "severity is `unknown` if the node can't tell whether clients are served, as can happen "
-    "without a quorum. *Unfit* marks a node's fault that makes the VIP move to another node, like "
+    "While clients are still served, a problem listed under *Error* has the severity `warning`. "
+    "Its severity is `unknown` if the node can't tell whether clients are served, as can happen "
+    "without a quorum. Codes under *Unfit node* are faults that move the VIP to another node, like "
     "keepalived's FAULT state. The status shows such a fault as an `error` until another node "
     "serves the clients, and then as a `warning`.\n";
 
@@ -46,7 +44,7 @@ void describe_findings(FILE *out)
     fputs(introduction, out);
     for (enum finding_topic topic = 0; topic < FINDING_ALL_TOPICS; topic++) {
         fprintf(out, "\n## `%s`\n\n", finding_topic_name(topic));
-        print_codes(out, topic, SEVERITY_UNFIT, "- Unfit:");
+        print_codes(out, topic, SEVERITY_UNFIT, "- Unfit node (the VIP moves):");
         print_codes(out, topic, SEVERITY_ERROR, "- Error:");
         print_codes(out, topic, SEVERITY_UNKNOWN, "- Unknown:");
         print_codes(out, topic, SEVERITY_WARNING, "- Warning:");

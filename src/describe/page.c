@@ -10,7 +10,7 @@
 static const char introduction[] =
     "# Config keys\n"
     "\n"
-    "<!-- `make update-keys` writes this page from src/rules/keys*.c. Don't edit it. -->\n"
+    "<!-- `make update-keys` writes this page. Don't edit it. -->\n"
     "\n"
     "Keys are the options of a record. Set them with lbctl's `create` and `set` commands, or under "
     "`config:` in a file for `lbctl apply`. `unset` restores a key's default.\n"
@@ -27,8 +27,7 @@ static const char introduction[] =
     "The mark *new* means that release 0.5.0 lacks the key, or some of its values. You can use "
     "such keys and values only when [all nodes are upgraded](releases.md#the-schema).\n"
     "\n"
-    "`lbctl lb set --help` and the other `set` commands list the keys that they accept. The "
-    "settings of the daemons themselves are in lbstated(8) and lbtrafficd(8).\n";
+    "The settings of the daemons themselves are in lbstated(8) and lbtrafficd(8).\n";
 
 /* Markdown would take these characters for markup. */
 static void print_escaped(FILE *out, const char *text)

@@ -128,14 +128,15 @@ void traffic_metrics_write(struct buffer *out, const struct problems_request *fo
                 summary != NULL ? &n_unheld : NULL);
     write_count(out, "lbstate_traffic_offline_targets", "Targets that fail their health checks.",
                 summary != NULL ? &summary->offline.n_targets : NULL);
-    prometheus_family(out, target, PROMETHEUS_GAUGE,
-                      "When the target went offline, in seconds since 1970; at most 100 targets.");
+    prometheus_family(
+        out, target, PROMETHEUS_GAUGE,
+        "The Unix time at which the target went offline; at most 100 targets are listed.");
     for (size_t i = 0; summary != NULL && i < summary->offline.n_listed_targets; i++) {
         write_target(out, target, &summary->offline.targets[i]);
     }
-    prometheus_family(
-        out, host, PROMETHEUS_GAUGE,
-        "How many load balancers have an offline target on this host; at most 100 hosts.");
+    prometheus_family(out, host, PROMETHEUS_GAUGE,
+                      "How many load balancers have an offline target on the backend host; at most "
+                      "100 hosts are listed.");
     for (size_t i = 0; summary != NULL && i < summary->offline.n_listed_hosts; i++) {
         const struct traffic_offline_host *listed = &summary->offline.hosts[i];
         const struct prometheus_label label = {"target_address", listed->first.target.address};

@@ -21,7 +21,8 @@ const struct key_group key_groups[] = {
               "protocol and the listen port before the key, as in tcp.443.healthcheck.interval."},
     {"Networks", .rules = keys_of_networks,
      .notes = "Unless you use Incus, you need only lan networks. The traffic.* keys also apply to "
-              "an ovn network that has traffic.serve=true."},
+              "an ovn network that has traffic.serve=true. A VIP's own key overrides the network's "
+              "key of the same name."},
     {"OVN networks and their uplinks", .rules = keys_of_ovn,
      .notes = "These networks exist for Incus. An uplink is a physical or bridge network from "
               "which OVN networks take their VIPs."},

@@ -46,15 +46,15 @@ const struct config_rule keys_of_traffic[] = {
      .default_note = "those ports aren't forwarded",
      .meaning = "The host that receives the traffic for every port that the forward doesn't list "
                 "(one-to-one NAT)."},
-    {SOURCE_KEY, OF_TRANSLATED, .words = SOURCE_WORDS, .default_note = "that of the network",
+    {SOURCE_KEY, OF_TRANSLATED, .words = SOURCE_WORDS, .default_note = "the network's value",
      .meaning = "The source address that backends see: the VIP (listen), the active node's address "
                 "(node), or the client's address without SNAT (client)."},
     {SOURCE_PRESERVE_KEY, OF_TRANSLATED, KEY_BOOL, .has_bare_message = true,
      .meaning = "An older form of traffic.source=client, which lets backends see the client's "
                 "address; if both keys are set, they must agree."},
     {SOURCE_POOL_KEY, OF_LOAD_BALANCER,
-     .values = "up to " KEY_TEXT(SOURCE_POOL_MAX) " addresses from the routes of its lan network, "
-                                                  "with commas",
+     .values = "up to " KEY_TEXT(
+         SOURCE_POOL_MAX) " addresses from its lan network's address pool, with commas",
      .meaning =
          "Additional source addresses for SNAT (a SNAT pool), which provide more source ports."},
     {BALANCE_KEY, OF_LOAD_BALANCER, .words = BALANCE_WORDS, .hints = balance_hints,
@@ -75,20 +75,21 @@ const struct config_rule keys_of_traffic[] = {
                 "other backends come or go."},
     {CLOSE_OFFLINE_KEY, OF_LOAD_BALANCER, KEY_BOOL, .words = CLOSE_OFFLINE_DEAD,
      .fallback = "false",
-     .meaning = "The value true resets connections to offline backends, and to backup servers "
-                "after failback; the value dead resets connections only to backends that refuse or "
-                "don't answer probes, and only if another backend works."},
+     .meaning =
+         "With the value true, lbstate resets the connections of every offline backend, and of "
+         "backup servers after failback; with the value dead, it resets a backend's connections "
+         "only if that backend refuses or ignores probes and another backend works."},
     {KEEP_CONNECTIONS_KEY, OF_TRANSLATED, KEY_BOOL, .fallback = "true",
      .meaning = "Lets open NAT connections survive a failover, by copying their state to the other "
                 "nodes (connection synchronisation); DSR doesn't need this key."},
     {IDLE_TIMEOUT_KEY, OF_TRANSLATED, KEY_RANGE, .low = 1, .high = IDLE_TIMEOUT_MAX_S,
      .unit = "seconds", .default_note = "5 days for TCP, and up to 120 s for UDP",
-     .meaning = "The idle timeout of TCP connections and UDP flows in seconds, rounded up to the "
-                "next supported value (45 becomes 50); DSR doesn't allow this key."},
+     .meaning = "The idle timeout of TCP connections and UDP flows in seconds, rounded up to a "
+                "fixed step (45 becomes 50); DSR doesn't allow this key."},
     {UDP_TIMEOUT_KEY, OF_TRANSLATED, KEY_RANGE, .low = 1, .high = IDLE_TIMEOUT_MAX_S,
      .unit = "seconds", .default_note = "30 s for a single exchange, and 6 s on port 53",
-     .meaning = "The idle timeout of all UDP flows in seconds, even those with only one request "
-                "and reply; it overrides traffic.idle_timeout, and is rounded up like that key."},
+     .meaning = "The seconds after which an idle UDP flow ends, even if it had only one request "
+                "and reply; this key overrides traffic.idle_timeout, and is also rounded up."},
     {ALLOW_KEY, OF_TRANSLATED,
      .values = "up to " KEY_TEXT(ALLOW_SUBNETS_MAX) " subnets and addresses, with commas",
      .default_note = "all clients",
@@ -101,14 +102,14 @@ const struct config_rule keys_of_traffic[] = {
      .values = KEY_TEXT(PREFIX_LENGTH_MIN_V4) " to 32 for IPv4, " KEY_TEXT(
          PREFIX_LENGTH_MIN_V6) " to 128 for IPv6",
      .default_note = "no route",
-     .meaning = "The prefix length of the VIP's subnet; the active node adds a direct route to "
-                "that subnet, except with BGP."},
+     .meaning = "The VIP's prefix length, like /24 in keepalived; if set, the active node adds a "
+                "direct route to the VIP's subnet, except with BGP."},
     {CLIENT_PORTS_KEY, OF_FLOATING, KEY_CLIENT_PORTS,
      .default_note = "the port of the health check",
      .meaning = "The ports that clients use; lbstate tests these ports, and each node's firewall "
                 "must admit them."},
     {LOCAL_CHECKS_KEY, OF_CHECKED, KEY_LOCAL_CHECKS,
-     .meaning = "Programs that must succeed on a node before it gets the VIP (track scripts); on a "
+     .meaning = "Track scripts: programs that must keep succeeding on the VIP's active node; on a "
                 "load balancer, this key requires traffic.other_ports=node."},
     {TIES_PREFER_KEY, OF_FRONTENDS,
      .values = "up to " KEY_TEXT(TIES_PREFERRED_MAX) " names of members, with commas",
@@ -119,20 +120,20 @@ const struct config_rule keys_of_traffic[] = {
      .meaning = "Keeps this VIP on the same node as the given VIP, as in a VRRP sync group."},
     {STAGED_KEY, OF_FRONTENDS, .words = "true yield", .hints = staged_hints,
      .default_note = "the VIP is served",
-     .meaning = "During a migration, leaves the VIP to a program such as keepalived: lbstate only "
-                "runs the health checks (true), or also serves the VIP whenever no other program "
-                "has it (yield)."},
-    {WITHDRAW_KEY, OF_LOAD_BALANCER, KEY_BOOL, .default_note = "that of the network",
+     .meaning =
+         "For migrating from a program such as keepalived: with the value true, lbstate only runs "
+         "the health checks; with yield, it also serves the VIP whenever no other program has it."},
+    {WITHDRAW_KEY, OF_LOAD_BALANCER, KEY_BOOL, .default_note = "the network's value",
      .meaning = "Withdraws the VIP's BGP route while no port has a usable backend."},
-    {REACT_KEY, OF_LOAD_BALANCER, KEY_BOOL, .default_note = "that of the network",
-     .meaning = "Takes a backend out of rotation for a while if clients' connections to it fail "
-                "although its health check passes; if all backends are affected, moves the VIP to "
-                "another node once."},
-    {SELF_TEST_KEY, OF_CHECKED, KEY_BOOL, .default_note = "that of the network",
+    {REACT_KEY, OF_LOAD_BALANCER, KEY_BOOL, .default_note = "the network's value",
+     .meaning =
+         "Temporarily suspends a backend whose clients fail although its health check passes; if "
+         "clients fail on all backends, lbstate tries one move of the VIP to another node."},
+    {SELF_TEST_KEY, OF_CHECKED, KEY_BOOL, .default_note = "the network's value",
      .meaning = "Makes another node send test connections to the VIP (the self-test), so that "
                 "lbctl status reports an unreachable VIP."},
     {WATCH_CLIENTS_KEY, OF_CHECKED, KEY_BOOL,
-     .default_note = "that of the network, or else that of traffic.self_test",
+     .default_note = "the network's value; if the network has none, this VIP's traffic.self_test",
      .meaning = "Makes the active node watch real clients' connections, so that lbctl status "
                 "reports their failures."},
     {0},
@@ -155,12 +156,12 @@ const struct config_rule keys_of_checks[] = {
      .meaning = "The port to probe on each node; the health check requires this key."},
     {"healthcheck.interval", OF_CHECKED, KEY_UINT32, .required = true, .has_bare_message = true,
      .unit = "seconds", .fallback = "2",
-     .default_note = "10 on an OVN network, or if failure_count or success_count is set",
+     .default_note = "but 10 if failure_count or success_count is set, or on an OVN network",
      .meaning = "The seconds between two probes."},
     {"healthcheck.timeout", OF_CHECKED, KEY_UINT32, .required = true, .has_bare_message = true,
      .unit = "seconds", .fallback = "30",
-     .default_note =
-         "on a lan network with an interval up to 3 s, a backend counts as slow after 3 s",
+     .default_note = "on a lan network with an interval up to 3 s, probes slower than 3 s can "
+                     "already take a backend out of rotation",
      .meaning = "The seconds after which an unanswered probe fails."},
     {"healthcheck.failure_count", OF_CHECKED, KEY_UINT32, .required = true,
      .has_bare_message = true, .fallback = "3",
@@ -172,14 +173,14 @@ const struct config_rule keys_of_checks[] = {
      .meaning =
          "Whether a new backend starts online, or stays offline until it has passed a probe."},
     {"healthcheck.initial", OF_FLOATING, .words = "offline", .fallback = "offline",
-     .meaning = "The only value is offline: a node takes the VIP only after its service has passed "
-                "a probe."},
+     .meaning = "The service's initial status, which is always offline: a node takes the VIP only "
+                "after its service has passed a probe."},
     {"healthcheck.second_try", OF_CHECKED, KEY_BOOL, .fallback = "true",
      .meaning = "Gives a TCP client another backend if the first refuses or doesn't answer "
-                "(redispatch); the key has no effect on a floating address."},
+                "(redispatch); a floating address accepts the key but ignores it."},
     {"healthcheck.role", OF_CHECKED, KEY_BOOL, .fallback = "false",
-     .meaning = "For checks that find the primary server: a backend with another answer, such as a "
-                "database replica, gets no clients but isn't reported as a problem."},
+     .meaning = "Marks the check as a test for the primary server: a backend that answers as a "
+                "replica gets no clients, but isn't reported as a problem."},
     {"healthcheck.http_path", OF_CHECKED, KEY_HTTP_PATH, .check_types = "http https",
      .has_bare_message = true, .fallback = CHECK_PATH_DEFAULT,
      .meaning = "The path that an http or https probe asks for."},

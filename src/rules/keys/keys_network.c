@@ -21,7 +21,7 @@ const struct config_rule keys_of_networks[] = {
      .meaning = "The address pool: the subnets for IPv6 VIPs; even a subnet's first and last "
                 "addresses are usable."},
     {"parent", OF_LAN, KEY_INTERFACE,
-     .default_note = "the interface with an address in the same subnet",
+     .default_note = "the interface with an address in the VIP's subnet",
      .meaning = "The interface for the VIPs; it must have the same name on all nodes."},
     {ANNOUNCE_KEY, OF_SERVED, .words = "arp bgp bgp-routes notify", .fallback = "arp",
      .meaning = "How clients find the active node: by gratuitous ARP and neighbour discovery "
@@ -34,23 +34,20 @@ const struct config_rule keys_of_networks[] = {
     {GATEWAY_FAILOVER_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",
      .meaning = "Moves a VIP from a node that can't reach its default gateway to a node that can."},
     {SOURCE_KEY, OF_SERVED, .words = SOURCE_WORDS, .fallback = "listen",
-     .meaning = "The source address that backends see (SNAT); a load balancer or forward can "
-                "override this key."},
+     .meaning = "The source address that backends see: the VIP (listen), the active node's address "
+                "(node), or the client's address (client)."},
     {WITHDRAW_KEY, OF_SERVED, KEY_BOOL, .fallback = "false",
-     .meaning = "Withdraws a VIP's BGP route while the VIP has no usable backend; a load balancer "
-                "can override this key."},
+     .meaning = "Withdraws a VIP's BGP route while the VIP has no usable backend."},
     {REACT_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",
-     .meaning = "If clients' connections fail although health checks pass, takes the backend out "
-                "of rotation or moves the VIP; a load balancer can override this key."},
+     .meaning = "Suspends a backend, or moves the VIP, if clients' connections fail although "
+                "health checks pass."},
     {SELF_TEST_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",
-     .meaning = "Makes another node send test connections to each VIP; a load balancer or floating "
-                "address can override this key."},
+     .meaning = "Makes the nodes send test connections to each other's VIPs (the self-test)."},
     {WATCH_CLIENTS_KEY, OF_SERVED, KEY_BOOL,
-     .default_note = "that of each record's traffic.self_test",
-     .meaning = "Makes the active nodes watch whether real clients are served; a load balancer or "
-                "floating address can override this key."},
+     .default_note = "true for each VIP whose traffic.self_test is true",
+     .meaning = "Makes the active nodes watch whether real clients are served."},
     {TENANT_TARGETS_KEY, OF_SERVED, KEY_TARGETS,
-     .default_note = "any for an administrator, and none for a tenant",
+     .default_note = "any address for an administrator; a tenant can't add backends",
      .meaning = "The subnets allowed for backends and for the targets of forwards."},
     {0},
 };
@@ -60,16 +57,14 @@ const struct config_rule keys_of_ovn[] = {
      .meaning = "Makes lbtrafficd serve the network's VIPs; no Incus server may serve them at the "
                 "same time."},
     {"network", OF_OVN, .values = "the name of a network",
-     .default_note = "the only uplink that the project may use",
+     .default_note = "the project's allowed uplink, if it has exactly one",
      .meaning = "The uplink whose address pool supplies the VIPs."},
     {"ipv4.address", OF_OVN, KEY_CIDR_OR_SINGLE_V4, .words = "none auto",
      .default_note = "a new network gets a random subnet",
-     .meaning =
-         "The virtual router's IPv4 address, with the prefix length of the backends' subnet."},
+     .meaning = "The OVN router's IPv4 address, with the prefix length of the backends' subnet."},
     {"ipv6.address", OF_OVN, KEY_CIDR_OR_SINGLE_V6, .words = "none auto",
      .default_note = "a new network gets a random subnet",
-     .meaning =
-         "The virtual router's IPv6 address, with the prefix length of the backends' subnet."},
+     .meaning = "The OVN router's IPv6 address, with the prefix length of the backends' subnet."},
     {"ipv4.address", OF_BRIDGE, KEY_CIDR_V4, .words = "none auto",
      .default_note = "a new network gets a random subnet",
      .meaning = "The IPv4 address and subnet of the bridge."},
@@ -77,11 +72,11 @@ const struct config_rule keys_of_ovn[] = {
      .default_note = "a new network gets a random subnet",
      .meaning = "The IPv6 address and subnet of the bridge."},
     {"ipv4.nat", OF_VIRTUAL, KEY_BOOL, .fallback = "false",
-     .default_note = "true with a random subnet",
+     .default_note = "true if lbstate chose the subnet",
      .meaning = "Whether the IPv4 subnet is behind SNAT; without SNAT, an OVN network's subnet "
                 "must be within its uplink's ipv4.routes."},
     {"ipv6.nat", OF_VIRTUAL, KEY_BOOL, .fallback = "false",
-     .default_note = "true with a random subnet",
+     .default_note = "true if lbstate chose the subnet",
      .meaning = "Whether the IPv6 subnet is behind SNAT; without SNAT, an OVN network's subnet "
                 "must be within its uplink's ipv6.routes."},
     {"parent", OF_PHYSICAL, KEY_INTERFACE, .required = true,
@@ -89,17 +84,17 @@ const struct config_rule keys_of_ovn[] = {
     {"vlan", OF_PHYSICAL, KEY_VLAN,
      .meaning = "The VLAN ID; for example, parent=eth0 and vlan=10 put the VIPs on eth0.10."},
     {"ipv4.routes", OF_UPLINKS, KEY_NETWORK_V4, .list = true,
-     .meaning = "The address pool: the subnets for the IPv4 VIPs of this uplink's OVN networks."},
+     .meaning = "The address pool from which OVN networks on this uplink take their IPv4 VIPs."},
     {"ipv6.routes", OF_UPLINKS, KEY_NETWORK_V6, .list = true,
-     .meaning = "The address pool: the subnets for the IPv6 VIPs of this uplink's OVN networks."},
+     .meaning = "The address pool from which OVN networks on this uplink take their IPv6 VIPs."},
     {"ipv4.gateway", OF_PHYSICAL, KEY_CIDR_V4,
      .meaning = "The IPv4 gateway and the subnet of the uplink."},
     {"ipv6.gateway", OF_PHYSICAL, KEY_CIDR_V6,
      .meaning = "The IPv6 gateway and the subnet of the uplink."},
     {"ipv4.ovn.ranges", OF_UPLINKS, KEY_RANGE_V4, .list = true,
-     .meaning = "The ranges from which each OVN network's virtual router gets its IPv4 address."},
+     .meaning = "The ranges from which each OVN network's router gets its IPv4 address."},
     {"ipv6.ovn.ranges", OF_UPLINKS, KEY_RANGE_V6, .list = true,
-     .meaning = "The ranges from which each OVN network's virtual router gets its IPv6 address."},
+     .meaning = "The ranges from which each OVN network's router gets its IPv6 address."},
     {0},
 };
 

@@ -14,20 +14,21 @@ const struct config_rule keys_of_projects[] = {
     {"limits.networks", OF_PROJECT, KEY_UINT32, .default_note = "no limit",
      .meaning = "The number of networks that the project may have."},
     {"restricted", OF_PROJECT, KEY_BOOL, .fallback = "false",
-     .meaning = "Switches the project's restricted.* keys on."},
+     .meaning = "Enforces the project's restricted.* keys, which are otherwise ignored."},
     {"restricted.networks.uplinks", OF_PROJECT, .values = "names of networks, with commas",
      .default_note = "none",
      .meaning = "The networks from which a restricted project may take VIPs: lan networks of the "
                 "default project, or OVN uplinks."},
     {"restricted.networks.subnets", OF_PROJECT, KEY_UPLINK_SUBNETS,
-     .default_note = "their whole pools",
+     .default_note = "all addresses of the allowed networks",
      .meaning = "The subnets from which a restricted project may take VIPs; each belongs to a "
                 "network in restricted.networks.uplinks."},
     {"restricted.networks.access", OF_PROJECT, .values = "names of networks, with commas",
-     .default_note = "all, or none with features.networks",
+     .default_note = "all; but none if the project has features.networks=true",
      .meaning = "Which networks of the default project a restricted project can see."},
     {"restricted.devices.nic", OF_PROJECT, .words = ALLOW_OR_BLOCK_OR_MANAGED,
-     .meaning = "If set to block, hides all networks from a restricted project."},
+     .meaning = "The value block hides all networks from a restricted project; other values have "
+                "no effect."},
     {0},
 };
 

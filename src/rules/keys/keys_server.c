@@ -20,7 +20,7 @@ const struct config_rule keys_of_server[] = {
     {SERVER_CONFIG_CORE_ADDRESS, OF_SERVER, KEY_LISTEN_ADDRESS, .default_note = "no port is open",
      .meaning = "The address at which this member serves the API over HTTPS, such as :8444."},
     {SERVER_CONFIG_CLUSTER_ADDRESS, OF_SERVER, KEY_MEMBER_ADDRESS,
-     .default_note = "set when the member enables or joins a cluster",
+     .default_note = "set automatically when the member creates or joins a cluster",
      .meaning = "The address at which the other members reach this member."},
     {0},
 };

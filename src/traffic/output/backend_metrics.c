@@ -102,7 +102,7 @@ bool backend_metrics_write(struct buffer *out, const struct vips *vips, const st
         buffer_close(&listing.texts[i]);
     }
     prometheus_single(out, "lbtraffic_unlisted_backends", PROMETHEUS_GAUGE,
-                      "Backends missing from these metrics because this node serves too many.",
+                      "Backends without metrics, because a node reports at most 10,000 backends.",
                       listing.n_unlisted);
     return ok;
 }

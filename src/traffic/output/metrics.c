@@ -77,9 +77,9 @@ static void write_source_ports(struct buffer *out, const struct counts *counts)
 {
     static const char name[] = "lbtraffic_source_ports_used";
 
-    prometheus_family(
-        out, name, PROMETHEUS_GAUGE,
-        "SNAT source ports in use (out of 64512) towards a backend host's busiest port.");
+    prometheus_family(out, name, PROMETHEUS_GAUGE,
+                      "SNAT source ports in use (out of 64512); each port of the backend has its "
+                      "own count, and this is the highest.");
     for (size_t i = 0; i < counts->n_ports; i++) {
         const struct port_use *use = &counts->ports[i];
         const struct prometheus_label labels[] = {
@@ -127,7 +127,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
                       vips->advertisements.n_offered);
     prometheus_single(
         &out, "lbtraffic_refused_records", PROMETHEUS_GAUGE,
-        "VIPs that this node can't serve, excluding those that only fail a health check.",
+        "VIPs that this node can't serve for a reason other than a failed health check.",
         vips->n_refused);
     prometheus_single(&out, "lbtraffic_rules_applied", PROMETHEUS_GAUGE,
                       "1 if the kernel has accepted lbtrafficd's latest nftables rules.",
