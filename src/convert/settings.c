@@ -40,8 +40,8 @@ const struct convert_setting convert_settings[] = {
     CARRIED("priority, nopreempt, preempt_delay", "", "",
             "[`traffic.prefer`](#the-files-of-all-nodes)"),
     CARRIED("advert_int", "", "",
-            "`traffic.failover_ms`, set to three intervals; an interval of 0.27 to 1 s leaves the "
-            "default"),
+            "`traffic.failover_ms`, as three times `advert_int`. With 0.27 to 1 s, the key keeps "
+            "its default."),
     CARRIED(
         "track_script, vrrp_script, script, user, script_user, track_process, "
         "vrrp_track_process, process, param_match, full_command, quorum_max, delay, fork_delay, "
@@ -49,19 +49,19 @@ const struct convert_setting convert_settings[] = {
         "", "",
         "[`traffic.local_checks`](#checks), or a health check of the port in `--check-port`"),
     CARRIED("notify, notify_master, notify_backup, notify_fault, notify_stop", "", "",
-            "[units that run them](#notify-programs)"),
+            "[systemd units that run these programs](#notify-programs)"),
     CARRIED("virtual_server, virtual_server_group, protocol",
             "listen, frontend, backend, defaults, bind, default_backend, mode", "",
             "a load balancer's port"),
     CARRIED("real_server, weight", "server, server-template, default-server, disabled, enabled",
             "weight, disabled, enabled", "a backend; the weight 0 drains it"),
     CARRIED("sorry_server", "option allbackups", "backup",
-            "[backup servers](../how-to/backends.md#add-a-backup-server); "
-            "[`traffic.balance=single`](single-target.md) if there is one ordinary server, and "
-            "several backups that serve one at a time"),
+            "[backup servers](../how-to/backends.md#add-a-backup-server). A service with "
+            "one ordinary server and several backups that serve in turn also gets "
+            "[`traffic.balance=single`](single-target.md)."),
     CARRIED("lb_algo, lvs_sched", "balance", "",
-            "`traffic.balance`: `random` for round robin, `least-connections`, or "
-            "[`single`](single-target.md) for `fo` and `first`. `traffic.affinity` "
+            "`traffic.balance`: `random` for round robin, `least-connections` for `lc` and "
+            "`leastconn`, [`single`](single-target.md) for `fo` and `first`. `traffic.affinity` "
             "for source hashes."),
     CARRIED("persistence_timeout", "stick on, stick match, stick store-request, stick-table", "",
             "`traffic.affinity_timeout`; `stick on dst` becomes `traffic.balance=single`"),
@@ -74,28 +74,31 @@ const struct convert_setting convert_settings[] = {
     CARRIED("", "acl, tcp-request connection, tcp-request session, tcp-request content", "",
             "`traffic.allow`, for rules about source addresses"),
     CARRIED("TCP_CHECK, connect_port, connect_ip", "", "check, port, addr",
-            "`healthcheck`, `.port`; one check for all servers"),
+            "`healthcheck`, `healthcheck.port`. All servers share one check."),
     CARRIED("delay_loop, delay_before_retry, interval, connect_timeout, timeout", "timeout check",
             "inter, fastinter, downinter",
-            "`healthcheck.interval` (chosen so that a dead server is found about as early as "
-            "before), `.timeout`"),
+            "`healthcheck.timeout` and `healthcheck.interval`. A dead server is found about as "
+            "early as before."),
     CARRIED("retry, nb_get_retry, fall, rise, alpha", "", "fall, rise, init-state",
-            "`healthcheck.failure_count`, `.success_count`, `.initial`"),
+            "`healthcheck.failure_count`, `healthcheck.success_count`, `healthcheck.initial`"),
     CARRIED("HTTP_GET, SSL_GET, url, path, status_code, virtualhost, regex",
             "option httpchk, http-check connect, http-check send, http-check expect",
             "check-ssl, check-sni",
-            "`healthcheck.http_*`, `.expect`; a check of Patroni also gets `.role`"),
+            "`healthcheck.http_*`, `healthcheck.expect`; a check of Patroni also gets "
+            "`healthcheck.role`"),
     CARRIED("UDP_CHECK, payload, require_reply, SMTP_CHECK",
             "option tcp-check, tcp-check connect, tcp-check send, tcp-check send-binary, tcp-check "
             "expect, option mysql-check, option pgsql-check, option redis-check, option smtpchk, "
             "option ssl-hello-chk",
             "",
-            "one `healthcheck.send` and one `.expect`; a check of Redis' role also gets `.role`"),
+            "one `healthcheck.send` and one `healthcheck.expect`; a check of Redis' role also gets "
+            "`healthcheck.role`"),
     CARRIED("DNS_CHECK, name", "", "", "`healthcheck.dns_name`"),
     CARRIED("misc_path, misc_timeout", "", "",
             "a health check, if the command is just `nslookup NAME SERVER` or `nc -z SERVER PORT`"),
     CARRIED("", "option redispatch, retries", "",
-            "[the second try](../explanation/health.md#the-second-try), which comes with checks"),
+            "[a retry on another backend](../explanation/health.md#the-second-try), which is "
+            "automatic with health checks"),
     CARRIED("inhibit_on_failure", "", "on-marked-down, on-marked-up", "`traffic.close_offline`"),
     CARRIED("", "option tcplog, log-format", "", "[a log by ulogd2](#the-log-of-connections)"),
 
