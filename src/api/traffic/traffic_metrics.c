@@ -135,8 +135,8 @@ void traffic_metrics_write(struct buffer *out, const struct problems_request *fo
         write_target(out, target, &summary->offline.targets[i]);
     }
     prometheus_family(out, host, PROMETHEUS_GAUGE,
-                      "How many load balancers have an offline target on the backend host; at most "
-                      "100 hosts are listed.");
+                      "For each backend host (at most 100), the number of load balancers that see "
+                      "one of its ports as offline.");
     for (size_t i = 0; summary != NULL && i < summary->offline.n_listed_hosts; i++) {
         const struct traffic_offline_host *listed = &summary->offline.hosts[i];
         const struct prometheus_label label = {"target_address", listed->first.target.address};

@@ -24,7 +24,8 @@ const struct key_group key_groups[] = {
               "an ovn network that has traffic.serve=true. A VIP's own key overrides the network's "
               "key of the same name."},
     {"OVN networks and their uplinks", .rules = keys_of_ovn,
-     .notes = "These networks exist for Incus. An uplink is a physical or bridge network from "
+     .notes = "You need these networks only with Incus, a container manager. An uplink is a "
+              "physical or bridge network from "
               "which OVN networks take their VIPs."},
     {"Projects", .rules = keys_of_projects},
     {"The server", .rules = keys_of_server,

@@ -75,39 +75,38 @@ const struct config_rule keys_of_traffic[] = {
                 "other backends come or go."},
     {CLOSE_OFFLINE_KEY, OF_LOAD_BALANCER, KEY_BOOL, .words = CLOSE_OFFLINE_DEAD,
      .fallback = "false",
-     .meaning =
-         "With the value true, lbstate resets the connections of every offline backend, and of "
-         "backup servers after failback; with the value dead, it resets a backend's connections "
-         "only if that backend refuses or ignores probes and another backend works."},
+     .meaning = "Which backends have their open connections reset: with true, all offline "
+                "backends, and backup servers after failback; with dead, only backends that refuse "
+                "or don't answer probes, provided that another backend works."},
     {KEEP_CONNECTIONS_KEY, OF_TRANSLATED, KEY_BOOL, .fallback = "true",
-     .meaning = "Lets open NAT connections survive a failover, by copying their state to the other "
-                "nodes (connection synchronisation); DSR doesn't need this key."},
+     .meaning = "Copies the state of open NAT connections to the other nodes, so that the "
+                "connections survive a failover; DSR doesn't need this key."},
     {IDLE_TIMEOUT_KEY, OF_TRANSLATED, KEY_RANGE, .low = 1, .high = IDLE_TIMEOUT_MAX_S,
      .unit = "seconds", .default_note = "5 days for TCP, and up to 120 s for UDP",
-     .meaning = "The idle timeout of TCP connections and UDP flows in seconds, rounded up to a "
-                "fixed step (45 becomes 50); DSR doesn't allow this key."},
+     .meaning = "The idle timeout of TCP connections and UDP flows in seconds, rounded up to the "
+                "next preset value (such as 30, 50 or 60); DSR doesn't allow this key."},
     {UDP_TIMEOUT_KEY, OF_TRANSLATED, KEY_RANGE, .low = 1, .high = IDLE_TIMEOUT_MAX_S,
      .unit = "seconds", .default_note = "30 s for a single exchange, and 6 s on port 53",
-     .meaning = "The seconds after which an idle UDP flow ends, even if it had only one request "
-                "and reply; this key overrides traffic.idle_timeout, and is also rounded up."},
+     .meaning = "The idle timeout of all UDP flows in seconds; it overrides traffic.idle_timeout, "
+                "and is rounded up to the same preset values."},
     {ALLOW_KEY, OF_TRANSLATED,
      .values = "up to " KEY_TEXT(ALLOW_SUBNETS_MAX) " subnets and addresses, with commas",
      .default_note = "all clients",
      .meaning = "The client addresses that may connect (an ACL); all others are refused."},
     {OTHER_PORTS_KEY, OF_LOAD_BALANCER, .words = "closed " OTHER_PORTS_NODE, .fallback = "closed",
-     .meaning =
-         "Whether connections to ports that the load balancer doesn't list are refused (closed) or "
-         "reach the active node's own services (node); DSR and BGP require closed."},
+     .meaning = "What happens at ports that the load balancer doesn't list: the value closed "
+                "(required for DSR and BGP) refuses connections, and node passes them to the "
+                "active node's own services."},
     {PREFIX_LENGTH_KEY, OF_FRONTENDS,
      .values = KEY_TEXT(PREFIX_LENGTH_MIN_V4) " to 32 for IPv4, " KEY_TEXT(
          PREFIX_LENGTH_MIN_V6) " to 128 for IPv6",
      .default_note = "no route",
-     .meaning = "The VIP's prefix length, like /24 in keepalived; if set, the active node adds a "
-                "direct route to the VIP's subnet, except with BGP."},
+     .meaning = "The VIP's prefix length, like /24 in keepalived; if set, the active node adds an "
+                "on-link route to the VIP's subnet, except with BGP."},
     {CLIENT_PORTS_KEY, OF_FLOATING, KEY_CLIENT_PORTS,
      .default_note = "the port of the health check",
-     .meaning = "The ports that clients use; lbstate tests these ports, and each node's firewall "
-                "must admit them."},
+     .meaning = "The ports that clients use; another node sends test connections to them, and each "
+                "node's firewall must admit them."},
     {LOCAL_CHECKS_KEY, OF_CHECKED, KEY_LOCAL_CHECKS,
      .meaning = "Track scripts: programs that must keep succeeding on the VIP's active node; on a "
                 "load balancer, this key requires traffic.other_ports=node."},
@@ -120,15 +119,14 @@ const struct config_rule keys_of_traffic[] = {
      .meaning = "Keeps this VIP on the same node as the given VIP, as in a VRRP sync group."},
     {STAGED_KEY, OF_FRONTENDS, .words = "true yield", .hints = staged_hints,
      .default_note = "the VIP is served",
-     .meaning =
-         "For migrating from a program such as keepalived: with the value true, lbstate only runs "
-         "the health checks; with yield, it also serves the VIP whenever no other program has it."},
+     .meaning = "For migrating from a program such as keepalived: with the value true, lbstate "
+                "only runs the health checks; the value yield also lets lbstate serve the VIP "
+                "while no other program has it."},
     {WITHDRAW_KEY, OF_LOAD_BALANCER, KEY_BOOL, .default_note = "the network's value",
      .meaning = "Withdraws the VIP's BGP route while no port has a usable backend."},
     {REACT_KEY, OF_LOAD_BALANCER, KEY_BOOL, .default_note = "the network's value",
-     .meaning =
-         "Temporarily suspends a backend whose clients fail although its health check passes; if "
-         "clients fail on all backends, lbstate tries one move of the VIP to another node."},
+     .meaning = "Temporarily suspends a backend if clients' connections to it fail despite passing "
+                "health checks; if they fail on all backends, lbstate tries once to move the VIP."},
     {SELF_TEST_KEY, OF_CHECKED, KEY_BOOL, .default_note = "the network's value",
      .meaning = "Makes another node send test connections to the VIP (the self-test), so that "
                 "lbctl status reports an unreachable VIP."},
@@ -179,7 +177,8 @@ const struct config_rule keys_of_checks[] = {
      .meaning = "Gives a TCP client another backend if the first refuses or doesn't answer "
                 "(redispatch); a floating address accepts the key but ignores it."},
     {"healthcheck.role", OF_CHECKED, KEY_BOOL, .fallback = "false",
-     .meaning = "Marks the check as a test for the primary server: a backend that answers as a "
+     .meaning = "Declares that only a database's primary should pass the check: a backend that "
+                "answers as a "
                 "replica gets no clients, but isn't reported as a problem."},
     {"healthcheck.http_path", OF_CHECKED, KEY_HTTP_PATH, .check_types = "http https",
      .has_bare_message = true, .fallback = CHECK_PATH_DEFAULT,

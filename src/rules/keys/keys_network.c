@@ -24,9 +24,9 @@ const struct config_rule keys_of_networks[] = {
      .default_note = "the interface with an address in the VIP's subnet",
      .meaning = "The interface for the VIPs; it must have the same name on all nodes."},
     {ANNOUNCE_KEY, OF_SERVED, .words = "arp bgp bgp-routes notify", .fallback = "arp",
-     .meaning = "How clients find the active node: by gratuitous ARP and neighbour discovery "
-                "(arp), by a BGP route per VIP (bgp) or per subnet of the pool (bgp-routes), or by "
-                "a route that your --notify program sets (notify)."},
+     .meaning = "How clients find the active node: arp uses gratuitous ARP and neighbour "
+                "discovery; bgp announces a route per VIP; bgp-routes announces one per pool "
+                "subnet; notify lets your program (lbtrafficd --notify) set the route."},
     {FAILOVER_KEY, OF_SERVED, KEY_RANGE, .low = FAILOVER_MIN_MS, .high = FAILOVER_MAX_MS,
      .unit = "milliseconds", .fallback = KEY_TEXT(FAILOVER_SILENT_MS),
      .meaning = "How many milliseconds a node may be unreachable before another node takes over "
@@ -39,13 +39,14 @@ const struct config_rule keys_of_networks[] = {
     {WITHDRAW_KEY, OF_SERVED, KEY_BOOL, .fallback = "false",
      .meaning = "Withdraws a VIP's BGP route while the VIP has no usable backend."},
     {REACT_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",
-     .meaning = "Suspends a backend, or moves the VIP, if clients' connections fail although "
-                "health checks pass."},
+     .meaning = "If clients' connections fail despite passing health checks, suspends the affected "
+                "backend, or moves the VIP if all are affected."},
     {SELF_TEST_KEY, OF_SERVED, KEY_BOOL, .fallback = "true",
      .meaning = "Makes the nodes send test connections to each other's VIPs (the self-test)."},
     {WATCH_CLIENTS_KEY, OF_SERVED, KEY_BOOL,
      .default_note = "true for each VIP whose traffic.self_test is true",
-     .meaning = "Makes the active nodes watch whether real clients are served."},
+     .meaning = "Makes the active nodes watch real clients' connections, so that lbctl status "
+                "reports failures."},
     {TENANT_TARGETS_KEY, OF_SERVED, KEY_TARGETS,
      .default_note = "any address for an administrator; a tenant can't add backends",
      .meaning = "The subnets allowed for backends and for the targets of forwards."},
@@ -73,12 +74,14 @@ const struct config_rule keys_of_ovn[] = {
      .meaning = "The IPv6 address and subnet of the bridge."},
     {"ipv4.nat", OF_VIRTUAL, KEY_BOOL, .fallback = "false",
      .default_note = "true if lbstate chose the subnet",
-     .meaning = "Whether the IPv4 subnet is behind SNAT; without SNAT, an OVN network's subnet "
-                "must be within its uplink's ipv4.routes."},
+     .meaning =
+         "Whether this network's IPv4 subnet is behind SNAT; without SNAT, an OVN network's subnet "
+         "must be within its uplink's ipv4.routes."},
     {"ipv6.nat", OF_VIRTUAL, KEY_BOOL, .fallback = "false",
      .default_note = "true if lbstate chose the subnet",
-     .meaning = "Whether the IPv6 subnet is behind SNAT; without SNAT, an OVN network's subnet "
-                "must be within its uplink's ipv6.routes."},
+     .meaning =
+         "Whether this network's IPv6 subnet is behind SNAT; without SNAT, an OVN network's subnet "
+         "must be within its uplink's ipv6.routes."},
     {"parent", OF_PHYSICAL, KEY_INTERFACE, .required = true,
      .meaning = "The interface for the VIPs; this key is required."},
     {"vlan", OF_PHYSICAL, KEY_VLAN,
@@ -92,9 +95,9 @@ const struct config_rule keys_of_ovn[] = {
     {"ipv6.gateway", OF_PHYSICAL, KEY_CIDR_V6,
      .meaning = "The IPv6 gateway and the subnet of the uplink."},
     {"ipv4.ovn.ranges", OF_UPLINKS, KEY_RANGE_V4, .list = true,
-     .meaning = "The ranges from which each OVN network's router gets its IPv4 address."},
+     .meaning = "The ranges from which each OVN router gets its IPv4 address on this uplink."},
     {"ipv6.ovn.ranges", OF_UPLINKS, KEY_RANGE_V6, .list = true,
-     .meaning = "The ranges from which each OVN network's router gets its IPv6 address."},
+     .meaning = "The ranges from which each OVN router gets its IPv6 address on this uplink."},
     {0},
 };
 

@@ -21,13 +21,13 @@ const struct config_rule keys_of_projects[] = {
                 "default project, or OVN uplinks."},
     {"restricted.networks.subnets", OF_PROJECT, KEY_UPLINK_SUBNETS,
      .default_note = "all addresses of the allowed networks",
-     .meaning = "The subnets from which a restricted project may take VIPs; each belongs to a "
-                "network in restricted.networks.uplinks."},
+     .meaning = "The subnets from which a restricted project may take VIPs; each subnet must "
+                "belong to a network in restricted.networks.uplinks."},
     {"restricted.networks.access", OF_PROJECT, .values = "names of networks, with commas",
      .default_note = "all; but none if the project has features.networks=true",
-     .meaning = "Which networks of the default project a restricted project can see."},
+     .meaning = "The networks that a restricted project can see in the default project."},
     {"restricted.devices.nic", OF_PROJECT, .words = ALLOW_OR_BLOCK_OR_MANAGED,
-     .meaning = "The value block hides all networks from a restricted project; other values have "
+     .meaning = "If set to block, hides all networks from a restricted project; other values have "
                 "no effect."},
     {0},
 };

@@ -15,7 +15,7 @@ static const struct {
     const char *help;
 } families[N_FAMILIES] = {
     {"lbtraffic_backend_state", PROMETHEUS_GAUGE, "state",
-     "Always 1; the state label is active, drain or off."},
+     "Always 1; the state label shows the backend's configured state: active, drain or off."},
     {"lbtraffic_backend_weight", PROMETHEUS_GAUGE, NULL, "The backend's configured weight."},
     {"lbtraffic_backend_backup", PROMETHEUS_GAUGE, NULL, "1 if the backend is a backup server."},
     {"lbtraffic_backend_health", PROMETHEUS_GAUGE, "health",

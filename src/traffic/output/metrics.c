@@ -78,8 +78,8 @@ static void write_source_ports(struct buffer *out, const struct counts *counts)
     static const char name[] = "lbtraffic_source_ports_used";
 
     prometheus_family(out, name, PROMETHEUS_GAUGE,
-                      "SNAT source ports in use (out of 64512); each port of the backend has its "
-                      "own count, and this is the highest.");
+                      "SNAT source ports in use (out of 64512) for connections to the backend's "
+                      "busiest service.");
     for (size_t i = 0; i < counts->n_ports; i++) {
         const struct port_use *use = &counts->ports[i];
         const struct prometheus_label labels[] = {
@@ -95,9 +95,8 @@ static void write_copies_lag(struct buffer *out, const struct copies *copies)
 {
     static const char name[] = "lbtraffic_copies_lag_seconds";
 
-    prometheus_family(
-        out, name, PROMETHEUS_GAUGE,
-        "Upper bound on this node's lag in synchronising connections from other nodes.");
+    prometheus_family(out, name, PROMETHEUS_GAUGE,
+                      "This node's copy of the other nodes' connection state is at most this old.");
     prometheus_sample_us(out, name, NULL, 0, copies_get_lag_ms(copies) * 1000);
 }
 
@@ -144,11 +143,12 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
     if (failure == NULL) {
         write_source_ports(&out, counts);
         write_counter(&out, &vips->catalog, counts, SET_CONNECTIONS, "lbtraffic_connections_total",
-                      "Connections that this node has sent to a backend.");
+                      "Connections that this node has sent to any of the VIP's backends.");
         write_counter(&out, &vips->catalog, counts, SET_REFUSED, "lbtraffic_refused_total",
                       "Connections that this node has refused because no backend was usable.");
         write_counter(&out, &vips->catalog, counts, SET_DENIED, "lbtraffic_denied_total",
-                      "Connections that this node has refused because of traffic.allow.");
+                      "Connections that this node has refused because the client isn't listed in "
+                      "traffic.allow.");
         write_second_tries(&out, vips, counts);
         is_complete = backend_metrics_write(&out, vips, counts);
     }
