@@ -135,7 +135,7 @@ def kill_holder(holder: Node, client: Host) -> None:
 
 
 def main(build: str) -> None:
-    say("A LAN in network namespaces: three nodes, the web servers b1 and b2, and a client")
+    say("A simulated LAN: three nodes, a client, web servers b1 (192.0.2.4) and b2 (192.0.2.5)")
     with running_lab(build) as lab:
         nodes = lab.add_cluster(3)
         backends = [lab.add_host(f"b{i}", 3 + i) for i in (1, 2)]

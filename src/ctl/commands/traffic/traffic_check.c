@@ -468,7 +468,7 @@ static int report(struct check *check, struct lbstate_error *error)
                                                                                     error);
 
     if (rv == LBSTATE_OK && strcmp(result, "failed") == 0) {
-        return client_fail(error, LBSTATE_REFUSED, "Clients fail, or some of them");
+        return client_fail(error, LBSTATE_REFUSED, "Some or all clients fail");
     }
     if (rv == LBSTATE_OK && strcmp(result, "unknown") == 0) {
         /* The usual hint at --timeout wouldn't help. */
