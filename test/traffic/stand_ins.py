@@ -153,6 +153,26 @@ def test_second_machine_takes_over_and_keeps_the_addresses(site):
     site.with_stalls(scenario)
 
 
+def test_holder_that_starts_with_its_old_rules_takes_nothing_back(site):
+    """The quorum returns at once, so the holder gets its records together with its first lease."""
+    def scenario(stalls):
+        old, new = gather(site, addresses)
+        old.traffic.stop()
+        old.store.stop()
+        await_only(site, addresses, [new])
+        with Connections(site.client, addresses, 80, 10) as connections:
+            start = time.time()
+            old.store.start()
+            old.traffic.start()
+            old.await_ready()
+            if await_recorded(site, addresses) is old:
+                stalls.fail(f"the addresses have returned to {old}", start)
+            connections.check()
+
+    addresses = serve_both_families(site)
+    site.with_stalls(scenario)
+
+
 def test_holder_without_lbstated_tells_of_a_recovery_on_the_link(site):
     """The store keeps the backend as offline. A new lbstated has no lease of the holder."""
     b1 = site.backends[0]

@@ -11,6 +11,10 @@
 /* A confirmed holder waits this long for the leader to assign a yielded address to its stand-in. */
 #define HAND_OVER_US UINT64_C(3000000)
 
+/* It waits this long to learn the member id of a successor from the answer to a ping. A daemon that
+ * has just started pings only once it has records, and those may arrive a whole lease late. */
+#define IDENTIFY_US ((LEASE_FRESH_MS + 2 * PINGS_INTERVAL_MS) * UINT64_C(1000))
+
 /* After this silence, a holder's addresses are expected to move to a stand-in. It is shorter than
  * the delay of a first hand-over request, so a holder's failing link shows before it can ask. */
 #define FALLING_SILENT_MS (FAILOVER_HANDOVER_GAP_MS - 2 * PINGS_INTERVAL_MS)
@@ -661,6 +665,15 @@ static bool is_better_off(const struct vip *vip)
            silence.daemon_ms < FAILOVER_SILENT_MS;
 }
 
+/* The leader can't assign VIP to a successor whose member id stays unknown. */
+static bool takes_back(const struct vip *vip, uint64_t waited_us)
+{
+    if (!liveness_is_member(vip->failover.successor)) {
+        return waited_us >= IDENTIFY_US;
+    }
+    return (has_unwilling_successor(vip) || waited_us >= HAND_OVER_US) && !is_better_off(vip);
+}
+
 /* The node waits HAND_OVER_US for the leader to reassign the yielded addresses. That may take many
  * leases, each with a few hundred addresses, so the wait restarts whenever their number changes. */
 void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirmed)
@@ -669,16 +682,12 @@ void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirm
     size_t n_yielded = vips->states.counts[VIP_YIELDED];
 
     if (!was_confirmed || n_yielded != all->n_yielded) {
-        all->takes_back_us = until_us + HAND_OVER_US;
+        all->waits_since_us = until_us;
     }
     all->n_yielded = n_yielded;
     QUEUE_FOR_EACH_SAFE(struct vip, vip, &vips->yielded, in_yielded) {
-        uint64_t successor = vip->failover.successor;
-
-        if (!liveness_is_member(successor) ||
-            ((has_unwilling_successor(vip) || until_us >= all->takes_back_us) &&
-             !is_better_off(vip))) {
-            take_from(vip, successor, "The store confirms this node");
+        if (takes_back(vip, until_us - all->waits_since_us)) {
+            take_from(vip, vip->failover.successor, "The store confirms this node");
         }
     }
 }

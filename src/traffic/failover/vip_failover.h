@@ -36,8 +36,8 @@ struct vip_failovers {
     /* Private. */
     uint64_t leaderless_us; /* Since then this node's lbstated refuses the leases. 0: it doesn't. */
     bool has_offers;
-    size_t n_yielded;       /* The yielded addresses when the leader last answered a lease. */
-    uint64_t takes_back_us; /* When the node stops waiting, and takes yielded addresses back. */
+    size_t n_yielded;        /* The yielded addresses when the leader last answered a lease. */
+    uint64_t waits_since_us; /* The end of the lease with which the wait for their moves began. */
 };
 
 enum takeover {

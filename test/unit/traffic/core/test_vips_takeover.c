@@ -134,11 +134,17 @@ static void start_and_yield(void)
     assert_int_equal(vips_count_answered(&vips), 0);
 }
 
-static void test_a_yielded_address_returns_with_a_confirmation(void **state)
+static void test_an_address_returns_from_a_successor_that_stays_unknown(void **state)
 {
+    uint64_t until_us = clock_monotonic_us() + UINT64_C(3600000000);
+
     (void)state;
     start_and_yield();
-    vips_confirm(&vips, 1);
+    vips_confirm(&vips, until_us);
+    expect("confirm\n");
+    vips_confirm(&vips, until_us + 999999);
+    expect("confirm\n");
+    vips_confirm(&vips, until_us + 1000000);
     expect("confirm\ntranslate " VIP "\ncommit\nobserve " SUCCESSOR " no more\n");
     finish_commit(NULL, "answer " VIP "\n");
 }
@@ -556,7 +562,7 @@ int main(void)
         TEST(test_an_announcement_from_a_blocked_holder_proves_nothing),
         TEST(test_only_a_served_staged_address_gets_a_stand_in),
         TEST(test_a_lease_lists_the_local_staged_addresses_first),
-        TEST(test_a_yielded_address_returns_with_a_confirmation),
+        TEST(test_an_address_returns_from_a_successor_that_stays_unknown),
         TEST(test_a_restarted_daemon_that_yields_plans_to_probe_its_flows),
         TEST(test_a_yielded_address_follows_its_successor),
         TEST(test_silence_has_its_times),
