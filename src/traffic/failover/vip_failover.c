@@ -183,6 +183,18 @@ void vip_failover_on_yielded(struct vip *vip, const struct frame *frame)
     yield(vip, frame, explain_defeat(frame));
 }
 
+/* FRAME tells the member id of a machine that was known only by its MAC address. That counts for
+ * all addresses that were yielded to the machine, because only one of them is pinged. */
+static void identify_successor(struct vips *vips, const struct frame *frame, uint64_t unknown_id)
+{
+    QUEUE_FOR_EACH(struct vip, vip, &vips->yielded, in_yielded) {
+        if (vip->failover.successor == unknown_id) {
+            note_successor(vip, liveness_id_of(frame));
+            vips_mark(vip);
+        }
+    }
+}
+
 bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
 {
     const struct vip_failover *s = &vip->failover;
@@ -218,6 +230,9 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
     if (!liveness_is_member(id) || id == vip->vips->member_id ||
         id == (s->successor != 0 ? s->successor : s->holder)) {
         return false;
+    }
+    if (s->successor == liveness_id_of(&(struct frame){.sender = frame->sender})) {
+        identify_successor(vip->vips, frame, s->successor);
     }
     note_successor(vip, id);
     return true;
@@ -665,13 +680,16 @@ static bool is_better_off(const struct vip *vip)
            silence.daemon_ms < FAILOVER_SILENT_MS;
 }
 
-/* The leader can't assign VIP to a successor whose member id stays unknown. */
+/* The leader can't assign VIP to a successor whose member id stays unknown. A stand-in for an
+ * address that a notify program announces stops as soon as the leader hears from this node. */
 static bool takes_back(const struct vip *vip, uint64_t waited_us)
 {
+    bool waits_in_vain = vip_needs_notify(vip) || has_unwilling_successor(vip);
+
     if (!liveness_is_member(vip->failover.successor)) {
-        return waited_us >= IDENTIFY_US;
+        return waits_in_vain || waited_us >= IDENTIFY_US;
     }
-    return (has_unwilling_successor(vip) || waited_us >= HAND_OVER_US) && !is_better_off(vip);
+    return (waits_in_vain || waited_us >= HAND_OVER_US) && !is_better_off(vip);
 }
 
 /* The node waits HAND_OVER_US for the leader to reassign the yielded addresses. That may take many

@@ -521,9 +521,9 @@ static void test_each_other_holder_is_observed_by_one_address(void **state)
     assert_has(&body, "'heard':[{'member_id':2,'silent_ms':770}]");
 }
 
-static void yield_further(const char *address)
+static void yield_further(const char *address, uint64_t member_id)
 {
-    struct frame frame = frame_from(2, PRIORITY_STAND_IN);
+    struct frame frame = frame_from(member_id, PRIORITY_STAND_IN);
 
     line("load-balancer", "lan", address, PLAIN);
     line("holder", "lan", address, MINE);
@@ -541,8 +541,8 @@ static void test_without_a_leader_each_yielded_address_is_pinged_in_turn(void **
     (void)state;
     start_as(MINE, PLAIN);
     yield_to(2, NULL);
-    yield_further("192.0.2.81");
-    yield_further("192.0.2.82");
+    yield_further("192.0.2.81", 2);
+    yield_further("192.0.2.82", 2);
     hear_of(VIP, 2, FRAME_CLAIM, "");
     hear_of("192.0.2.82", 2, FRAME_CLAIM, "observe 2 192.0.2.81 next\n");
     hear_of("192.0.2.81", 2, FRAME_CLAIM, "observe 2 " VIP " next\n");
@@ -552,6 +552,33 @@ static void test_without_a_leader_each_yielded_address_is_pinged_in_turn(void **
     vip_set_kernel_refusal(vips_find(&vips, &(struct ip){4, {192, 0, 2, 81}}), "It is refused");
     expect(NULL);
     hear_of("192.0.2.82", 2, FRAME_CLAIM, "observe 2 " VIP " next\n");
+}
+
+static void test_one_answer_names_the_successor_of_all_addresses(void **state)
+{
+    (void)state;
+    start_and_yield();
+    yield_further("192.0.2.81", 0);
+    yield_further("192.0.2.82", 0);
+    hear_of("192.0.2.82", 2, FRAME_CLAIM, NULL);
+    world.silence = gone_for(0);
+    assert_lease_has("'stand_ins':[{'holder_id':1,'member_id':2,'addresses':3,");
+}
+
+/* Its stand-in stops as soon as the leader hears from this node. */
+static void test_an_address_that_a_program_announces_returns_at_once(void **state)
+{
+    (void)state;
+    vips.has_notify = true;
+    start_as(MINE, PLAIN);
+    network("lan", "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28',"
+                   "'traffic.announce':'notify'}");
+    deliver(NULL);
+    yield_to(2, NULL);
+    finish_commit(NULL, NULL);
+    assert_int_equal(vips.states.counts[VIP_YIELDED], 1);
+    vips_confirm(&vips, clock_monotonic_us() + UINT64_C(3600000000));
+    assert_int_equal(vips.states.counts[VIP_YIELDED], 0);
 }
 
 int main(void)
@@ -579,6 +606,8 @@ int main(void)
         TEST(test_a_holder_leaves_its_address_to_a_stand_in_with_a_lease),
         TEST(test_each_other_holder_is_observed_by_one_address),
         TEST(test_without_a_leader_each_yielded_address_is_pinged_in_turn),
+        TEST(test_one_answer_names_the_successor_of_all_addresses),
+        TEST(test_an_address_that_a_program_announces_returns_at_once),
     };
 
     log_configure(LOG_LEVEL_ERROR, LOG_TARGET_STDERR, LOG_FORMAT_TEXT);
