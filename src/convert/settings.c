@@ -40,8 +40,8 @@ const struct convert_setting convert_settings[] = {
     CARRIED("priority, nopreempt, preempt_delay", "", "",
             "[`traffic.prefer`](#the-files-of-all-nodes)"),
     CARRIED("advert_int", "", "",
-            "`traffic.failover_ms`, as three times `advert_int`. With 0.27 to 1 s, the key keeps "
-            "its default."),
+            "`traffic.failover_ms`, as three times `advert_int`. If `advert_int` is 0.27 to 1 s, "
+            "the key keeps its default."),
     CARRIED(
         "track_script, vrrp_script, script, user, script_user, track_process, "
         "vrrp_track_process, process, param_match, full_command, quorum_max, delay, fork_delay, "
@@ -56,8 +56,8 @@ const struct convert_setting convert_settings[] = {
     CARRIED("real_server, weight", "server, server-template, default-server, disabled, enabled",
             "weight, disabled, enabled", "a backend; the weight 0 drains it"),
     CARRIED("sorry_server", "option allbackups", "backup",
-            "[backup servers](../how-to/backends.md#add-a-backup-server). A service with "
-            "one ordinary server and several backups that serve in turn also gets "
+            "[backup servers](../how-to/backends.md#add-a-backup-server). With one ordinary "
+            "server, several backups and no `option allbackups`, the converter also sets "
             "[`traffic.balance=single`](single-target.md)."),
     CARRIED("lb_algo, lvs_sched", "balance", "",
             "`traffic.balance`: `random` for round robin, `least-connections` for `lc` and "
@@ -74,7 +74,7 @@ const struct convert_setting convert_settings[] = {
     CARRIED("", "acl, tcp-request connection, tcp-request session, tcp-request content", "",
             "`traffic.allow`, for rules about source addresses"),
     CARRIED("TCP_CHECK, connect_port, connect_ip", "", "check, port, addr",
-            "`healthcheck`, `healthcheck.port`. All servers share one check."),
+            "`healthcheck`, `healthcheck.port`"),
     CARRIED("delay_loop, delay_before_retry, interval, connect_timeout, timeout", "timeout check",
             "inter, fastinter, downinter",
             "`healthcheck.timeout` and `healthcheck.interval`. A dead server is found about as "
