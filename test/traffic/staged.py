@@ -28,11 +28,12 @@ def shared_site(keep):
     notify = site.lab.folder / "notify"
     notify.write_text(f'#!/bin/sh\necho "$@" >>{notify}.log\n')
     notify.chmod(0o755)
+    site.add_network()
+    site.lab.await_serving()  # SIGTERM kills a daemon that has only just begun to start.
     for node in site.nodes:
         node.traffic.stop()
         node.traffic.start("--notify", notify)
     site.own_servers = {node: keep(Server(node, 80)) for node in site.nodes}
-    site.add_network()
     site.lab.await_serving()
     return site
 
