@@ -273,6 +273,9 @@ def test_no_second_try_goes_elsewhere(site):
             address = site.create([b1, b2], target_port="9000", config={
                 "traffic.balance": "single", "healthcheck": "true",
                 "healthcheck.failure_count": "100"})
+            # A stand-in may serve first. The holder's first probe alone would then set the status.
+            wait_for("the holder's probes of both protocols", lambda: [
+                each["status"] for each in stored_targets(site, address)] == ["online"] * 4)
             await_target(site.client, address, b1)
         for _ in range(15):
             assert outcome(ask, site.client, address, 80) == "refused"
