@@ -38,6 +38,7 @@ SELF_TEST_S = 15
 BFD_S = 3 * PATIENT_BFD_MS / 1000
 HOLD_S = int(re.search(r"^ *hold time (\d+);", (EXAMPLES / "bird.conf").read_text(), re.M)[1])
 SESSION_S = 10
+NO_SESSION_S = 5 + 1  # lbtrafficd looks for sessions once a second.
 PATIENCE_S = int(CHECKED["healthcheck.interval"]) + 1
 
 # The manual has no figure for a change of a record or a restart. A new address may have to pass
@@ -97,6 +98,8 @@ def find_promise(network, knowledge, before):
         # If the holder has lost the store, only the next holder can tell.
         lacks_store = longest(after_loss, now - before) > NO_STORE_S
         seconds = max(seconds, NOTICE_S + lacks_store * (NO_STORE_S + MOVE_S))
+        if any(fact[0] == "port" and fact[1] in network.layout.routers for fact in now - before):
+            seconds = max(seconds, until_withdrawn(network.layout) + NO_SESSION_S)
     if any(knowledge.has_self_test(record) and knowledge.leaves_no_trace(record)
            for record in records):
         seconds = max(seconds, SELF_TEST_S)
