@@ -257,13 +257,14 @@ class Checks:
     def tortures(self) -> list[Job]:
         """They have no sanitizer, which would leave them fewer operations and faults in their time.
         The short tortures among the tests have one."""
-        def torture(name: str, build: str, arguments: str, *flags: str) -> Job:
-            return self.make(name, build, Kind.TIMED, ["torture", *arguments.split(), *flags])
+        def torture(name: str, build: str, kind: Kind, arguments: str, *flags: str) -> Job:
+            return self.make(name, build, kind, ["torture", *arguments.split(), *flags])
 
         return [
-            torture("torture", "gcc", "SEED=1 TIME=180 NODES=3"),
-            torture("torture-five", "gcc-dqlite", "SEED=2 TIME=180 NODES=5"),
-            *(torture(f"damage-{n}", "gcc-dqlite", f"SEED={n} TIME=90 NODES={n}",
+            # Without --pace, the clients take all that the machine has, and starve other tests.
+            torture("torture", "gcc", Kind.ALONE, "SEED=1 TIME=180 NODES=3"),
+            torture("torture-five", "gcc-dqlite", Kind.ALONE, "SEED=2 TIME=180 NODES=5"),
+            *(torture(f"damage-{n}", "gcc-dqlite", Kind.TIMED, f"SEED={n} TIME=90 NODES={n}",
                       "TORTURE_FLAGS=--faults memory,flip,delete --pace 20") for n in (1, 2, 3, 5)),
             self.make("simulation", "gcc", Kind.UNTIMED, ["simulate", "SEED=2001"]),
             self.make("failover", "gcc", Kind.UNTIMED, ["simulate-failover", "SEED=501"]),
