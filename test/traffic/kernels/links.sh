@@ -193,8 +193,13 @@ add_records() {
 # Prints the nodes on the clients' link that have the address $1, by the calls of their programs.
 list_holders() {
     awk -v address="$1" -v isolated="$isolated" '
-        $1 != isolated { for (i = 3; i <= NF; i++) if ($i == address) has[$1] = $2 != "lost" }
+        $1 != isolated && $2 != "faulty" { for (i = 3; i <= NF; i++) if ($i == address) has[$1] = $2 != "lost" }
         END { for (node in has) if (has[node]) print node }' /tmp/calls.log
+}
+
+# The event `held` is no move. A holder also sends it when another node returns to the link.
+list_moves() {
+    awk '$2 == "gained" || $2 == "lost"' /tmp/calls.log
 }
 
 # Each address has one node, which matches the pattern $1.
@@ -260,7 +265,7 @@ serve() {
 # pull NODE INDEX: the bond's other link takes over. Clients notice that for less than a second.
 pull() {
     say "$1 loses eth$2"
-    cp /tmp/calls.log /run/calls
+    moves=$(list_moves)
     ip link set "$1-$2" down
     sleep 1
     check_served n1
@@ -270,7 +275,7 @@ pull() {
     done
     await status_has "$1.* link eth$2 of the bond bond0 has no carrier"
     check_connection "$backend"
-    cmp -s /tmp/calls.log /run/calls || fail "addresses have moved"
+    [ "$(list_moves)" = "$moves" ] || fail "addresses have moved"
     if [ "$layout" != lacp ]; then
         mac=$(on "$1" ip -brief link show dev "$device" | awk '{ print $3 }')
         bridge fdb show br core vlan "$vlan" | grep -q "^$mac dev to-edge$((1 - $2)) " ||
