@@ -145,7 +145,7 @@ answer=$(echo | on client timeout 30 nc "$address" 80) || true
 [ "$answer" = b2 ] || fail "the client has got '$answer'"
 
 say "the rules follow connections after their handshake"
-for step in 'begin:goto transfers_choose' 'choose:goto transfers_follow' 'follow:log .*group 27746'; do
+for step in 'begin:goto transfers_follow' 'follow:log .*group 27746'; do
     on node nft list chain inet lbstate "transfers_${step%:*}" | grep "${step#*:}" ||
         fail "the chain transfers_begin leads to no statement log"
 done
