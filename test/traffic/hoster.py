@@ -8,7 +8,7 @@ import threading
 
 from bgp_lab import await_status, read_status
 from fixture import CHECKED, COMMAND_PAUSE_S, Site, await_text, blocks, dropping
-from holders import translates
+from holders import events, translates
 from lab import running_lab, wait_for
 from needs import require
 from peers import Server
@@ -164,6 +164,27 @@ def test_a_pair():
         assert pair.assigned is holder
         await_text("the check", lambda: other.lbctl("lb", "check", "lan", VIP),
                    "connections to the listen address were answered", "Clients are served.")
+
+
+def test_a_tied_vip_stays_with_the_stand_in_on_a_shared_link():
+    with running_hoster(2) as pair:
+        for node in pair.nodes:
+            pair.lab.switch.ip(f"link set {node.port} type bridge_slave isolated off")
+        near = pair.free_address()
+        pair.write("POST", "networks", {"name": "near", "type": "lan",
+                                        "config": {"ipv4.routes": f"{near}/32"}})
+        pair.write("POST", "networks/near/forwards", {"listen_address": near,
+                                                      "config": {"traffic.with": VIP}})
+        holder = pair.await_served(*pair.nodes)
+        other, = pair.others(holder)
+        wait_for("the tied VIP", lambda: translates(holder, near))
+        pair.await_clean()
+        with dropping(pair, f'iifname "{holder.port}"', f'oifname "{holder.port}"'):
+            pair.await_served(other)
+            wait_for("the tied VIP", lambda: translates(other, near))
+        wait_for("the move", lambda: pair.lab.holder(VIP, other) is other, COMMAND_PAUSE_S)
+        pair.await_served(other)
+        assert events(holder, "Taking a yielded address back") == []
 
 
 def test_three_nodes():

@@ -72,6 +72,7 @@ void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vi
             root->facts.must_stay |= joined->facts.must_stay;
             root->facts.has_preference |= joined->facts.has_preference;
             root->facts.has_lower |= joined->facts.has_lower;
+            root->facts.awaits_move |= joined->facts.awaits_move;
         }
     }
     hash_table_close(&missing);

@@ -565,20 +565,69 @@ static void test_one_answer_names_the_successor_of_all_addresses(void **state)
     assert_lease_has("'stand_ins':[{'holder_id':1,'member_id':2,'addresses':3,");
 }
 
+static void start_with_notify(const char *record)
+{
+    vips.has_notify = true;
+    start_as(MINE, record);
+    network("lan", "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28',"
+                   "'traffic.announce':'notify'}");
+    deliver(NULL);
+}
+
+/* Returns how many addresses are still yielded WAITED_US after the first confirmation. */
+static size_t confirm_after(uint64_t waited_us)
+{
+    static uint64_t until_us;
+
+    until_us = waited_us == 0 ? clock_monotonic_us() + UINT64_C(3600000000) : until_us;
+    vips_confirm(&vips, until_us + waited_us);
+    expect(NULL);
+    return vips.states.counts[VIP_YIELDED];
+}
+
 /* Its stand-in stops as soon as the leader hears from this node. */
 static void test_an_address_that_a_program_announces_returns_at_once(void **state)
 {
     (void)state;
-    vips.has_notify = true;
-    start_as(MINE, PLAIN);
-    network("lan", "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28',"
-                   "'traffic.announce':'notify'}");
-    deliver(NULL);
+    start_with_notify(PLAIN);
     yield_to(2, NULL);
     finish_commit(NULL, NULL);
     assert_int_equal(vips.states.counts[VIP_YIELDED], 1);
-    vips_confirm(&vips, clock_monotonic_us() + UINT64_C(3600000000));
-    assert_int_equal(vips.states.counts[VIP_YIELDED], 0);
+    assert_int_equal(confirm_after(0), 0);
+}
+
+static void test_such_an_address_waits_for_the_move_of_a_tied_one(void **state)
+{
+    struct frame frame = frame_from(2, PRIORITY_STAND_IN);
+
+    (void)state;
+    start_with_notify("'config':{'traffic.with':'" GATEWAY "'}," PLAIN);
+    network("back", "'type':'lan','config':{'ipv4.routes':'" GATEWAY "/32','parent':'eth1'}");
+    line("forward", "back", GATEWAY, "'ports':[]");
+    line("holder", "back", GATEWAY, MINE);
+    deliver(NULL);
+    finish_commit(NULL, NULL);
+    yield_to(2, NULL);
+    finish_commit(NULL, NULL);
+    frame.address = world_ip(GATEWAY);
+    assert_true(world_release(&frame.address));
+    world.link.on_yielded(&vips, &frame);
+    expect(NULL);
+    assert_int_equal(confirm_after(0), 2);
+    assert_int_equal(confirm_after(2999999), 2);
+    assert_int_equal(confirm_after(3000000), 0);
+}
+
+static void test_a_node_with_a_fault_first_waits_for_the_successors_id(void **state)
+{
+    (void)state;
+    start_with_notify(PLAIN);
+    yield_to(0, NULL);
+    finish_commit(NULL, NULL);
+    vips_find(&vips, &(struct ip){4, {192, 0, 2, 80}})->reach.has_failed = true;
+    assert_int_equal(confirm_after(0), 1);
+    assert_int_equal(confirm_after(999999), 1);
+    assert_int_equal(confirm_after(1000000), 0);
 }
 
 int main(void)
@@ -608,6 +657,8 @@ int main(void)
         TEST(test_without_a_leader_each_yielded_address_is_pinged_in_turn),
         TEST(test_one_answer_names_the_successor_of_all_addresses),
         TEST(test_an_address_that_a_program_announces_returns_at_once),
+        TEST(test_such_an_address_waits_for_the_move_of_a_tied_one),
+        TEST(test_a_node_with_a_fault_first_waits_for_the_successors_id),
     };
 
     log_configure(LOG_LEVEL_ERROR, LOG_TARGET_STDERR, LOG_FORMAT_TEXT);
