@@ -39,6 +39,7 @@ enum action {
     ACTION_TEST,
     ACTION_STOP,
     ACTION_START,
+    ACTION_START_HAPROXY, /* It doesn't concern keepalived, and so hinders no copy. */
     ACTION_MAX
 };
 
@@ -85,6 +86,7 @@ static enum action read_pipeline(char **rest)
     enum action action = ACTION_NONE;
     const char *previous = "";
     bool names_keepalived = false;
+    bool names_haproxy = false;
     bool only_tests = false;
     bool is_output = false;
     bool has_ended = false;
@@ -106,6 +108,7 @@ static enum action read_pipeline(char **rest)
         } else {
             names_keepalived |=
                 name_in_list(word, "keepalived, keepalived.service, keepalived.pid");
+            names_haproxy |= name_in_list(word, "haproxy, haproxy.service");
         }
         is_output = (is_output || name_in_list(word, "echo, printf, logger")) && separator != '|';
         previous = size > 0 ? word : previous;
@@ -113,13 +116,16 @@ static enum action read_pipeline(char **rest)
         /* No comment begins in ${#name}, or right after a quote. */
         *rest += strchr("{\"'", separator) != NULL ? strspn(*rest, "#") : 0;
     }
+    if (!names_keepalived && names_haproxy && action == ACTION_START) {
+        return ACTION_START_HAPROXY;
+    }
     if (!names_keepalived) {
         return excludes ? ACTION_EXCLUDE : ACTION_NONE;
     }
     return only_tests ? ACTION_TEST : action;
 }
 
-/* Sets LINES as in struct script. Returns the first line with any action, or 0. */
+/* Sets LINES as in struct script. Returns the first line that concerns keepalived, or 0. */
 static unsigned search(struct conversion *c, const char *text, unsigned *lines)
 {
     char *rest = conversion_copy(c, text, strlen(text));
@@ -130,7 +136,9 @@ static unsigned search(struct conversion *c, const char *text, unsigned *lines)
             const enum action action = read_pipeline(&line);
 
             lines[action] = lines[action] != 0 ? lines[action] : number;
-            first = first == 0 && action != ACTION_NONE ? number : first;
+            if (first == 0 && action != ACTION_NONE && action != ACTION_START_HAPROXY) {
+                first = number;
+            }
         }
     }
     return first;
@@ -296,6 +304,17 @@ static void name_losses(struct conversion *c, struct directive *d, const struct 
     }
 }
 
+static void name_start_of_haproxy(struct conversion *c, struct directive *d,
+                                  const struct script *script)
+{
+    if (c->replaces_haproxy && script->lines[ACTION_START_HAPROXY] != 0) {
+        verdict_give(c, d, CONVERT_LOST,
+                     "%s starts HAProxy, which the load balancers replace. Remove that start when "
+                     "you disable HAProxy.",
+                     name_place(c, script, ACTION_START_HAPROXY));
+    }
+}
+
 /* Returns why COMMAND can't run a copy of the script NAME, or NULL. */
 static const char *find_obstacle(struct conversion *c, const struct directive *d,
                                  const struct local_command *command, const char *name)
@@ -360,6 +379,7 @@ bool keepalived_adapt_stops(struct conversion *c, struct directive *d,
     own.has_marker = strstr(xalloc_string(&line), CREATE_MARKER) != NULL;
     search(c, conversion_take(c, &line), own.lines);
     name_losses(c, d, &own, "it is no script");
+    name_start_of_haproxy(c, d, &own);
     if (c->stopping_script == NULL && (needs_check(&own) || needs_check(script))) {
         c->stopping_script = d;
     }
@@ -373,6 +393,7 @@ bool keepalived_adapt_stops(struct conversion *c, struct directive *d,
                      name, d->place.file);
         return false;
     }
+    name_start_of_haproxy(c, d, script);
     obstacle = script->copy != NULL ? find_obstacle(c, d, command, name) : script->obstacle;
     if (script->copy == NULL || obstacle != NULL) {
         name_losses(c, d, script, obstacle);

@@ -106,6 +106,16 @@ def test_a_script_without_a_stop_gets_no_copy(convert, etc, line, action):
     assert (result.config[CHECKS], (etc / "scripts").exists()) == ("up", False)
 
 
+@pytest.mark.parametrize("flags, places", (((), ["Line 3 of it", "The command"]),
+                                           (("--keep-haproxy",), [])))
+def test_a_start_of_haproxy_is_named(convert, etc, flags, places):
+    result = convert(f"{SHELL}{STOP}\nservice haproxy restart\n", "/bin/true",
+                     lines='notify_master /etc/it\nnotify_backup "systemctl start haproxy"',
+                     flags=(*flags, f"listen a\n bind {VIP}:80\n server a 192.0.2.4\n"))
+    assert re.findall(r"lost: notify_\w+: (.*) starts HAProxy", result.output) == places
+    assert (etc / "scripts/it").read_text() == f"{SHELL}touch {MARKER}\nservice haproxy restart\n"
+
+
 @pytest.mark.parametrize("command, message", (
     ("'@/a [b]' c", "note: up: Line 1"), ("/bin/sh @/it.sh", "note: up: Line 1"),
     ("sudo timeout 2 /bin/bash -e @/it.sh", "lost: up: Line 1"),
