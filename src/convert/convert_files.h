@@ -28,9 +28,11 @@
 #define CONVERT_DEPTH_MAX                                                                          \
     16 /* Of blocks, conditions, includes, variables and inherited defaults. */
 
-/* The local files in these folders have the names of VIPs. */
-#define CONVERT_PROGRAM_FOLDER "/usr/libexec/lbstate/"
-#define CONVERT_NOTIFY_FOLDER  "/etc/lbstate/notify/"
+/* lbstate's own programs are in this folder below its prefix. */
+#define CONVERT_PROGRAM_FOLDER "/libexec/lbstate/"
+
+/* The local files in this folder have the names of VIPs. */
+#define CONVERT_NOTIFY_FOLDER "/etc/lbstate/notify/"
 
 /* The local files in this folder are programs. */
 #define CONVERT_SCRIPT_FOLDER "/etc/lbstate/scripts/"
@@ -59,6 +61,7 @@ struct convert_options {
     const char *config_id;
     const char *other_priority; /* That of a node whose file isn't given. */
     const char *local_files;    /* The library only looks whether it is given. */
+    const char *prefix;         /* Of lbstate on the nodes. Required, and needs no quotes. */
     bool keeps_haproxy;
     bool has_empty_includes; /* An include that matches no file matches none on the nodes. */
     bool stages;

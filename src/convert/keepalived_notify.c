@@ -9,9 +9,9 @@
 
 #define NOTIFY_KEYWORDS "notify, notify_master, notify_backup, notify_fault, notify_stop"
 
-/* No text of the user is in the unit. */
+/* No text of the user is in the unit. The prefix stands between its two parts. */
 /* clang-format off */
-static const char notify_unit[] =
+static const char unit_head[] =
     "[Unit]\n"
     "Description=Notify programs of %i\n"
     "After=network.target keepalived.service lbtrafficd.service\n"
@@ -19,7 +19,10 @@ static const char notify_unit[] =
     "\n[Service]\n"
     "# As under keepalived, a program that goes on delays no later call for long, and a daemon that\n"
     "# it has started stays.\n"
-    "ExecStart=" CONVERT_PROGRAM_FOLDER "follow-holder 3 --call setpriv --regid=0 --clear-groups \\\n"
+    "ExecStart=";
+
+static const char unit_tail[] =
+    CONVERT_PROGRAM_FOLDER "follow-holder 3 --call setpriv --regid=0 --clear-groups \\\n"
     "    timeout --foreground 10 /bin/sh " CONVERT_NOTIFY_FOLDER "%i\n"
     "KillMode=process\n"
     "Restart=always\n"
@@ -283,8 +286,8 @@ static void add_files(struct conversion *c, struct notify_script *script)
                    conversion_printf(c, "%s%s\n%swait\n", script_head,
                                      c->stopping_script != NULL ? stop_by_script : "", calls),
                    true);
-    local_file_add(c, script->origin, 0, "/etc/systemd/system/lbstate-notify@.service", notify_unit,
-                   false);
+    local_file_add(c, script->origin, 0, "/etc/systemd/system/lbstate-notify@.service",
+                   conversion_printf(c, "%s%s%s", unit_head, c->options->prefix, unit_tail), false);
 }
 
 /* Judges the programs that no file runs. */

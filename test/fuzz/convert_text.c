@@ -76,8 +76,11 @@ static json_t *convert(const struct convert_options *options, struct buffer *tex
 void convert_text(const char *head, const char *vip, const uint8_t *data, size_t size)
 {
     const char *file = "main";
-    struct convert_options options = {
-        .files = {&file, 1}, .vips = {&vip, vip != NULL}, .source = "node", .config_id = "a"};
+    struct convert_options options = {.files = {&file, 1},
+                                      .vips = {&vip, vip != NULL},
+                                      .source = "node",
+                                      .config_id = "a",
+                                      .prefix = "/usr"};
     struct buffer text = {0};
     json_t *lenient;
     json_t *strict;

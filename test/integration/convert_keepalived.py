@@ -718,6 +718,21 @@ def test_notify_programs_get_the_arguments_of_keepalived(convert, local, tmp_pat
     assert f"systemctl enable --now lbstate-notify@{VIP}" in result.output
 
 
+@pytest.mark.parametrize("prefix", ("/usr", "/usr/local"))
+def test_the_notify_helpers_are_sought_where_lbctl_is_installed(local, tmp_path, prefix):
+    private = ("unshare", "--map-root-user", "--mount")
+    if subprocess.run([*private, "true"]).returncode != 0:
+        pytest.skip("a mount namespace isn't permitted")
+    folder = "/usr/local/bin" if prefix == "/usr/local" else tmp_path
+    script = 'mount -t tmpfs none /usr/local/bin && cp "$0" "$1" && shift && exec "$@"'
+    result = subprocess.run(
+        [*private, "sh", "-c", script, CURRENT.lbctl, folder, f"{folder}/lbctl", "convert", local,
+         "-"], input=INSTANCE % "notify_master /bin/a", capture_output=True, text=True)
+    assert f'"--notify={prefix}/libexec/lbstate/tell-holder ' in result.stderr
+    assert (f"\nExecStart={prefix}/libexec/lbstate/follow-holder 3 "
+            in written(tmp_path)["etc/systemd/system/lbstate-notify@.service"])
+
+
 @pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="systemd-analyze is missing")
 def test_systemd_accepts_the_units(convert, local, tmp_path):
     convert(INSTANCE % "notify_master /bin/a",

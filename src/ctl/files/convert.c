@@ -169,6 +169,18 @@ static bool is_first_with_path(const struct convert_local_file *list,
     return list == file;
 }
 
+/* Packages install lbstate in /usr, and the tarball and `make install` in /usr/local. The nodes are
+ * taken to have it where this program is. */
+static const char *find_prefix(void)
+{
+    static const char local[] = "/usr/local/bin/";
+    char path[sizeof local] = "";
+
+    return readlink("/proc/self/exe", path, sizeof path - 1) > 0 && strcmp(path, local) == 0
+               ? "/usr/local"
+               : "/usr";
+}
+
 static void print_installation(FILE *out, const char *lead, const char *folder,
                                const struct convert_result *result)
 {
@@ -203,10 +215,11 @@ static void print_installation(FILE *out, const char *lead, const char *folder,
     }
     if (units.size > 0) {
         print_note(out, lead,
-                   "For the notify programs, add \"--notify=" CONVERT_PROGRAM_FOLDER "tell-holder "
+                   "For the notify programs, add \"--notify=%s" CONVERT_PROGRAM_FOLDER
+                   "tell-holder "
                    "--notify-repeat=1\" to LBTRAFFICD_OPTIONS in /etc/default/lbtrafficd on each "
                    "node. Then run: systemctl restart lbtrafficd && systemctl enable --now%s",
-                   xalloc_string(&units));
+                   find_prefix(), xalloc_string(&units));
     }
     if (result->runs_check_scripts) {
         print_note(
@@ -405,6 +418,7 @@ static int convert(struct ctl *ctl, const char *const *files, const char *const 
         .config_id = arguments->values[OPTION_CONFIG_ID],
         .other_priority = arguments->values[OPTION_OTHER_PRIORITY],
         .local_files = arguments->values[OPTION_LOCAL_FILES],
+        .prefix = find_prefix(),
         .has_empty_includes = arguments->values[OPTION_EMPTY_INCLUDES] != NULL,
         .stages = arguments->values[OPTION_STAGE] != NULL,
         .keeps_haproxy = arguments->values[OPTION_KEEP_HAPROXY] != NULL,
