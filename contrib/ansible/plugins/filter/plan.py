@@ -162,7 +162,7 @@ def departure(answers: Answers, host: str, name: str, replaces: bool,
         if replaces and not (refusal or may_replace_online or members[name]["is_joining"]):
             refusal = (f"{host} is online as the member {name}, so nothing was changed. To "
                        "complete an interrupted replacement, run the playbook "
-                       "lbstate.cluster.deploy. To set its state aside and let it join anew, run "
+                       "lbstate.cluster.deploy. To set its state aside and let it join again, run "
                        "with `-e lbstate_replace_online=true`.")
     elif not clusters and own["kind"] in ("no_quorum", "unknown"):
         refusal = f"lbstated still runs on {host}. Repair its link to {contact}, or stop it."

@@ -63,7 +63,7 @@ def set_state_aside() -> str:
 
 
 def stop_node(resets: bool) -> dict[str, Any]:
-    """Runs on the node that has left. RESETS: it can then join anew. Returns the OLD_STATE."""
+    """Runs on the node that has left. RESETS: it can then join again. Returns the OLD_STATE."""
     for daemon in "lbtrafficd", "lbstated":
         if is_installed(daemon):
             run("systemctl", "disable", "--now", daemon)

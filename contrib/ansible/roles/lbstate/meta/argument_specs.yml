@@ -122,7 +122,7 @@ argument_specs:
       lbstate_check_clients: *check_clients
       lbstate_timeout: *timeout
   replace:
-    short_description: Remove the old member of the play's one host, and let the host join anew, as main does
+    short_description: Remove the old member of the play's one host, and let the host join again, as main does
     options:
       lbstate_group: *group
       lbstate_replace_online:
