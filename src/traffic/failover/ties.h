@@ -31,7 +31,7 @@ struct tie_facts {
     bool must_stay; /* Failing clients are no reason to move the address (health/reactions.h). */
     bool has_preference; /* The record has traffic.prefer. */
     bool has_lower;      /* Another stand-in with a lower member id has the address, and answers. */
-    bool awaits_move;    /* This node has yielded the address to a stand-in that keeps it. */
+    bool awaits_move;    /* This node has yielded the address, and expects the leader to move it. */
 };
 
 /* Embedded in struct vip, and zeroed at first. All members are private. */

@@ -284,11 +284,23 @@ static bool is_asked_and_passes(const struct vip *vip)
     return vip->handover.state == HANDOVER_ASKED && passes(vip);
 }
 
-/* A stand-in for an address that a notify program announces doesn't keep it. It stops as soon as
- * the leader hears from this node. */
+/* True: VIP should stay with its successor, which answers while this node has a fault for VIP. */
+static bool is_better_off(const struct vip *vip)
+{
+    bool has_fault = (vip->floating != NULL && !floats_passes(vip)) ||
+                     (!vip_is_floating(vip) && (vip->reach.is_cut || vip->reach.has_failed));
+    struct silence silence;
+
+    return (has_fault || gateway_reach_is_worse(vip)) && vip->monitored.group != NULL &&
+           get_silence(vip->vips, vip->monitored.group, &silence) &&
+           silence.daemon_ms < FAILOVER_SILENT_MS;
+}
+
+/* A stand-in for an address that a notify program announces stops as soon as the leader hears from
+ * this node. So the leader moves such an address only for a fault of this node. */
 static bool awaits_move(const struct vip *vip)
 {
-    return vip->state == VIP_YIELDED && !vip_needs_notify(vip);
+    return vip->state == VIP_YIELDED && (!vip_needs_notify(vip) || is_better_off(vip));
 }
 
 static struct tie_facts describe(const struct vip *vip)
@@ -676,23 +688,6 @@ static bool has_unwilling_successor(const struct vip *vip)
            !silence.speaker.is_stopping;
 }
 
-static bool has_fault(const struct vip *vip)
-{
-    return (vip->floating != NULL && !floats_passes(vip)) ||
-           (!vip_is_floating(vip) && (vip->reach.is_cut || vip->reach.has_failed)) ||
-           gateway_reach_is_worse(vip);
-}
-
-/* True: VIP should stay with its successor, which answers while this node has a fault for VIP. */
-static bool is_better_off(const struct vip *vip)
-{
-    struct silence silence;
-
-    return has_fault(vip) && vip->monitored.group != NULL &&
-           get_silence(vip->vips, vip->monitored.group, &silence) &&
-           silence.daemon_ms < FAILOVER_SILENT_MS;
-}
-
 /* The leader can't assign VIP to a successor whose member id stays unknown. It moves a tied group as
  * a whole, so a move that one of its addresses awaits comes for all. Call ties_gather() first. */
 static bool takes_back(struct vip *vip, uint64_t waited_us)
@@ -701,7 +696,7 @@ static bool takes_back(struct vip *vip, uint64_t waited_us)
     bool waits_in_vain = !may_move || has_unwilling_successor(vip);
 
     if (!liveness_is_member(vip->failover.successor)) {
-        return (waits_in_vain && !has_fault(vip)) || waited_us >= IDENTIFY_US;
+        return waits_in_vain || waited_us >= IDENTIFY_US;
     }
     return (waits_in_vain || waited_us >= HAND_OVER_US) && !is_better_off(vip);
 }

@@ -625,9 +625,24 @@ static void test_a_node_with_a_fault_first_waits_for_the_successors_id(void **st
     yield_to(0, NULL);
     finish_commit(NULL, NULL);
     vips_find(&vips, &(struct ip){4, {192, 0, 2, 80}})->reach.has_failed = true;
+    world.silence = gone_for(0);
     assert_int_equal(confirm_after(0), 1);
     assert_int_equal(confirm_after(999999), 1);
     assert_int_equal(confirm_after(1000000), 0);
+}
+
+static void test_a_fault_for_one_such_address_keeps_its_group_waiting(void **state)
+{
+    (void)state;
+    start_with_notify("'config':{'traffic.with':'192.0.2.81'}," PLAIN);
+    yield_to(2, NULL);
+    finish_commit(NULL, NULL);
+    yield_further("192.0.2.81", 2);
+    vips_find(&vips, &(struct ip){4, {192, 0, 2, 81}})->reach.has_failed = true;
+    world.silence = gone_for(0);
+    assert_int_equal(confirm_after(0), 2);
+    world.silence = gone_for(FAILOVER_SILENT_MS); /* The stand-in has stopped. */
+    assert_int_equal(confirm_after(1), 0);
 }
 
 int main(void)
@@ -659,6 +674,7 @@ int main(void)
         TEST(test_an_address_that_a_program_announces_returns_at_once),
         TEST(test_such_an_address_waits_for_the_move_of_a_tied_one),
         TEST(test_a_node_with_a_fault_first_waits_for_the_successors_id),
+        TEST(test_a_fault_for_one_such_address_keeps_its_group_waiting),
     };
 
     log_configure(LOG_LEVEL_ERROR, LOG_TARGET_STDERR, LOG_FORMAT_TEXT);
