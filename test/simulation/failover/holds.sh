@@ -39,6 +39,7 @@ done
 report=$("$simulate" --moves --seeds 50) || fail "$report"
 echo "$report" | grep -q ' calm moves on order$' || fail "no order has moved an address"
 echo "$report" | grep -q ' refused orders to move$' || fail "no order to move was refused"
+report=$("$simulate" --moves --seed 333) || fail "$report"
 
 report=$("$simulate" --staging --seeds 50) || fail "$report"
 echo "$report" | grep -q ' calm take-overs$' || fail "no address was taken over"

@@ -165,6 +165,8 @@ static void try_node(struct outcome *outcome, const struct address *address,
                watch_record(node, address)->has_wrong_backend) {
         note_failure(outcome, address, "a port has no backend", unless_checked(address));
     }
+    /* A node with old records still serves the port, but the status rightly judges the stored ones. */
+    outcome->are_served &= !store_record(address)->has_wrong_backend;
     if (trials_are_filtered) {
         note_failure(outcome, address, "a port is dropped",
                      excuse_dropped_port(address, node, link));
