@@ -65,6 +65,8 @@ void keepalived_read_tracking(struct conversion *c);
 /* keepalived_track.c: translates it. All listeners must be known. */
 void keepalived_add_tracking(struct conversion *c);
 
+#define KEEPALIVED_NOTIFY_KEYWORDS "notify, notify_master, notify_backup, notify_fault, notify_stop"
+
 /* keepalived_notify.c: true if INSTANCE or its group has a notify program. */
 bool keepalived_notifies(const struct conversion *c, const struct vrrp_instance *instance);
 

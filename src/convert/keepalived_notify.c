@@ -7,8 +7,6 @@
 
 #include <string.h>
 
-#define NOTIFY_KEYWORDS "notify, notify_master, notify_backup, notify_fault, notify_stop"
-
 /* No text of the user is in the unit. The prefix stands between its two parts. */
 /* clang-format off */
 static const char unit_head[] =
@@ -59,8 +57,8 @@ struct notify_script {
 
 bool keepalived_notifies(const struct conversion *c, const struct vrrp_instance *instance)
 {
-    return directive_find(c, instance->block, NOTIFY_KEYWORDS) != NULL ||
-           directive_find(c, instance->group, NOTIFY_KEYWORDS) != NULL;
+    return directive_find(c, instance->block, KEEPALIVED_NOTIFY_KEYWORDS) != NULL ||
+           directive_find(c, instance->group, KEEPALIVED_NOTIFY_KEYWORDS) != NULL;
 }
 
 static void name_call_at_take_over(struct conversion *c, struct directive *d)
@@ -294,7 +292,7 @@ static void add_files(struct conversion *c, struct notify_script *script)
 static void name_other_programs(struct conversion *c)
 {
     FOR_DIRECTIVES(owner, c->keepalived, "vrrp_instance, vrrp_sync_group") {
-        FOR_DIRECTIVES(d, owner, NOTIFY_KEYWORDS) {
+        FOR_DIRECTIVES(d, owner, KEEPALIVED_NOTIFY_KEYWORDS) {
             if (d->verdict == CONVERT_UNJUDGED) {
                 verdict_unsafe(c, d, LOSS_NOTIFY, "The program won't run. %s",
                                c->options->local_files == NULL

@@ -6,6 +6,7 @@
 #include "convert/name_list.h"
 #include "convert/shell_reader.h"
 #include "convert/verdict.h"
+#include "rules/keys/local_checks.h"
 
 #include <string.h>
 
@@ -87,6 +88,7 @@ static enum action read_pipeline(char **rest)
     const char *previous = "";
     bool names_keepalived = false;
     bool names_haproxy = false;
+    bool starts = false;
     bool only_tests = false;
     bool is_output = false;
     bool has_ended = false;
@@ -102,6 +104,8 @@ static enum action read_pipeline(char **rest)
         text[size] = '\0';
         word = is_output ? "" : input_base_name(text);
         action = read_word(word) > action ? read_word(word) : action;
+        starts |= name_in_list(word, "start, restart, reload-or-restart, enable") ||
+                  (strcmp(previous, "haproxy") == 0 && name_in_list(word, "-f, -D"));
         only_tests |= strcmp(word, "-0") == 0;
         if (strcmp(previous, "-v") == 0 && action <= ACTION_TEST) {
             excludes |= strstr(text, "keepalived") != NULL;
@@ -116,7 +120,7 @@ static enum action read_pipeline(char **rest)
         /* No comment begins in ${#name}, or right after a quote. */
         *rest += strchr("{\"'", separator) != NULL ? strspn(*rest, "#") : 0;
     }
-    if (!names_keepalived && names_haproxy && action == ACTION_START) {
+    if (!names_keepalived && names_haproxy && starts) {
         return ACTION_START_HAPROXY;
     }
     if (!names_keepalived) {
@@ -308,10 +312,14 @@ static void name_start_of_haproxy(struct conversion *c, struct directive *d,
                                   const struct script *script)
 {
     if (c->replaces_haproxy && script->lines[ACTION_START_HAPROXY] != 0) {
+        /* Without the start, a check that tests HAProxy would fail on each node. */
         verdict_give(c, d, CONVERT_LOST,
-                     "%s starts HAProxy, which the load balancers replace. Remove that start when "
-                     "you disable HAProxy.",
-                     name_place(c, script, ACTION_START_HAPROXY));
+                     "%s starts HAProxy, which the load balancers replace. Before you disable "
+                     "HAProxy, remove %s.",
+                     name_place(c, script, ACTION_START_HAPROXY),
+                     directive_is(d, KEEPALIVED_NOTIFY_KEYWORDS)
+                         ? "that start"
+                         : "this check from " LOCAL_CHECKS_KEY);
     }
 }
 

@@ -13,6 +13,7 @@ MARKER = "/run/lbstate-stopped"
 STOP = "killall keepalived"
 CHECKS = "traffic.local_checks"
 SHELL = "#!/bin/bash\n"
+PROXY = f"listen a\n bind {VIP}:80\n server a 192.0.2.4\n"
 
 
 @pytest.fixture(scope="module")
@@ -106,14 +107,18 @@ def test_a_script_without_a_stop_gets_no_copy(convert, etc, line, action):
     assert (result.config[CHECKS], (etc / "scripts").exists()) == ("up", False)
 
 
-@pytest.mark.parametrize("flags, places", (((), ["Line 3 of it", "The command"]),
-                                           (("--keep-haproxy",), [])))
-def test_a_start_of_haproxy_is_named(convert, etc, flags, places):
-    result = convert(f"{SHELL}{STOP}\nservice haproxy restart\n", "/bin/true",
-                     lines='notify_master /etc/it\nnotify_backup "systemctl start haproxy"',
-                     flags=(*flags, f"listen a\n bind {VIP}:80\n server a 192.0.2.4\n"))
-    assert re.findall(r"lost: notify_\w+: (.*) starts HAProxy", result.output) == places
-    assert (etc / "scripts/it").read_text() == f"{SHELL}touch {MARKER}\nservice haproxy restart\n"
+@pytest.mark.parametrize("line, flags, is_named", (
+    ("service haproxy restart", (), True), ("systemctl enable --now haproxy.service", (), True),
+    ("/usr/sbin/haproxy -f /etc/a", (), True), ("haproxy -c -f /etc/a", (), False),
+    ("systemctl stop haproxy", (), False), ("service haproxy start", ("--keep-haproxy",), False)))
+def test_a_start_of_haproxy_is_named(convert, etc, line, flags, is_named):
+    result = convert(f"{SHELL}{STOP}\n{line}\n", flags=(*flags, PROXY),
+                     lines=f'notify_master /etc/it\nnotify_backup "{line}"')
+    assert re.findall(r"lost: (\w+): (.*) starts HAProxy.*, remove (.*)\.", result.output) == [
+        ("up", "Line 3 of it", f"this check from {CHECKS}"),
+        ("notify_master", "Line 3 of it", "that start"),
+        ("notify_backup", "The command", "that start")] * is_named
+    assert (etc / "scripts/it").read_text() == f"{SHELL}touch {MARKER}\n{line}\n"
 
 
 @pytest.mark.parametrize("command, message", (

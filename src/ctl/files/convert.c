@@ -169,8 +169,8 @@ static bool is_first_with_path(const struct convert_local_file *list,
     return list == file;
 }
 
-/* Packages install lbstate in /usr, and the tarball and `make install` in /usr/local. The nodes are
- * taken to have it where this program is. */
+/* Packages install lbstate in /usr, and the tarball and by default `make install` in /usr/local.
+ * The nodes are taken to have it where this program is. */
 static const char *find_prefix(void)
 {
     static const char local[] = "/usr/local/bin/";
