@@ -75,11 +75,9 @@ const struct config_rule keys_of_traffic[] = {
                 "other backends come or go."},
     {CLOSE_OFFLINE_KEY, OF_LOAD_BALANCER, KEY_BOOL, .words = CLOSE_OFFLINE_DEAD,
      .fallback = "false",
-     .meaning =
-         "With true, lbstate resets the open connections of a backend that goes offline, "
-         "and those of a backup server when an ordinary backend returns. With dead, it resets "
-         "only those of a backend that refuses or ignores its health checks, and only if "
-         "another backend works."},
+     .meaning = "With true, lbstate resets the open connections of an offline backend, and of a "
+                "backup server that is no longer needed; with dead, it resets them only if a "
+                "backend refuses or ignores its health checks while another backend works."},
     {KEEP_CONNECTIONS_KEY, OF_TRANSLATED, KEY_BOOL, .fallback = "true",
      .meaning = "Copies the state of open NAT connections to the other nodes, so that the "
                 "connections survive a failover; DSR doesn't need this key."},
