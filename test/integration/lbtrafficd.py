@@ -245,9 +245,15 @@ def test_a_slow_leader_gets_more_time_for_a_lease(store):
 
 
 def test_a_handover_ends_although_the_leader_moves_nothing(store, systemd, daemon):
+    # A daemon whose last lease has failed leaves at once. The second lease shows that the first
+    # has its response.
+    store.is_open.set()
+    store.await_lease("serving")
+    store.await_lease("serving")
     daemon.send(signal.SIGUSR1)
     store.await_lease("leaving")
     daemon.reap()
+    store.is_open.clear()
     assert "No leader has taken the addresses away" in daemon.log.read_text()
     assert systemd.recv(100) == b"STOPPING=1"
     daemon.start()
