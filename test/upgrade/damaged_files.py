@@ -215,6 +215,8 @@ def test_one_command_makes_a_pair_serve_again(keep_for_test, damage):
         make_snapshots(n1, cluster.members)
     change_neighbour(n1, "last")
     n1.stop(signal.SIGKILL)
+    # A stall may have made n2 the leader. While n2 leads, n1 gets a new snapshot by itself.
+    wait_for("a pair without a leader", lambda: not n2.leads_by_its_log())
     if damage == "snapshot":
         flip_bit(n1, keep_checksum=True)
     else:
