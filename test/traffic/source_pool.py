@@ -124,6 +124,8 @@ def test_connections_and_datagrams_get_all_addresses(site, family):
     assert outcome(ask, site.client, pool[0], 80) == "refused"
 
     holder = site.holder(address)
+    # A client with the port of an earlier one would continue that flow.
+    holder.run("conntrack", "-D", "-f", family, "-p", "udp", "-d", address)
     assert read_udp_halves(holder, site.client, address, 20) in ([False, True] * 10,
                                                                  [True, False] * 10)
     saved = holder.run("nft", "list", "table", "inet", "lbstate")
