@@ -19,6 +19,7 @@ from stalls import Stopwatch
 KEY = "traffic.source_pool"
 RESET = "reject with tcp reset"
 N_ASKS = 80  # One of four sources is left out in 1 of 10^9 such series.
+SYN_PAUSE_S = 1  # A daemon that is held up for so long misses a client's next SYN.
 NETWORKS = {"near": ROUTES, "whole": {"ipv4.routes": "198.19.0.0/24",
                                       "ipv6.routes": "2001:db8:fe::/64",
                                       "traffic.announce": "bgp-routes"}}
@@ -235,6 +236,8 @@ def test_the_clients_of_a_banned_address_get_a_second_try(site, family, verdict)
                 outcomes = set(clients.map(lambda _: outcome(ask, site.client, address, 80),
                                            range(N_ASKS)))
             watch.check("the clients")
+            if "refused" in outcomes:
+                stalls.fail(f"the clients saw {outcomes}", watch.start, SYN_PAUSE_S)
             assert outcomes == {"b1", "b2"}
             assert f"only from {banned}," in await_problems(site, "backend_refuses_source")
             await_sources(site, address, [address, other])
