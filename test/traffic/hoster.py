@@ -5,6 +5,7 @@ import json
 import re
 import signal
 import threading
+import time
 
 from bgp_lab import await_status, read_status
 from fixture import CHECKED, COMMAND_PAUSE_S, Site, await_text, blocks, dropping
@@ -18,6 +19,7 @@ PROGRAM, FILES, OPTIONS = map("\n".join, blocks(GUIDE, "Install the program"))
 NETWORK, MOVE = map("\n".join, blocks(GUIDE, "Declare the network"))
 VIP = "198.51.100.80"
 PORT = 8000
+TAKEN_BACK = "Taking a yielded address back"
 
 
 class Api(http.server.BaseHTTPRequestHandler):
@@ -175,16 +177,27 @@ def test_a_tied_vip_stays_with_the_stand_in_on_a_shared_link():
                                         "config": {"ipv4.routes": f"{near}/32"}})
         pair.write("POST", "networks/near/forwards", {"listen_address": near,
                                                       "config": {"traffic.with": VIP}})
-        holder = pair.await_served(*pair.nodes)
-        other, = pair.others(holder)
-        wait_for("the tied VIP", lambda: translates(holder, near))
-        pair.await_clean()
-        with dropping(pair, f'iifname "{holder.port}"', f'oifname "{holder.port}"'):
+
+        def find_settled():
+            """Returns the stored holder if it alone has both VIPs."""
+            stored = pair.lab.holder(VIP, pair.node)
+            return all(translates(node, address) == (node is stored)
+                       for node in pair.nodes for address in (VIP, near)) and stored
+
+        def scenario(stalls):
+            holder = pair.await_served(wait_for("one node with both VIPs", find_settled))
+            other, = pair.others(holder)
+            pair.await_clean()
+            before = events(holder, TAKEN_BACK)
+            with dropping(pair, f'iifname "{holder.port}"', f'oifname "{holder.port}"'):
+                pair.await_served(other)
+                wait_for("the tied VIP", lambda: translates(other, near))
+                start = time.time()
+            settled = wait_for("one node with both VIPs", find_settled, COMMAND_PAUSE_S)
+            if settled is holder or events(holder, TAKEN_BACK) != before:
+                stalls.fail("the returning node took a VIP back", start)
             pair.await_served(other)
-            wait_for("the tied VIP", lambda: translates(other, near))
-        wait_for("the move", lambda: pair.lab.holder(VIP, other) is other, COMMAND_PAUSE_S)
-        pair.await_served(other)
-        assert events(holder, "Taking a yielded address back") == []
+        pair.with_stalls(scenario)
 
 
 def test_three_nodes():

@@ -52,7 +52,7 @@ static bool has_key(const struct liveness_group *group, const struct liveness_ke
 {
     return group->key.holder_id == key->holder_id && group->key.member_id == key->member_id &&
            group->key.interface == key->interface && group->key.is_stranded == key->is_stranded &&
-           group->key.is_unlinked == key->is_unlinked;
+           group->key.is_unlinked == key->is_unlinked && group->key.is_notify == key->is_notify;
 }
 
 static enum liveness_kind get_kind(const struct liveness_facts *facts)

@@ -25,6 +25,9 @@ struct liveness_key {
     /* The holder can't serve these addresses, so their silence doesn't report it as lost. */
     bool is_stranded;
     bool is_unlinked; /* The machine shares no link with this node, so it isn't pinged. */
+    /* A program announces these addresses. A stand-in gives them up by itself when their holder
+     * returns, so their silence says nothing about its other addresses. */
+    bool is_notify;
 };
 
 /* Which addresses a group takes: all, or only those of load balancers, or only floating ones. */

@@ -618,6 +618,28 @@ static void test_such_an_address_waits_for_the_move_of_a_tied_one(void **state)
     assert_int_equal(confirm_after(3000000), 0);
 }
 
+/* The stand-in stops answering for the first kind. That says nothing about the second. */
+static void test_such_an_address_is_pinged_apart_from_the_others_on_its_link(void **state)
+{
+    struct frame frame = frame_from(2, PRIORITY_STAND_IN);
+
+    (void)state;
+    start_with_notify(PLAIN);
+    network("near", "'type':'lan','config':{'ipv4.routes':'192.0.2.129/32'}");
+    line("forward", "near", "192.0.2.129", "'ports':[]");
+    line("holder", "near", "192.0.2.129", MINE);
+    deliver(NULL);
+    finish_commit(NULL, NULL);
+    frame.address = world_ip("192.0.2.129");
+    assert_true(world_release(&frame.address));
+    world.link.on_yielded(&vips, &frame);
+    expect(NULL);
+    finish_commit(NULL, NULL);
+    yield_to(2, NULL);
+    hear_of(VIP, 2, FRAME_CLAIM, "");
+    hear_of("192.0.2.129", 2, FRAME_CLAIM, "");
+}
+
 static void test_a_node_with_a_fault_first_waits_for_the_successors_id(void **state)
 {
     (void)state;
@@ -673,6 +695,7 @@ int main(void)
         TEST(test_one_answer_names_the_successor_of_all_addresses),
         TEST(test_an_address_that_a_program_announces_returns_at_once),
         TEST(test_such_an_address_waits_for_the_move_of_a_tied_one),
+        TEST(test_such_an_address_is_pinged_apart_from_the_others_on_its_link),
         TEST(test_a_node_with_a_fault_first_waits_for_the_successors_id),
         TEST(test_a_fault_for_one_such_address_keeps_its_group_waiting),
     };
