@@ -10,6 +10,7 @@ import pytest
 
 from bgp_lab import RoutedSite, read_status
 from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, ROUTES, Site, await_text, backend
+from holders import translates
 from lab import Failure, running_lab, wait_for
 from peers import (ATTEMPT_S, TCP, UDP, Connections, Server, ask, exchange, outcome, read_answer,
                    read_udp_halves)
@@ -224,8 +225,15 @@ def test_the_clients_of_a_banned_address_get_a_second_try(site, family, verdict)
     """No regular check comes in time, and other clients keep proving the backend."""
     b1, b2, _ = site.backends
     address, banned, other = near(site, 3, family)
-    create(site, address, [banned, other], {"healthcheck": "true", "healthcheck.interval": "3600"},
-           hosts=[b1, b2])
+    create(site, address, [banned, other], hosts=[b1, b2])
+    # The time of the check's only probe sets the timeouts of the second try. So the check begins
+    # only after the backends have learnt the MAC address of the stored holder.
+    wait_for("the holder's rules", lambda: translates(site.holder(address), address))
+    await_sources(site, address, [address, banned, other])
+    site.write("PATCH", f"networks/near/load-balancers/{address}",
+               {"config": {"healthcheck": "true", "healthcheck.interval": "3600"}})
+    site.await_health(site.node, address,
+                      {(getattr(host, family), "tcp"): "online" for host in (b1, b2)})
 
     def scenario(stalls):
         await_sources(site, address, [address, banned, other])
