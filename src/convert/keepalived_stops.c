@@ -80,6 +80,22 @@ static enum action read_word(const char *word)
                : ACTION_NONE;
 }
 
+/* What a pipeline passes to the program haproxy itself. */
+struct haproxy_call {
+    bool has_options; /* The present word belongs to such a call. */
+    bool runs;
+    bool only_checks;
+};
+
+static void read_haproxy_option(struct haproxy_call *call, const char *previous, const char *word,
+                                char separator)
+{
+    call->has_options |= strcmp(previous, "haproxy") == 0 && word[0] == '-';
+    call->runs |= call->has_options && name_in_list(word, "-f, -D");
+    call->only_checks |= call->has_options && strcmp(word, "-c") == 0;
+    call->has_options &= separator != '|';
+}
+
 /* Reads the pipeline at *REST, changes it, and advances *REST. It only looks at the words, so that it
  * also fits other languages than the shell. */
 static enum action read_pipeline(char **rest)
@@ -88,6 +104,7 @@ static enum action read_pipeline(char **rest)
     const char *previous = "";
     bool names_keepalived = false;
     bool names_haproxy = false;
+    struct haproxy_call call = {.has_options = false};
     bool starts = false;
     bool only_tests = false;
     bool is_output = false;
@@ -104,8 +121,8 @@ static enum action read_pipeline(char **rest)
         text[size] = '\0';
         word = is_output ? "" : input_base_name(text);
         action = read_word(word) > action ? read_word(word) : action;
-        starts |= name_in_list(word, "start, restart, reload-or-restart, enable") ||
-                  (strcmp(previous, "haproxy") == 0 && name_in_list(word, "-f, -D"));
+        starts |= name_in_list(word, "start, restart, reload-or-restart, enable");
+        read_haproxy_option(&call, previous, word, separator);
         only_tests |= strcmp(word, "-0") == 0;
         if (strcmp(previous, "-v") == 0 && action <= ACTION_TEST) {
             excludes |= strstr(text, "keepalived") != NULL;
@@ -120,7 +137,7 @@ static enum action read_pipeline(char **rest)
         /* No comment begins in ${#name}, or right after a quote. */
         *rest += strchr("{\"'", separator) != NULL ? strspn(*rest, "#") : 0;
     }
-    if (!names_keepalived && names_haproxy && starts) {
+    if (!names_keepalived && names_haproxy && (starts || (call.runs && !call.only_checks))) {
         return ACTION_START_HAPROXY;
     }
     if (!names_keepalived) {

@@ -110,6 +110,8 @@ def test_a_script_without_a_stop_gets_no_copy(convert, etc, line, action):
 @pytest.mark.parametrize("line, flags, is_named", (
     ("service haproxy restart", (), True), ("systemctl enable --now haproxy.service", (), True),
     ("/usr/sbin/haproxy -f /etc/a", (), True), ("haproxy -c -f /etc/a", (), False),
+    ("haproxy -W -f /etc/a", (), True), ("haproxy -f /etc/a -c", (), False),
+    ("sh -c 'ps -C haproxy --no-header | cut -f 1'", (), False),
     ("systemctl stop haproxy", (), False), ("service haproxy start", ("--keep-haproxy",), False)))
 def test_a_start_of_haproxy_is_named(convert, etc, line, flags, is_named):
     result = convert(f"{SHELL}{STOP}\n{line}\n", flags=(*flags, PROXY),
