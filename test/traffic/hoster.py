@@ -13,6 +13,7 @@ from holders import events, translates
 from lab import running_lab, wait_for
 from needs import require
 from peers import Server
+from stalls import PAUSED_ENOUGH_S
 
 GUIDE = "doc/how-to/hoster.md"
 PROGRAM, FILES, OPTIONS = map("\n".join, blocks(GUIDE, "Install the program"))
@@ -194,8 +195,9 @@ def test_a_tied_vip_stays_with_the_stand_in_on_a_shared_link():
                 wait_for("the tied VIP", lambda: translates(other, near))
                 start = time.time()
             settled = wait_for("one node with both VIPs", find_settled, COMMAND_PAUSE_S)
+            # The move itself needs up to half of the silence after which the VIP returns.
             if settled is holder or events(holder, TAKEN_BACK) != before:
-                stalls.fail("the returning node took a VIP back", start)
+                stalls.fail("the returning node took a VIP back", start, PAUSED_ENOUGH_S)
             pair.await_served(other)
         pair.with_stalls(scenario)
 

@@ -224,18 +224,18 @@ def test_default_checks_soon_notice_an_address_that_a_backend_drops(site):
 def test_the_clients_of_a_banned_address_get_a_second_try(site, family, verdict):
     """No regular check comes in time, and other clients keep proving the backend."""
     b1, b2, _ = site.backends
-    address, banned, other = near(site, 3, family)
-    create(site, address, [banned, other], hosts=[b1, b2])
-    # The time of the check's only probe sets the timeouts of the second try. So the check begins
-    # only after the backends have learnt the MAC address of the stored holder.
-    wait_for("the holder's rules", lambda: translates(site.holder(address), address))
-    await_sources(site, address, [address, banned, other])
-    site.write("PATCH", f"networks/near/load-balancers/{address}",
-               {"config": {"healthcheck": "true", "healthcheck.interval": "3600"}})
-    site.await_health(site.node, address,
-                      {(getattr(host, family), "tcp"): "online" for host in (b1, b2)})
 
     def scenario(stalls):
+        address, banned, other = near(site, 3, family)
+        create(site, address, [banned, other], hosts=[b1, b2])
+        # The time of the check's only probe sets the timeouts of the second try. So the check
+        # begins only after the backends have learnt the MAC address of the stored holder.
+        wait_for("the holder's rules", lambda: translates(site.holder(address), address))
+        await_sources(site, address, [address, banned, other])
+        site.write("PATCH", f"networks/near/load-balancers/{address}",
+                   {"config": {"healthcheck": "true", "healthcheck.interval": "3600"}})
+        site.await_health(site.node, address,
+                          {(getattr(host, family), "tcp"): "online" for host in (b1, b2)})
         await_sources(site, address, [address, banned, other])
         with filtering(b2, f"{'ip' if family == 'ipv4' else 'ip6'} saddr {banned}"
                            f" tcp dport 8080 {verdict}"):
