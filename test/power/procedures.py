@@ -188,7 +188,10 @@ class Recovery(Procedure):
 
     def prepare(self):
         self.form_cluster()
-        for machine in self.site.machines:
+        # Two followers can commit a write that their leader hasn't stored yet. One can't.
+        self.n3.halt()
+        self.write(self.n1)
+        for machine in self.n1, self.n2:
             machine.halt()
 
     def command(self):
