@@ -18,13 +18,18 @@ static const char *const sock = world_daemon.socket;
 
 static const struct {
     const char *path;
-    const char *table; /* of its config */
+    /* A text of the record, for SQL. */
+    const char *table;
+    const char *column;
+    const char *row;
 } records[] = {
-    {"/1.0/networks/ovn0/load-balancers/198.18.0.10", "networks_load_balancers_config"},
-    {"/1.0/networks/ovn0/forwards/198.18.0.11", "networks_forwards_config"},
-    {"/1.0/networks/ovn0", "networks_config"},
-    {"/1.0/projects/p1", "projects_config"},
-    {"/1.0", "config"},
+    {"/1.0/networks/ovn0/load-balancers/198.18.0.10", "networks_load_balancers", "description",
+     "listen_address = '198.18.0.10'"},
+    {"/1.0/networks/ovn0/forwards/198.18.0.11", "networks_forwards", "description",
+     "listen_address = '198.18.0.11'"},
+    {"/1.0/networks/ovn0", "networks", "description", "name = 'ovn0'"},
+    {"/1.0/projects/p1", "projects", "description", "name = 'p1'"},
+    {"/1.0", "config", "value", "key = 'user.c'"},
 };
 
 #define N_RECORDS (sizeof records / sizeof records[0])
@@ -98,40 +103,36 @@ static void no_record_outgrows_a_request(void **state)
     free(second);
 }
 
-static void enlarge_by_sql(const char *table, const char *key, int size)
+/* Adds SIZE bytes to the JSON of record I. A statement on a row of a megabyte can exceed its limit of
+ * processor time under a sanitizer. A control character has six bytes in JSON and one in the row. */
+static void enlarge_by_sql(size_t i, int size)
 {
     char body[300];
 
     snprintf(body, sizeof body,
-             "{\"database\":\"global\",\"query\":\"UPDATE %s SET value = "
-             "hex(zeroblob(%d)) WHERE key = '%s'\"}",
-             table, size / 2, key);
+             "{\"database\":\"global\",\"query\":"
+             "\"UPDATE %s SET %s = printf('%%.*c', %d, char(1)) WHERE %s\"}",
+             records[i].table, records[i].column, size / 6, records[i].row);
     assert_int_equal(world_status(sock, "POST", "/internal/sql", body), 200);
 }
 
-/* An older lbstated let it through. It grows in parts, so that each statement is short. */
+/* An older lbstated let it through. */
 static void record_that_is_too_large_may_shrink(void **state)
 {
-    enum { N_KEYS = 32 };
-    char key[16];
+    enum { EXCESS = 5000 };
 
     (void)state;
     make_records();
     for (size_t i = 0; i < N_RECORDS; i++) {
         const char *path = records[i].path;
 
+        assert_patch(200, path, "user.a", 2 * EXCESS);
         assert_patch(200, path, "user.b", 100);
-        for (size_t k = 0; k < N_KEYS; k++) {
-            snprintf(key, sizeof key, "user.%zu", k);
-            assert_patch(200, path, key, 1);
-        }
-        for (size_t k = 0; k < N_KEYS; k++) {
-            snprintf(key, sizeof key, "user.%zu", k);
-            enlarge_by_sql(records[i].table, key, (RECORD_SIZE_MAX / N_KEYS) + 250);
-        }
+        assert_patch(200, path, "user.c", 1);
+        enlarge_by_sql(i, RECORD_SIZE_MAX - EXCESS);
         assert_patch(413, path, "user.b", 101);
         assert_patch(200, path, "user.b", 99);
-        assert_patch(200, path, "user.0", 1);
+        assert_patch(200, path, "user.a", 1);
         assert_patch(200, path, "user.b", 101);
     }
 }
