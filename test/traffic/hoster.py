@@ -195,7 +195,8 @@ def test_a_tied_vip_stays_with_the_stand_in_on_a_shared_link():
                 wait_for("the tied VIP", lambda: translates(other, near))
                 start = time.time()
             settled = wait_for("one node with both VIPs", find_settled, COMMAND_PAUSE_S)
-            # The move itself needs up to half of the silence after which the VIP returns.
+            # The node takes the VIP back after 0.8 s. The leader's move needs up to half of that,
+            # like the stop in a test that stops a daemon.
             if settled is holder or events(holder, TAKEN_BACK) != before:
                 stalls.fail("the returning node took a VIP back", start, PAUSED_ENOUGH_S)
             pair.await_served(other)
