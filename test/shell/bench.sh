@@ -1,6 +1,6 @@
 #!/bin/bash
 # The load generator of the benchmark against a daemon: each operation is counted, and errors are,
-# too, so that no figure of bench/run hides them.
+# too, so that no figure of bench/run hides them. Also the packages that bench/run installs.
 set -u
 # shellcheck source=test/lib/test.bash
 . "$(dirname "$0")/../lib/test.bash"
@@ -9,6 +9,37 @@ socket=$work/node.sock
 load() { # WANTED EXIT CODE, ARGUMENTS
     exits "$1" bench/load "${@:2}"
 }
+
+# Prints what bench/run would install on a machine without any of its programs. No command runs,
+# and bench/run then ends, because it finds no build folder.
+packages_of() { # PARTS
+    LBSTATE_BUILD=$work python3 -B - "$top/bench" "$1" <<'END'
+import runpy
+import sys
+from unittest import mock
+
+folder, parts = sys.argv[1:]
+sys.path.insert(0, folder)
+sys.argv = ["run", "--parts", parts]
+with mock.patch("shutil.which", return_value=None), mock.patch("subprocess.run") as run:
+    run.return_value.returncode = 0
+    try:
+        runpy.run_path(f"{folder}/run", run_name="__main__")
+    finally:
+        for (words,), _ in run.call_args_list:
+            if "install" in words:
+                print("packages:", *words[words.index("--no-install-recommends") + 1:])
+END
+}
+
+exits 1 packages_of goals
+said '^packages: etcd-server$'
+exits 1 packages_of https
+said '^packages: etcd-server openssl$'
+exits 1 packages_of checks
+said '^packages: haproxy nftables openssl$'
+exits 1 packages_of traffic-failover,backends,sustained-highest
+said '^packages: haproxy keepalived nftables$'
 
 serve node
 lb node network create uplink --type physical parent=bench \
