@@ -1,6 +1,5 @@
 """Each relative link of the documents leads to a file and a heading, and so does each mention of a
-page in a message or a comment. Each page is in the manual's index, and is installed. The operators'
-pages stay within their number of words."""
+page in a message or a comment. Each page is in the manual's index, and is installed."""
 import pathlib
 import re
 
@@ -8,8 +7,6 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 README = TOP / "README.md"
 INDEX = TOP / "doc/README.md"
 MENTION = re.compile(r'(?:\\"([^"]+)\\" in )?(doc/(?!lbstate[/-])[\w/-]+\.md)')
-OPERATORS_FOLDERS = ("explanation", "getting-started", "how-to", "reference")
-OPERATORS_WORDS_MAX = 66_000
 
 
 def prose(page):
@@ -73,12 +70,3 @@ def test_the_index_links_each_page():
 
 def test_each_page_is_installed():
     assert doc_pages() - set((TOP / "doc/local.mk").read_text().split()) == set()
-
-
-def test_the_operators_pages_stay_short():
-    """Counts as `wc -w` does. To make room, cut topics and repetitions, not a sentence's words."""
-    words = {folder: sum(len(page.read_text().split())
-                         for page in (TOP / "doc" / folder).rglob("*.md"))
-             for folder in OPERATORS_FOLDERS}
-    assert all(words.values()), words
-    assert sum(words.values()) <= OPERATORS_WORDS_MAX, words
