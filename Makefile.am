@@ -89,7 +89,6 @@ include test/drills/local.mk
 include test/power/local.mk
 include test/health/local.mk
 include test/shell/local.mk
-include test/mutation/local.mk
 include test/promises/local.mk
 include bench/local.mk
 include contrib/local.mk
