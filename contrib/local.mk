@@ -17,6 +17,7 @@ EXTRA_DIST += \
 	contrib/checks/main.py \
 	contrib/checks/measure.py \
 	contrib/checks/plan.py \
+	contrib/checks/programs.py \
 	contrib/checks/results.py \
 	contrib/checks/run.py \
 	contrib/checks/schedule.py \

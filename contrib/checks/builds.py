@@ -34,11 +34,24 @@ LATER_TOOLS = ("bench/%", "test/torture/%", "test/upgrade/%", "test/traffic/%",
 PYTEST = ["env", "PYTHONDONTWRITEBYTECODE=1", "PYTEST_DISABLE_PLUGIN_AUTOLOAD=1", "pytest-3"]
 
 
+def ask_make(folder: pathlib.Path, *arguments: str) -> list[str]:
+    return subprocess.check_output(["make", "--silent", "--no-print-directory", *arguments],
+                                   cwd=folder, env=os.environ | {"MAKEFLAGS": ""},
+                                   text=True).splitlines()
+
+
 def list_tests(folder: pathlib.Path) -> list[str]:
     """Returns the tests of `make check` in a configured FOLDER."""
-    return subprocess.check_output(["make", "--silent", "--no-print-directory", "list-tests"],
-                                   cwd=folder, env=os.environ | {"MAKEFLAGS": ""},
-                                   text=True).split()
+    return ask_make(folder, "list-tests")
+
+
+def list_programs(folder: pathlib.Path) -> dict[str, list[str]]:
+    """Returns the source files of each program and library of a configured FOLDER."""
+    names = "$(PROGRAMS) $(LIBRARIES) $(LTLIBRARIES) $(check_PROGRAMS) $(check_LTLIBRARIES)"
+    sources = "$(subst -,_,$(subst .,_,$(subst /,_,$(name))))_SOURCES"
+    rule = f"print: ; @: $(foreach name,{names},$(info $(name) $({sources}) $(nodist_{sources})))"
+    lines = ask_make(folder, "--eval", rule, "print")
+    return {name: files for name, *files in map(str.split, lines)}
 
 
 class Archive:

@@ -48,6 +48,12 @@ def code(file: str, text: bytes) -> bytes:
     return text
 
 
+def includes_and_strings(text: bytes) -> bytes:
+    """Returns those parts of the C file TEXT in which it may name another file."""
+    strings = [each for each in C_LITERAL_OR_COMMENT.findall(text) if each.startswith(b'"')]
+    return b"\n".join([*re.findall(rb"(?m)^#include \S+", text), *strings])
+
+
 def for_tidy(text: bytes) -> bytes:
     """Returns the C code of TEXT with clang-tidy's comments, and without the project's includes."""
     return c_code(re.sub(rb'(?m)^#include ".*"', b"", text), FOR_TIDY)

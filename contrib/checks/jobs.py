@@ -33,8 +33,8 @@ class Job:
     programs: Sequence[str] = ()
     maker: "Job | None" = None  # The build that has TEST among its PROGRAMS.
     lock: str = ""  # Jobs with the same lock run one after the other.
-    # Without times of its own, it does this fraction of the work of the job with this name.
-    part_of: tuple[float, str] | None = None
+    # Of a job whose work differs at each run, on a core of 2 GHz. test/times has no line for it.
+    expected_cpu_s: float | None = None
 
     @property
     def n_units(self) -> int:

@@ -1,5 +1,6 @@
 """Keeps the results of checks under the hash of their sources and their configuration."""
 import dataclasses
+import functools
 import hashlib
 import json
 import pathlib
@@ -21,12 +22,17 @@ class Kept:
         self.sources = sources
         self.plan = plan
         self.system = system
+        self.file = functools.cache(self.find_file)
 
-    def file(self, job: Job) -> pathlib.Path:
+    def hash(self, job: Job, sources: Sources) -> str:
+        subject = self.plan.subject_of(job.name)
+        return sources.subject_hash(subject) if subject else sources.hash(job.reads)
+
+    def find_file(self, job: Job) -> pathlib.Path:
         # The needs have the options of the build. A copy of the checkout has the same hashes.
         commands = [(each.command, each.env) for each in [job, *with_needs(job.needs)]]
         configuration = repr((self.system, commands)).replace(str(self.sources.top), "")
-        key = hashlib.sha256(f"{configuration} {self.sources.hash(job.reads)}".encode())
+        key = hashlib.sha256(f"{configuration} {self.hash(job, self.sources)}".encode())
         return self.folder / f"{job.name.replace('/', '_')}.{key.hexdigest()[:20]}"
 
     def put(self, job: Job, result: Result) -> None:
@@ -41,7 +47,9 @@ class Kept:
 
     def has_same_sources(self, job: Job) -> bool:
         """Tests read the archive, but other jobs may have seen an edit of the checkout."""
-        return Sources(self.sources.top).hash(job.reads) == self.sources.hash(job.reads)
+        present = Sources(self.sources.top)
+        present.set_programs(self.sources.program_sources)
+        return self.hash(job, present) == self.hash(job, self.sources)
 
     def get(self, job: Job) -> Result | None:
         """Returns the result if JOB has passed."""

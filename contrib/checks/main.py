@@ -14,7 +14,7 @@ import budget
 import changed_code
 import levels
 import work_folder
-from builds import Archive, list_tests
+from builds import Archive, list_programs, list_tests
 from jobs import Job, with_needs
 from kept import Kept
 from levels import ALL_PARTS, PARTS, RELEASE_PARTS, Checks
@@ -27,7 +27,6 @@ from times import Times
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 TIMES = TOP / "test/times"
-FLAGS_FILE = "contrib/checks/builds.py"  # make doesn't notice that the flags have changed.
 
 
 def parse() -> argparse.Namespace:
@@ -39,10 +38,10 @@ def parse() -> argparse.Namespace:
                "0 if nothing has failed.")
     group = parser.add_mutually_exclusive_group()
     group.add_argument("--ci", action="store_true", help="also the linters, an upgrade, sanitizers "
-                       "and dqlite, and what fits in half an hour: first tests of the newest "
+                       "and dqlite, and what fits in 20 minutes: first tests of the newest "
                        "changes, then others; needs root and git's history")
-    group.add_argument("--all", nargs="*", metavar="PART", help="all tests, and more; takes hours, "
-                       "and goes on where it stopped; needs root and git's history. "
+    group.add_argument("--all", nargs="*", metavar="PART", help="all tests, and more; takes about "
+                       "an hour, and goes on where it stopped; needs root and git's history. "
                        f"Parts: {', '.join(ALL_PARTS)}")
     group.add_argument("--release", nargs="*", metavar="PART", help="what a release needs besides "
                        "--all: the tests with packages, and on other systems and kernels; works as "
@@ -102,16 +101,16 @@ def run_ci(run: Run, checks: Checks, sources: Sources, since: str, extra: list[J
     # clang-tidy sees a header through a C file, mostly that of the same name.
     n_linted = len({file[:-2] for file in changed_code.since(TOP, since)})
     core = [*checks.core(since, n_linted / n_c_files), *extra]
-    others = budget.shuffled(checks.beside_core(with_tsan=int(commit, 16) % 3 == 0), commit)
+    others = budget.shuffled(checks.beside_core(), commit)
     changed = [job for job in budget.of_changes(others, files, sources) if job not in core]
-    chosen = budget.choose(core, changed, others, times, plan.budget_s - plan.setup_s)
+    chosen = budget.choose(core, changed, others, times, plan.choice_s - plan.setup_s)
     total_s = plan.setup_s + estimate_s(times, with_needs([*core, *chosen]), chosen)
     n_changed = len(set(changed) & set(chosen))
     run.summary.say(f"The core has {len(core)} checks. {n_changed} of {len(changed)} tests of the "
-                    f"changes since {since[:8]} fit in the budget, and {len(chosen) - n_changed} "
+                    f"changes since {since[:8]} are chosen, and {len(chosen) - n_changed} "
                     f"of {len(set(others) - {*core, *changed})} others. On two cores of 2 GHz that "
-                    f"takes {format_time(total_s)} of {format_time(plan.budget_s)} minutes. "
-                    "build-check/choice lists them.")
+                    f"would take {format_time(total_s)} minutes; tests beside the core must end "
+                    f"within {format_time(plan.budget_s)}. build-check/choice lists them.")
     reasons = (dict.fromkeys(others, "hash") | dict.fromkeys(changed, "changed") |
                dict.fromkeys(core, "core"))
     running = {*core, *chosen}
@@ -122,7 +121,7 @@ def run_ci(run: Run, checks: Checks, sources: Sources, since: str, extra: list[J
     run.wait()
     if left_out := [job for job in changed if job not in chosen] + run.dropped:
         run.summary.say(f"No time was left for {name_some(left_out, 20)}.")
-    return "The next level takes hours: contrib/check --all"
+    return "The next level takes about an hour: contrib/check --all"
 
 
 def describe_state(parts: dict[str, list[Job]], kept: Kept) -> str:
@@ -169,7 +168,8 @@ def run_level(arguments: argparse.Namespace, run: Run, checks: Checks,
     if not sources:
         run.add(checks.quick() if arguments.quick else checks.first())
         run.wait()
-        return "The next level takes up to half an hour, as root: contrib/check --ci"
+        return "The next level takes up to 20 minutes, as root: contrib/check --ci"
+    sources.set_programs(list_programs(checks.gcc.folder))
     if arguments.ci:
         return run_ci(run, checks, sources, arguments.since or sources.newest_commits()[-1],
                       [checks.short_torture()] if arguments.torture else [])
@@ -205,8 +205,8 @@ def main() -> int:
     if sources and arguments.since and not sources.has_commit(arguments.since):
         sys.exit(f"contrib/check: {arguments.since} is no commit of this checkout")
 
-    builds_hash = sources.common_hash + sources.files[FLAGS_FILE].code_hash if sources else ""
-    work = work_folder.prepare(TOP, builds_hash, keeps_builds=bool(arguments.parts))
+    work = work_folder.prepare(TOP, sources.build_hashes() if sources else {},
+                               keeps_builds=bool(arguments.parts))
     for name in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "LBSTATE_GIT_DIR"):
         os.environ.pop(name, None)
     os.environ["PATH"] += ":/usr/sbin:/sbin"

@@ -6,17 +6,19 @@ import tomllib
 from jobs import Kind
 from sources import matches
 
-SETS = ("first", "core_gcc", "core_asan", "tsan", "unsanitized", "one_engine", "servers",
-        "alone", "compiling", "untimed")
+SETS = ("first", "core_gcc", "core_asan", "tsan", "unsanitized", "both_engines", "alone",
+        "compiling", "untimed")
 
 
 class Plan:
     def __init__(self, text: str) -> None:
         content = tomllib.loads(text)
         self.budget_s: int = 60 * content.pop("budget_minutes")
+        self.choice_s: int = 60 * content.pop("choice_minutes")
         self.setup_s: int = 60 * content.pop("setup_minutes")
         self.releases: dict[str, list[str]] = content.pop("releases")
         self.reads: dict[str, list[str]] = content.pop("reads", {})
+        self.subjects: list[dict[str, list[str]]] = content.pop("subjects", [])
         self.skips: list[dict[str, str]] = content.pop("skips", [])
         self.sets: dict[str, list[str]] = content
         assert sorted(self.sets) == sorted(SETS), f"the plan must have the lists {SETS}"
@@ -33,6 +35,11 @@ class Plan:
         """Returns the patterns of the files that TEST reads without naming them."""
         return [pattern for pattern, tests in self.reads.items() if matches(tests, test)]
 
+    def subject_of(self, job: str) -> list[str]:
+        """Returns the patterns of the only files that the result of JOB depends on, or none."""
+        return [pattern for subject in self.subjects if matches(subject["jobs"], job)
+                for pattern in subject["files"]]
+
     def needs_older_release(self, test: str) -> bool:
         return any(self.releases_of(test))
 
@@ -45,23 +52,21 @@ class Plan:
 
     def runs_in(self, build: str, test: str) -> bool:
         """Whether --all runs TEST in BUILD. A name without "-dqlite" has the machine's engine."""
-        has_both = not self.has("one_engine", test) and not self.has("servers", test)
+        has_both = self.has("both_engines", test)
         is_sanitized = not self.has("unsanitized", test)
         return {
-            "gcc": not is_sanitized or self.has("first", test) or self.has("core_gcc", test) or
-            self.build_in_ci(test) == "gcc",
-            "gcc-dqlite": not is_sanitized and has_both,
-            "asan": is_sanitized and (has_both or self.has("servers", test)),
-            "asan-dqlite": is_sanitized and not self.has("servers", test),
+            "gcc": has_both or self.has("first", test) or self.has("core_gcc", test) or
+            not is_sanitized or bool(self.releases_of(test)),
+            "gcc-dqlite": has_both and not is_sanitized,
+            "asan-dqlite": is_sanitized and (has_both or not self.releases_of(test)),
             "tsan": self.has("tsan", test),
-            "tsan-dqlite": self.has("tsan", test) and has_both,
         }[build]
 
     def build_in_ci(self, test: str) -> str:
         """Returns "" if CI never runs TEST. It builds one release, with the machine's engine."""
         if self.needs_older_release(test):
             return ""
-        if self.has("unsanitized", test) or self.has("servers", test) or self.releases_of(test):
+        if self.has("unsanitized", test) or self.releases_of(test):
             return "gcc"
         return "asan-dqlite"
 

@@ -105,7 +105,8 @@ class Run:
         if self.kept and job.is_check:
             self.kept.put(job, result)
         # A set-up without output had nothing to do, and a repeated build had less than usual.
-        if status == 0 and not job.part_of and (job.is_check or output and not started.is_repeated):
+        is_usual = job.is_check or output and not started.is_repeated
+        if status == 0 and is_usual and job.expected_cpu_s is None:
             cpu_s = float(self.file(job, "cpu").read_text())
             self.note_time(job, Time(cpu_s / job.n_units, wall_s / job.n_units))
         self.file(job, "cpu").unlink(missing_ok=True)

@@ -5,19 +5,27 @@ import hashlib
 import pathlib
 import re
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 import comments
+from programs import Programs
 
 DOCUMENTS = ("*.md", "doc/*", "!doc/local.mk")
-# Each of these concerns only the jobs that name it. The code of all other files concerns all jobs.
-SEPARATE = (*DOCUMENTS, "test/*.py", "test/*.bash", "test/*.patch", "test/promises/run",
-            "test/plan.toml", "test/times", "test/*.sh", "!test/simulation/*.sh",
+# Each of these concerns only the jobs that name it, or that run a program which contains it. The
+# code of all other files concerns all jobs. Among those are the generator and its inputs.
+SEPARATE = (*DOCUMENTS, "src/*", "include/*", "!src/entity/*", "!src/generate/*", "!src/schema/*",
+            "!src/*.mk", "!src/*.sh", "!src/*.in", "src/*.md",
+            "test/*.[ch]", "!test/golden/*", "test/*/local.mk", "!test/lib/local.mk",
+            "!test/*/*/local.mk", "test/*.py", "test/*.bash", "test/*.patch", "test/*.sh",
+            "!test/simulation/*.sh", "test/promises/run", "test/arm/run",
+            "test/traffic/kernels/run", "test/plan.toml", "test/times", "test/folders",
             "contrib/checks/*", "contrib/lint", "contrib/package", "contrib/package-*",
-            "contrib/lab/packages.py", "contrib/lab/machine*.py", "contrib/source-test",
-            "test/unit/test_*.c", "test/unit/*/test_*.c", "test/integration/test_*.c",
-            "bench/*.py", "bench/run")
+            "contrib/lab/*.py", "contrib/source-test", "bench/*")
+# make tracks no header here, and no flag. So an edit of one of these makes the builds begin anew,
+# as one of a file that isn't separate does.
+BUILT_FROM = ("src/*", "include/*", "*.h", "*.mk", "!*.md", "contrib/checks/builds.py",
+              "contrib/package")
 SCRIPTS = ("*.py", "*.sh", "*.bash", "*.patch")  # The head of a patch names its test.
 # Only the imports of these count as used. They name other files to build or lint them, or in their
 # messages. Or their jobs list what they read.
@@ -66,6 +74,7 @@ class File(NamedTuple):
     text_hash: str
     code_hash: str  # It is the same after an edit of a comment.
     script: str  # The lines in which a script may name the files that it uses.
+    c_names: str  # The includes and the strings of a C file.
 
 
 @functools.cache
@@ -76,7 +85,9 @@ def read(file: str, text: bytes, is_executable: bool) -> File:
         script = UNREAD.sub("", code.decode(errors="replace"))
     if matches(TOOLS, file):
         script = "\n".join(re.findall(r"^ *(?:from|import) \w+", script, re.M))
-    return File(digest((text, is_executable)), digest((code, is_executable)), script)
+    c_names = comments.includes_and_strings(text) if file.endswith((".c", ".h")) else b""
+    return File(digest((text, is_executable)), digest((code, is_executable)), script,
+                c_names.decode(errors="replace"))
 
 
 class Sources:
@@ -96,6 +107,18 @@ class Sources:
         self.common_hash = digest([(file, each.code_hash) for file, each in self.files.items()
                                    if not matches(SEPARATE, file)])
         self.named = functools.cache(self.find_named)
+        self.set_programs({})
+
+    def set_programs(self, sources: Mapping[str, Sequence[str]]) -> None:
+        """SOURCES has the source files of each program. Only a configured build knows them."""
+        self.program_sources = sources
+        self.programs = Programs(sources, {file: each.script or each.c_names
+                                           for file, each in self.files.items()})
+
+    def build_hashes(self) -> dict[str, str]:
+        """Returns the hash of the code of each file that the builds depend on."""
+        return {file: each.code_hash for file, each in self.files.items() if file.endswith(".c")
+                or matches(BUILT_FROM, file) or not matches(SEPARATE, file)}
 
     def git(self, *arguments: str) -> list[str]:
         return subprocess.check_output(["git", "-c", "core.quotePath=false", *arguments],
@@ -139,18 +162,33 @@ class Sources:
         unread = [pattern[1:] for pattern in patterns if pattern.startswith("!")]
         return {file for file in used if not matches(unread, file)}
 
+    def concerning(self, patterns: Sequence[str]) -> set[str]:
+        """Returns the files of used_by(), and the code of the programs that they run.
+
+        A pattern may also name a program. A file that only a wildcard matches is read, not run.
+        """
+        names = [pattern for pattern in patterns if not has_wildcard(pattern)]
+        code = self.programs.code_of([*names, *self.used_by(names)])
+        fragments = {"/".join([*file.split("/")[:2], "local.mk"]) for file in code}
+        return self.used_by(patterns) | code | fragments & self.files.keys()
+
     def hash(self, patterns: Sequence[str]) -> str:
-        """The hash of the code of all files but the SEPARATE ones, and of what PATTERNS lead to.
+        """The hash of the code of all files but the SEPARATE ones, and of what PATTERNS concern.
 
         Comments count in the files that a job may read as text. Those are the files that match a
         wildcard, and those that a script names, except modules of Python.
         """
-        used = self.used_by(patterns)
         texts = self.matching([pattern for pattern in patterns if has_wildcard(pattern)])
-        texts |= {name for file in used for name in self.named(file) if not name.endswith(".py")}
+        texts |= {name for file in self.used_by(patterns) for name in self.named(file)
+                  if not name.endswith(".py")}
         return self.common_hash + digest([
             (file, self.files[file].text_hash if file in texts else self.files[file].code_hash)
-            for file in sorted(used)])
+            for file in sorted(self.concerning(patterns))])
+
+    def subject_hash(self, patterns: Sequence[str]) -> str:
+        """The hash of the code of the files that match PATTERNS, and of no others."""
+        return digest([(file, self.files[file].code_hash)
+                       for file in sorted(self.matching([*patterns, "!*.md"]))])
 
     def has_commit(self, name: str) -> bool:
         return subprocess.run(["git", "rev-parse", "--verify", "--end-of-options",

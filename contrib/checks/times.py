@@ -53,10 +53,13 @@ class Times:
             format_line(name, time) for name, time in sorted(self.entries.items())))
 
     def of(self, job: Job) -> Time:
-        factor, name = job.part_of or (job.n_units, job.name)
+        if job.expected_cpu_s is not None:  # It keeps two cores busy.
+            return Time(job.expected_cpu_s / self.speed, job.expected_cpu_s / self.speed / 2)
         # On Debian 13, the machine's own builds have dqlite.
-        time = self.entries.get(name) or self.entries.get(name.replace("/", "-dqlite/", 1))
-        return Time(time.cpu_s * factor, time.wall_s * factor) if time else UNKNOWN[job.kind]
+        time = self.entries.get(job.name) or self.entries.get(job.name.replace("/", "-dqlite/", 1))
+        if not time:
+            return UNKNOWN[job.kind]
+        return Time(time.cpu_s * job.n_units, time.wall_s * job.n_units)
 
     def slowdown(self, measured: "Times") -> float:
         """How many times as slow the machine of MEASURED is. The median ignores changed jobs."""

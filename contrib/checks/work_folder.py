@@ -1,16 +1,22 @@
 """build-check/ has the builds and the logs of the last run, and results/ of all runs."""
+import json
 import pathlib
 import re
 import shutil
 import subprocess
 import tempfile
+from collections.abc import Mapping
 
 RESULTS = "results"
+RELEASES = "release"  # The names of the earlier releases' builds and of their logs begin so.
 PREFIX = "lbstate-check-"
 
 
-def prepare(top: pathlib.Path, builds_hash: str, keeps_builds: bool) -> pathlib.Path:
-    """Returns the folder. With KEEPS_BUILDS, the builds stay if they have the same BUILDS_HASH.
+def prepare(top: pathlib.Path, hashes: Mapping[str, str], keeps_builds: bool) -> pathlib.Path:
+    """Returns the folder. HASHES has those of the files that the builds depend on.
+
+    With KEEPS_BUILDS, the earlier releases stay. So do the other builds, if only C files have
+    changed since the last call.
 
     Autotools can't build in a path with spaces or signs of the shell. Then build-check is a link
     to a folder in /var/tmp.
@@ -24,15 +30,33 @@ def prepare(top: pathlib.Path, builds_hash: str, keeps_builds: bool) -> pathlib.
         else:
             work.symlink_to(tempfile.mkdtemp(prefix=PREFIX, dir="/var/tmp"))
     work = work.resolve()
-    stamp = work / "hash"
-    if not (keeps_builds and stamp.exists() and stamp.read_text() == builds_hash):
+    stamp = work / "hashes"
+    old = json.loads(stamp.read_text()) if stamp.exists() else None
+    changed = {file for file, _ in (old or {}).items() ^ hashes.items()}
+    if keeps_builds and old is not None and all(is_module(file, hashes) for file in changed):
+        for file in changed:
+            remove_objects(work, file)
+    else:
         stamp.unlink(missing_ok=True)
         for path in work.iterdir():
-            if path.name != RESULTS:
+            if path.name != RESULTS and not (keeps_builds and path.name.startswith(RELEASES)):
                 remove(path)
-        stamp.write_text(builds_hash)
+    stamp.write_text(json.dumps(dict(hashes)))
     (work / RESULTS).mkdir(exist_ok=True)
     return work
+
+
+def is_module(file: str, hashes: Mapping[str, str]) -> bool:
+    """A library would keep the object of a deleted file, and the generator writes headers."""
+    return file.endswith(".c") and file in hashes and not file.startswith("src/generate/")
+
+
+def remove_objects(work: pathlib.Path, file: str) -> None:
+    """make can't tell by the times: a run may have compiled its older copy after the edit."""
+    source = pathlib.PurePath(file)
+    for suffix in "o", "lo":
+        for path in list(work.glob(f"*/{source.parent}/*{source.stem}.{suffix}")):
+            path.unlink()
 
 
 def remove(path: pathlib.Path) -> None:

@@ -9,7 +9,6 @@ ln -s fd/0 /dev/stdin
 # Some tests have the path of their data compiled in.
 mkdir -p "$(dirname "$(cat /build-path)")"
 [ -e "$(cat /build-path)" ] || ln -s /build "$(cat /build-path)"
-export JUDGE_SEEDS=1 # Emulation needs minutes for the usual four.
 cd /build || exit
 failed=
 while read -r test; do

@@ -10,10 +10,10 @@ from times import Times
 TOP = pathlib.Path(__file__).resolve().parents[2]
 
 
-def small_plan(releases="", **sets):
-    return Plan("budget_minutes = 30\nsetup_minutes = 0\n" +
+def small_plan(rest="", **sets):
+    return Plan("budget_minutes = 30\nchoice_minutes = 30\nsetup_minutes = 0\n" +
                 "".join(f"{name} = {sets.get(name, [])}\n" for name in SETS) +
-                f"[releases]\n{releases}\n"
+                f"[releases]\n{rest}\n"
                 "[[skips]]\ntest = 'known'\ntext = 'no disk'\nreason = 'why'\n")
 
 

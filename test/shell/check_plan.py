@@ -7,6 +7,7 @@ import subprocess
 import pytest
 
 import budget
+import folders
 import main
 from builds import Archive, list_tests
 from check_parts import TOP, shell, small_plan
@@ -38,11 +39,14 @@ def test_plan_names_only_tests_that_exist():
     assert PLAN.stale_patterns(TOP) == []
 
 
-def test_the_core_takes_at_most_two_thirds_of_the_budget(checks):
-    jobs = with_needs(checks.core("HEAD", USUAL_CHANGE))
-    assert PLAN.budget_s <= 30 * 60
-    assert PLAN.setup_s + estimate_s(TIMES, jobs) <= PLAN.budget_s * 2 / 3
-    unmeasured = [job for job in jobs if job.name not in TIMES.entries and not job.part_of]
+def test_the_core_and_the_builds_fit_in_the_budget(checks):
+    """CI can leave out only the tests beside the core."""
+    core = checks.core("HEAD", USUAL_CHANGE)
+    jobs = with_needs([*core, checks.gcc.tools, checks.builds["asan-dqlite"].tools])
+    assert PLAN.budget_s <= 20 * 60
+    assert PLAN.setup_s + estimate_s(TIMES, jobs) <= PLAN.budget_s
+    unmeasured = [job for job in jobs if job.name not in TIMES.entries
+                  and job.expected_cpu_s is None]
     assert len(unmeasured) <= 10 and all(job.test for job in unmeasured), \
         "run contrib/check --renew-times"
 
@@ -50,19 +54,18 @@ def test_the_core_takes_at_most_two_thirds_of_the_budget(checks):
 def test_the_core_has_the_first_level_an_upgrade_and_a_sanitized_cluster(checks):
     assert {job.name for job in checks.core("HEAD", USUAL_CHANGE)} > {
         *(job.name for job in checks.first()), "gcc/test/upgrade/previous_release.py",
-        "asan-dqlite/test/integration/cluster.sh", "gcc/test/shell/check_plan.py", "lint-c-changed",
-        "lint-scripts-changed"}
+        "asan-dqlite/test/integration/cluster.sh", "gcc/test/shell/check_plan.py", "lint-c",
+        "lint-scripts"}
 
 
-@pytest.mark.parametrize("with_tsan", [False, True])
-def test_the_hash_chooses_what_fits_in_the_budget(checks, with_tsan):
+def test_the_hash_chooses_what_fits_in_the_budget(checks):
     def choose(commit):
         chosen = budget.fitting(core, budget.shuffled(others, commit), TIMES, budget_s)
         assert 0.75 * budget_s < estimate_s(TIMES, with_needs(core + chosen), chosen) <= budget_s
         return chosen
 
-    core, others = checks.core("HEAD", USUAL_CHANGE), checks.beside_core(with_tsan)
-    budget_s = PLAN.budget_s - PLAN.setup_s
+    core, others = checks.core("HEAD", USUAL_CHANGE), checks.beside_core()
+    budget_s = PLAN.choice_s - PLAN.setup_s
     first, second = choose("a" * 40), choose("b" * 40)
     assert first == choose("a" * 40) and set(first) != set(second)
 
@@ -89,19 +92,41 @@ def test_changes_that_exceed_the_budget_leave_places_to_other_tests(n_changed, e
 
 
 def test_ci_can_choose_each_test_but_those_of_older_releases(checks):
-    assert {job.test for job in checks.beside_core(False)} == {
+    assert {job.test for job in checks.beside_core()} == {
         test for test in checks.tests if not PLAN.needs_older_release(test)}
 
 
-def test_all_runs_each_test_under_address_sanitizer_unless_it_has_a_reason(checks):
+def test_all_runs_each_test_with_the_sanitizer_and_the_engines_of_the_plan(checks):
     builds = {test: set() for test in checks.tests}
     for job in [*checks.releases(), *(job for name in checks.builds
                                       for job in checks.in_build(name))]:
         builds.get(job.test, set()).add(job.name.partition("/")[0])
     for test, names in builds.items():
-        kind = "gcc" if PLAN.has("unsanitized", test) else "asan"
-        is_single = PLAN.has("one_engine", test)
-        assert len(names & {kind, f"{kind}-dqlite"}) == (1 if is_single else 2), (test, names)
+        has_both = PLAN.has("both_engines", test)
+        is_plain = PLAN.has("unsanitized", test) or PLAN.releases_of(test) and not has_both
+        assert ("gcc" if is_plain else "asan-dqlite") in names, test
+        assert not has_both or "gcc" in names and names & {"asan-dqlite", "gcc-dqlite"}, test
+
+
+def test_each_folder_of_lbtrafficd_has_real_traffic_under_the_sanitizer(checks):
+    tests = folders.matching([job.test for job in checks.in_build("asan-dqlite")], ["traffic/*"])
+    table = folders.read_table()
+    assert [name for name in folders.with_subfolders(table, "traffic")
+            if not folders.matching(tests, table[name])] == []
+
+
+def test_each_case_of_the_kernels_runs(checks):
+    script = (TOP / "test/traffic/kernels/run").read_text()
+    assert {job.command[-1].removeprefix("CASES=") for job in checks.kernels()} == set(
+        re.findall(r"^all_cases='(.*)'", script, re.M)[0].split())
+
+
+def test_only_the_jobs_of_platforms_have_a_subject(checks):
+    for name, part in PARTS.items():
+        followed = {bool(PLAN.subject_of(job.name)) for job in part.checks(checks)}
+        assert name == "packages" or followed == {name in ("arm", "kernels", "systems")}, name
+    assert [pattern for subject in PLAN.subjects for pattern in subject["files"]
+            if not any(TOP.glob(pattern.replace("/*.", "/**/*.")))] == []
 
 
 def test_the_jobs_of_all_have_names_of_their_own(checks):
@@ -129,9 +154,9 @@ def test_the_plan_has_the_documents_that_tests_in_c_read(checks):
 
 
 def test_a_release_is_built_before_its_test_begins(checks):
-    needs = checks.builds["asan"].test("test/upgrade/previous_release.py").needs
+    needs = checks.builds["asan-dqlite"].test("test/upgrade/previous_release.py").needs
     assert [(job.name, job.kind) for job in needs] == [
-        ("asan-test-tools", Kind.COMPILING), ("release-previous", Kind.COMPILING)]
+        ("asan-dqlite-test-tools", Kind.COMPILING), ("release-previous-dqlite", Kind.COMPILING)]
 
 
 def test_a_build_makes_only_the_programs_of_its_tests():

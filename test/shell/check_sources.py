@@ -19,6 +19,7 @@ FILES = {
     ".gitignore": "/build-check/\n",
     "bench/cells.py": "",
     "src/store/store.c": "",
+    "src/store/store.h": "",
     "src/store/rules.nft": "",
     "src/store/README.md": "",
     "src/entity/record.h": "",
@@ -32,7 +33,7 @@ FILES = {
     "test/y/helper.py": "",
     "test/x/b.sh": '. "$top/test/lib/test.bash"\n',
     "test/lib/test.bash": "",
-    "test/unit/test_store.c": "",
+    "test/unit/test_store.c": '#include "store/store.h"\n#include "test/unit/fixture.h"\n',
     "test/unit/fixture.h": "",
     "test/unit/records/cluster/test_other.c": "",
 }
@@ -101,10 +102,10 @@ def test_a_change_is_new_for_some_commits_or_hours(top, day, is_new):
     assert sources.changed_since(sources.newest_commits()[-1]) == ["test/x/a.py"] * is_new
 
 
-def run_all(top, chosen=("one", "two"), option="", failing=""):
+def run_all(top, chosen=("one", "two"), option="", failing="", plan=small_plan()):
     """Returns the tests that have run, the closing sentence, and the summary."""
-    work = work_folder.prepare(top, "", keeps_builds=False)
-    kept = Kept(work / work_folder.RESULTS, Sources(top), small_plan(), "system")
+    work = work_folder.prepare(top, {}, keeps_builds=False)
+    kept = Kept(work / work_folder.RESULTS, Sources(top), plan, "system")
     run = make_run(work, kept=kept)
     if failing:
         (work / f"{failing}.fails").touch()
@@ -128,9 +129,10 @@ def test_all_goes_on_where_it_stopped(top, capsys):
 
 
 @pytest.mark.parametrize("file, expected", [
-    ("src/store/store.c", "abc"), ("src/new.h", "abc"), ("doc/guide.md", "a"),
+    ("src/store/store.c", "c"), ("src/entity/new.h", "abc"), ("doc/guide.md", "a"),
     ("test/x/helper.py", "a"), ("test/lib/test.bash", "b"), ("test/unit/test_store.c", "c"),
-    ("test/unit/fixture.h", "abc"), ("test/README.md", ""), ("bench/cells.py", ""),
+    ("test/unit/fixture.h", "c"), ("test/README.md", ""), ("bench/cells.py", ""),
+    ("test/unit/local.mk", "c"), ("src/store/local.mk", "abc"), ("configure.ac", "abc"),
     ("test/unit/records/cluster/test_other.c", "")])
 def test_all_runs_again_what_a_change_concerns(top, file, expected):
     run_all(top)
@@ -138,14 +140,24 @@ def test_all_runs_again_what_a_change_concerns(top, file, expected):
     assert run_all(top)[0] == expected
 
 
+@pytest.mark.parametrize("file, expected", [
+    ("src/store/rules.nft", "ac"), ("src/store/store.c", "c"), ("src/entity/record.h", "bc"),
+    ("test/x/a.py", "")])
+def test_a_job_with_a_subject_follows_only_that(top, file, expected):
+    plan = small_plan(rest="[[subjects]]\njobs = ['a']\nfiles = ['*.nft']\n")
+    run_all(top, plan=plan)
+    (top / file).write_text("changed\n")
+    assert run_all(top, plan=plan)[0] == expected
+
+
 @pytest.mark.parametrize("script, file, text, expected", [
     ("", "src/store/store.c", "/* why */", ""),
     ("", "test/unit/fixture.h", "// why", ""),
-    ("", "test/unit/test_store.c", "// why", ""),
+    ("", "test/unit/test_store.c", FILES["test/unit/test_store.c"] + '// "convert"', ""),
     ("", "test/y/helper.py", "# why", ""),
     ("", "test/conftest.py", "# why", ""),
     ("", "src/store/rules.nft", "  # why\n", ""),
-    ("", "src/store/rules.nft", "drop\n", "abc"),
+    ("", "src/store/rules.nft", "drop\n", "c"),
     ("", "src/entity/record.h", "/* A doc comment. */", "abc"),
     ("", "src/store/README.md", "new", ""),
     ("", "doc/how-to/pair.md", "new", ""),
@@ -166,10 +178,10 @@ def test_all_runs_again_what_a_change_concerns(top, file, expected):
 def test_a_document_or_comment_concerns_only_its_readers(top, script, file, text, expected):
     (top / "test/x/b.sh").write_text(script)
     run_all(top)
-    builds_hash = Sources(top).common_hash
+    hashes = Sources(top).build_hashes()
     (top / file).write_text(text)
     assert run_all(top)[0] == expected
-    assert (Sources(top).common_hash != builds_hash) == (expected == "abc")
+    assert (Sources(top).build_hashes() != hashes) == ("c" in expected)
 
 
 @pytest.mark.parametrize("reads, file, is_read", [
@@ -246,10 +258,10 @@ def test_lint_follows_moved_files_beyond_the_rename_limit(top, tmp_path):
             (top / f"src/{folder}/{folder}_{name}.c").write_text(
                 "".join(f"int {word * 9}{name * 9}{i};\n" for i in range(9)) + comment)
 
-    def lint(*options):
+    def lint(*options, only="--c"):
         """Returns the files that would get the analyzer, and those that would get less."""
         lines = subprocess.check_output(
-            ["bash", "contrib/lint", *options, "--c", tmp_path], cwd=top, text=True,
+            ["bash", "contrib/lint", *options, only, tmp_path], cwd=top, text=True,
             env=os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}", "MAKEFLAGS": ""})
         return [[os.path.basename(word) for line in lines.splitlines() for word in line.split()
                  if word.endswith(".c") and ("analyzer" in line) == is_added]
@@ -274,30 +286,43 @@ def test_lint_follows_moved_files_beyond_the_rename_limit(top, tmp_path):
     commit(top)
     assert lint() == [["new.c"], ["entity_a.c", "entity_b.c", "store.c"]]
     assert lint("--since", "HEAD~") == [["new.c"], []]
+    assert lint(only="--c=src/entity") == [[], ["entity_a.c", "entity_b.c"]]
     (top / "src/entity/entity_a.h").write_text("int declared(void);\n")
     assert lint("--changed") == [[], ["entity_a.c"]]
 
 
-@pytest.mark.parametrize("builds_hash, keeps_builds, stays", [
-    ("a", True, True), ("b", True, False), ("a", False, False)])
-def test_builds_stay_only_for_the_same_sources(top, builds_hash, keeps_builds, stays):
-    work = work_folder.prepare(top, "a", True)
-    (work / "gcc").mkdir()
+HASHES = {"src/a/a.c": "1", "src/a/b.c": "1", "src/a/a.h": "1", "src/generate/main.c": "1"}
+BUILT = {"gcc/src/a/a.o", "tsan/src/a/liba_la-a.lo", "gcc/src/a/b.o", "releases/one"}
+
+
+@pytest.mark.parametrize("hashes, keeps_builds, left", [
+    (HASHES, True, BUILT),
+    (HASHES | {"src/a/new.c": "1"}, True, BUILT),
+    (HASHES | {"src/a/a.c": "2"}, True, {"gcc/src/a/b.o", "releases/one"}),
+    (HASHES | {"src/a/a.h": "2"}, True, {"releases/one"}),
+    (HASHES | {"src/generate/main.c": "2"}, True, {"releases/one"}),
+    ({file: "1" for file in HASHES if file != "src/a/b.c"}, True, {"releases/one"}),
+    (HASHES, False, set())])
+def test_builds_keep_what_an_edit_leaves_valid(top, hashes, keeps_builds, left):
+    work = work_folder.prepare(top, HASHES, True)
+    for file in BUILT:
+        (work / file).parent.mkdir(parents=True, exist_ok=True)
+        (work / file).touch()
     (work / "tree").symlink_to(top)
     (work / "results/one").touch()
-    work_folder.prepare(top, builds_hash, keeps_builds)
-    assert (work / "gcc").exists() == stays
+    work_folder.prepare(top, hashes, keeps_builds)
+    assert {file for file in BUILT if (work / file).exists()} == left
     assert (work / "results/one").exists() and (top / "doc/guide.md").exists()
 
 
 def test_a_foreign_link_is_replaced_and_its_folder_stays(top):
     (top / "build-check").symlink_to(top / "doc")
-    assert work_folder.prepare(top, "a", False) != top / "doc"
+    assert work_folder.prepare(top, {}, False) != top / "doc"
     assert sorted(os.listdir(top / "doc")) == ["guide.md", "how-to", "local.mk"]
 
 
 def test_a_result_is_not_kept_if_the_checkout_has_changed_meanwhile(top):
-    work = work_folder.prepare(top, "", keeps_builds=False)
+    work = work_folder.prepare(top, {}, keeps_builds=False)
     kept = Kept(work / work_folder.RESULTS, Sources(top), small_plan(), "system")
     job = shell("lint", "echo edited >doc/guide.md", top)
     assert main.run_parts(make_run(work, kept=kept), {"one": [job]}, ["one"], kept) == \

@@ -651,8 +651,8 @@ def read_texts():
     """Yields the file's name and each sentence in the strings of lbtrafficd and of the status."""
     token = re.compile(r"""(?s)/\*.*?\*/|[sS]tatic_assert\(.*?\);|'(?:[^'\\]|\\.)'|"""
                        r"""((?:"(?:[^"\\]|\\.)*"[\s\\]*)+)""")
-    for folder in "traffic", "status":
-        for path in (TOP / "src" / folder).rglob("*.[ch]"):
+    for folder in "src/traffic", "src/status":
+        for path in (TOP / folder).rglob("*.[ch]"):
             for strings in token.findall(path.read_text()):
                 text = "".join(re.findall(r'"((?:[^"\\]|\\.)*)"', strings)).replace('\\"', '"')
                 if text.count(" ") >= 3 and path.name != "options.c":
