@@ -174,11 +174,12 @@ class Checks:
         reads = ["contrib/package", "contrib/package-*", "contrib/lab/packages.py", "doc/*",
                  "README.md", "contrib/haproxy/README.md", *PROGRAMS, "src/describe",
                  "contrib/haproxy/lbstate-haproxy"]
-        return [Job(f"package-test-{codename}", Kind.TIMED, [
+        codenames = SYSTEMS[SYSTEMS.index(CODENAME) if CODENAME in SYSTEMS else 0:]
+        names = ["package-test", *(f"package-test-{codename}" for codename in codenames[1:])]
+        return [Job(name, Kind.TIMED, [
             "contrib/package-test", "--on", codename, "--systemd", "--previous",
-            work / "package-previous", work / "package", work / f"package-test-{codename}"],
-            self.top, self.package_builds, reads=reads)
-            for codename in SYSTEMS[SYSTEMS.index(CODENAME) if CODENAME in SYSTEMS else 0:]]
+            work / "package-previous", work / "package", work / name],
+            self.top, self.package_builds, reads=reads) for name, codename in zip(names, codenames)]
 
     def machines(self) -> list[Job]:
         work = self.archive.work

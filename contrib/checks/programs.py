@@ -53,7 +53,7 @@ class Programs:
 
     def run_by(self, file: str) -> set[str]:
         """A file may run the programs that it names, and a script also those of its folder."""
-        text = self.texts[file]
+        text = self.texts[file].replace("/.libs/", "/")  # libtool's folder for shared libraries.
         found = {*WORD.findall(text), *PATH.findall(text)} & self.sources.keys()
         if text and not file.endswith((".c", ".h")):
             found.update(self.tools.get(str(pathlib.PurePath(file).parent), []))

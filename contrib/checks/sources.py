@@ -21,7 +21,9 @@ SEPARATE = (*DOCUMENTS, "src/*", "include/*", "!src/entity/*", "!src/generate/*"
             "!test/simulation/*.sh", "test/promises/run", "test/arm/run",
             "test/traffic/kernels/run", "test/plan.toml", "test/times", "test/folders",
             "contrib/checks/*", "contrib/lint", "contrib/package", "contrib/package-*",
-            "contrib/lab/*.py", "contrib/source-test", "bench/*")
+            "contrib/lab/*.py", "contrib/source-test", "bench/*", "!bench/local.mk",
+            # Flags of the build put these into programs.
+            "!test/simulation/hooks.h", "!test/tsan/descriptors.c")
 # make tracks no header here, and no flag. So an edit of one of these makes the builds begin anew,
 # as one of a file that isn't separate does.
 BUILT_FROM = ("src/*", "include/*", "*.h", "*.mk", "!*.md", "contrib/checks/builds.py",

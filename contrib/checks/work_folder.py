@@ -34,8 +34,11 @@ def prepare(top: pathlib.Path, hashes: Mapping[str, str], keeps_builds: bool) ->
     old = json.loads(stamp.read_text()) if stamp.exists() else None
     changed = {file for file, _ in (old or {}).items() ^ hashes.items()}
     if keeps_builds and old is not None and all(is_module(file, hashes) for file in changed):
+        # make goes by times, and the last run may have compiled its older copy after the edit.
+        ended = max((log.stat().st_mtime for log in work.glob("*.log")), default=0)
         for file in changed:
-            remove_objects(work, file)
+            if (top / file).stat().st_mtime <= ended + 1:  # The archive has whole seconds.
+                (top / file).touch()
     else:
         stamp.unlink(missing_ok=True)
         for path in work.iterdir():
@@ -49,14 +52,6 @@ def prepare(top: pathlib.Path, hashes: Mapping[str, str], keeps_builds: bool) ->
 def is_module(file: str, hashes: Mapping[str, str]) -> bool:
     """A library would keep the object of a deleted file, and the generator writes headers."""
     return file.endswith(".c") and file in hashes and not file.startswith("src/generate/")
-
-
-def remove_objects(work: pathlib.Path, file: str) -> None:
-    """make can't tell by the times: a run may have compiled its older copy after the edit."""
-    source = pathlib.PurePath(file)
-    for suffix in "o", "lo":
-        for path in list(work.glob(f"*/{source.parent}/*{source.stem}.{suffix}")):
-            path.unlink()
 
 
 def remove(path: pathlib.Path) -> None:

@@ -12,6 +12,7 @@ from programs import CONVERTER, Programs, folder_of
 
 SOURCES = {"lbctl": ["src/ctl/main.c"], "lbstated": ["src/daemon/main.c"],
            "lbtrafficd": ["src/traffic/main.c"], "test/x/listen": ["test/x/listen.c"],
+           "test/lib/slow.la": ["test/lib/fake.c"],
            "test/unit/test_a": ["test/unit/test_a.c", "test/lib/fake.c"]}
 TEXTS = {
     "src/api/api.c": "",
@@ -40,6 +41,7 @@ LBSTATED = "src/api/api.c src/api/api.h src/daemon/main.c src/ui/main.js"
     ("test/y/a.py", 'BUILD / "lbstated"', LBSTATED),
     ("test/y/a.py", "server.listen()", ""),
     ("test/y/a.sh", "test/x/listen 80", "test/x/listen.c"),
+    ("test/y/a.sh", "LD_PRELOAD=test/lib/.libs/slow.so", "test/lib/fake.c"),
     ("test/x/a.sh", '"$folder/$program"', "test/x/listen.c"),
     ("test/y/a.c", '#include "convert/convert.h"', "src/convert/convert.c"),
     ("test/y/a.sh", "test/unit/test_a",

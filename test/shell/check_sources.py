@@ -291,28 +291,37 @@ def test_lint_follows_moved_files_beyond_the_rename_limit(top, tmp_path):
     assert lint("--changed") == [[], ["entity_a.c"]]
 
 
-HASHES = {"src/a/a.c": "1", "src/a/b.c": "1", "src/a/a.h": "1", "src/generate/main.c": "1"}
-BUILT = {"gcc/src/a/a.o", "tsan/src/a/liba_la-a.lo", "gcc/src/a/b.o", "releases/one"}
+HASHES = {"src/store/store.c": "1", "src/store/store.h": "1", "src/generate/main.c": "1"}
+BUILT = {"gcc/store.o", "releases/one"}
 
 
 @pytest.mark.parametrize("hashes, keeps_builds, left", [
     (HASHES, True, BUILT),
-    (HASHES | {"src/a/new.c": "1"}, True, BUILT),
-    (HASHES | {"src/a/a.c": "2"}, True, {"gcc/src/a/b.o", "releases/one"}),
-    (HASHES | {"src/a/a.h": "2"}, True, {"releases/one"}),
+    (HASHES | {"src/store/store.c": "2"}, True, BUILT),
+    (HASHES | {"test/unit/test_store.c": "1"}, True, BUILT),
+    (HASHES | {"src/store/store.h": "2"}, True, {"releases/one"}),
     (HASHES | {"src/generate/main.c": "2"}, True, {"releases/one"}),
-    ({file: "1" for file in HASHES if file != "src/a/b.c"}, True, {"releases/one"}),
+    ({file: "1" for file in HASHES if file != "src/store/store.c"}, True, {"releases/one"}),
     (HASHES, False, set())])
-def test_builds_keep_what_an_edit_leaves_valid(top, hashes, keeps_builds, left):
+def test_builds_stay_unless_make_could_miss_the_edit(top, hashes, keeps_builds, left):
     work = work_folder.prepare(top, HASHES, True)
     for file in BUILT:
-        (work / file).parent.mkdir(parents=True, exist_ok=True)
+        (work / file).parent.mkdir()
         (work / file).touch()
     (work / "tree").symlink_to(top)
     (work / "results/one").touch()
     work_folder.prepare(top, hashes, keeps_builds)
     assert {file for file in BUILT if (work / file).exists()} == left
     assert (work / "results/one").exists() and (top / "doc/guide.md").exists()
+
+
+def test_a_file_that_was_edited_during_a_run_is_newer_than_its_object(top):
+    work = work_folder.prepare(top, HASHES, True)
+    (work / "gcc-build.log").touch()
+    os.utime(work / "gcc-build.log", (200, 200))
+    os.utime(top / "src/store/store.c", (100, 100))
+    work_folder.prepare(top, HASHES | {"src/store/store.c": "2"}, True)
+    assert (top / "src/store/store.c").stat().st_mtime > 200
 
 
 def test_a_foreign_link_is_replaced_and_its_folder_stays(top):
