@@ -40,6 +40,8 @@ struct row {
 #define MAY_WARN_OF(BACKENDS) {.most = VERDICT_DOUBT, .backends = (BACKENDS)}
 #define WARNS(...)  {.most = VERDICT_DOUBT, .least = VERDICT_DOUBT, .by_s = __VA_ARGS__}
 #define FAILS(...)  {.most = VERDICT_FAULT, .least = VERDICT_FAULT, .by_s = __VA_ARGS__}
+/* With few outcomes of each client, the level may change between a doubt and a fault. */
+#define SHOWS(...)  {.most = VERDICT_FAULT, .least = VERDICT_DOUBT, .by_s = __VA_ARGS__}
 
 /* A number of clients, and their connections a second. */
 #define RANDOM(N, ...) {.n = (N), .per_s = __VA_ARGS__}
@@ -57,6 +59,9 @@ struct row {
 #define HOURS  .during_s = 7200
 #define SLOWLY .before_s = 1800, .during_s = 3000, .after_s = 700
 #define RARE   CROWDS(RANDOM(6, 0.04)), SLOWLY
+
+/* Each of many clients comes only every four minutes. Half of them are routed. */
+#define SPARSE CROWDS(RANDOM(40, 0.17), RANDOM(40, 0.17, LINK)), .before_s = 300, .during_s = 240, .after_s = 120
 
 #define CHANGE(...) .change = {.kind = __VA_ARGS__}
 #define AND(...)    .second_change = {.kind = __VA_ARGS__}
@@ -93,6 +98,7 @@ static const struct row rows[] = {
     {"the link hides no routed clients", FAILS(9, .is_routed = true), {CROWDS(STEADY(2, 2), STEADY(1, 3, LINK)), CHANGE(UNFINISHED, .crowd = 1)}},
     {"the link hides no routed clients with DSR", FAILS(11, .is_routed = true), {CROWDS(STEADY(2, 2), STEADY(1, 3, LINK)), DSR, CHANGE(UNFINISHED, .crowd = 1)}},
     {"a busy link hides no routed clients", FAILS(20, .is_routed = true, .ends_s = 12), {CROWDS(RANDOM(5, 2), RANDOM(50, 20, LINK)), CHANGE(UNFINISHED, .crowd = 1)}},
+    {"a sparse port loses the replies to routed clients", SHOWS(60, .is_routed = true, .ends_s = 34), {SPARSE, CHANGE(UNFINISHED, .crowd = 1)}},
     {"a flood hides no fault", FAILS(9), {CROWDS(STEADY(4, 6), RANDOM(ENDLESS, 200, MEANWHILE, .is_forged = true)), CHANGE(UNFINISHED)}},
     {"a failover takes 3 s", PASSES, {BUSY, CHANGE(UNFINISHED), .during_s = 3}},
     {"a failover comes every minute", PASSES, {FEW, CHANGE(UNFINISHED), .during_s = 3, .after_s = 57, .n_repeats = 5}},
@@ -107,6 +113,7 @@ static const struct row rows[] = {
     {"a limit admits a tenth at a public port", MAY_WARN, {PUBLIC, CHANGE(IGNORED, .over_per_s = 2)}},
     {"a limit admits a tenth of new and old clients", FAILS(20, .ends_s = 15), {CROWDS(RANDOM(ENDLESS, 15), RANDOM(100, 5)), CHANGE(IGNORED, .over_per_s = 2)}},
     {"many frames are lost", FAILS(25, .ends_s = 15), {FEW, CHANGE(UNFINISHED, .percent = 50), AND(OUTCOME_REPLY_LOST, .percent = 60)}},
+    {"a cable loses a third of the frames of many clients", FAILS(30, .ends_s = 20), {CROWDS(RANDOM(80, 10)), CHANGE(UNFINISHED, .percent = 30), AND(OUTCOME_REPLY_LOST, .percent = 40)}},
     {"half of the flows are lost", FAILS(25, .ends_s = 15, .is_alike = true), {FEW, CHANGE(IGNORED, .percent = 50)}},
     {"half of the flows of many clients are lost", FAILS(20, .ends_s = 15, .is_alike = true), {BUSY, CHANGE(IGNORED, .percent = 50)}},
     {"half of the flows to 32 backends are lost", FAILS(20, .ends_s = 15), {BUSY, .n_backends = 32, CHANGE(IGNORED, .percent = 50)}},
@@ -123,6 +130,7 @@ static const struct row rows[] = {
     {"the way back to half of the clients is lost", FAILS(25, .ends_s = 15), {CROWDS(RANDOM(60, 10)), CHANGE(UNFINISHED, .n_clients = 30)}},
     {"two of three clients fail with DSR", FAILS(15, .ends_s = 15), {CROWDS(STEADY(3, 3)), DSR, CHANGE(UNFINISHED, .n_clients = 2)}},
     {"a tenth of the clients lose their uplink", MAY_WARN, {BUSY, CHANGE(UNFINISHED, .n_clients = 20)}},
+    {"a third of the clients have a lossy uplink", PASSES, {CROWDS(RANDOM(80, 4), RANDOM(40, 2)), CHANGE(UNFINISHED, .crowd = 2, .percent = 15), AND(OUTCOME_REPLY_LOST, .crowd = 2, .percent = 15)}},
     {"two of four clients lose their uplink", WARNS(30, .ends_s = 15), {FEW, CHANGE(UNFINISHED, .n_clients = 2)}},
     {"two of four lose their uplink at night", WARNS(10, .ends_s = 34), {CROWDS(STEADY(2, 1), STEADY(2, 1, EARLIER)), CHANGE(UNFINISHED)}},
     {"two of eight lose their uplink at night", WARNS(10), {CROWDS(STEADY(2, 1), STEADY(6, 1, EARLIER)), CHANGE(UNFINISHED)}},
@@ -142,6 +150,7 @@ static const struct row rows[] = {
     {"the node drops all three clients", FAILS(9, .kind = IGNORED), {CROWDS(STEADY(3, 3)), CHANGE(FIREWALLED)}},
     {"the node drops all three routed clients", FAILS(9), {CROWDS(STEADY(3, 3), STEADY(1, 1, LINK, EARLIER)), CHANGE(FIREWALLED)}},
     {"the node drops all of many clients", FAILS(9), {BUSY, CHANGE(FIREWALLED)}},
+    {"the node drops all clients of a sparse port", SHOWS(75, .ends_s = 15), {SPARSE, CHANGE(FIREWALLED)}},
     {"the node drops all twenty routed clients", FAILS(9, .is_routed = true), {CROWDS(STEADY(20, 8), STEADY(1, 1, LINK)), CHANGE(FIREWALLED, .crowd = 1)}},
     {"the node drops eight of twenty at night", WARNS(9), {CROWDS(STEADY(8, 8), STEADY(12, 2, EARLIER), STEADY(1, 1, LINK)), CHANGE(FIREWALLED, .crowd = 1)}},
 
@@ -156,11 +165,15 @@ static const struct row rows[] = {
     {"a scan reaches a slow public port", MAY_WARN, {CROWDS(RANDOM(ENDLESS, 0.4), RANDOM(ENDLESS, 5, MEANWHILE)), CHANGE(UNFINISHED, .crowd = 2), .during_s = 120}},
     {"most visitors of a public port are bots", MAY_WARN_OF(7), {CROWDS(RANDOM(ENDLESS, 0.5), RANDOM(ENDLESS, 1)), USUAL(CLOSED, .crowd = 2), .during_s = 900}},
     {"a backend admits no strangers with DSR", MAY_WARN, {CROWDS(STEADY(3, 1, EARLIER), STEADY(10, 2, MEANWHILE)), DSR, CHANGE(IGNORED)}},
+    {"all backends ban a stranger at a quiet port", PASSES, {CROWDS(RANDOM(80, 0.1), RANDOM(1, 1, MEANWHILE)), CHANGE(IGNORED, .crowd = 2)}},
     {"the node admits no strangers", PASSES, {CROWDS(RANDOM(4, 0.1), RANDOM(ENDLESS, 5)), USUAL(FIREWALLED, .crowd = 2)}},
     {"a forged flood reaches a quiet port", PASSES, {CROWDS(RANDOM(4, 0.1), RANDOM(ENDLESS, 200, MEANWHILE, .is_forged = true)), CHANGE(UNFINISHED, .crowd = 2)}},
+    {"a forged flood reaches a busy port", PASSES, {CROWDS(RANDOM(80, 10), RANDOM(ENDLESS, 300, MEANWHILE, .is_forged = true)), CHANGE(UNFINISHED, .crowd = 2)}},
     {"a forged flood reaches a public port", PASSES, {CROWDS(RANDOM(ENDLESS, 2), RANDOM(ENDLESS, 200, MEANWHILE, .is_forged = true)), CHANGE(UNFINISHED, .crowd = 2)}},
     {"scanners get no answer", PASSES, {CROWDS(STEADY(2, 4, EARLIER), STEADY(2, 4, LINK, MEANWHILE)), CHANGE(HANG)}},
     {"strangers are rejected at a private port", PASSES, {CROWDS(STEADY(3, 4, EARLIER), STEADY(50, 4, MEANWHILE)), CHANGE(CLOSED)}},
+    {"five strangers are rejected at a quiet port", PASSES, {CROWDS(RANDOM(80, 0.1), RANDOM(5, 1, MEANWHILE)), .before_s = 300, CHANGE(CLOSED, .crowd = 2)}},
+    {"bots leave before a slow greeting", PASSES, {CROWDS(RANDOM(80, 0.1), RANDOM(40, 1, MEANWHILE)), .before_s = 300, .is_server_first = true, CHANGE(OUTCOME_LEFT_SILENT, .wait_s = 2, .crowd = 2), AND(SLOW(6))}},
     {"strangers are rejected at a public port", FAILS(9, .ends_s = 34), {CROWDS(STEADY(50, 4, EARLIER), STEADY(50, 4, MEANWHILE)), .before_s = 20, CHANGE(CLOSED), .during_s = 120}},
     {"strangers are rejected after a rush", PASSES, {CROWDS(STEADY(50, 4, EARLIER), STEADY(50, 4, MEANWHILE)), .before_s = 20, .pause_s = 60, CHANGE(CLOSED)}},
     {"bots are rejected beside a public port's users", MAY_WARN, {CROWDS(RANDOM(ENDLESS, 2), RANDOM(ENDLESS, 10, MEANWHILE)), CHANGE(CLOSED, .crowd = 2)}},
@@ -168,6 +181,7 @@ static const struct row rows[] = {
     /* One backend. */
     {"a backend ignores SYNs", FAILS(14, AT_FIRST, .kind = IGNORED), {FEW, CHANGE(IGNORED, AT_FIRST)}},
     {"a backend has lost its route with DSR", FAILS(14, AT_FIRST, .is_routed = true), {CROWDS(STEADY(4, 8), STEADY(1, 3, LINK)), DSR, .n_backends = 2, CHANGE(IGNORED, AT_FIRST, .crowd = 1)}},
+    {"a backend admits only the link", FAILS(15, AT_FIRST, .is_routed = true, .ends_s = 15), {CROWDS(RANDOM(40, 5), RANDOM(40, 5, LINK)), CHANGE(IGNORED, AT_FIRST, .crowd = 1)}},
     {"a backend is frozen", FAILS(15, AT_FIRST, .kind = HANG), {FEW, CHANGE(HANG, AT_FIRST)}},
     {"a backend closes", FAILS(12, AT_FIRST, .kind = CLOSED), {FEW, CHANGE(CLOSED, AT_FIRST)}},
     {"a backend closes for both clients", FAILS(12, AT_FIRST), {CROWDS(STEADY(2, 5)), .n_backends = 2, CHANGE(CLOSED, AT_FIRST)}},
@@ -213,6 +227,10 @@ static const struct row rows[] = {
     {"a backend's sticky clients begin to poll", MAY_WARN_OF(1), {CROWDS(STEADY(9, 3)), .is_sticky = true, CHANGE(SLOW(30), AT_FIRST)}},
     {"a backend takes 5 s for its answers", PASSES, {FEW, CHANGE(SLOW(5), AT_FIRST)}},
 
+    /* The judge often misses these for minutes, so only its blame is checked. */
+    {"a backend of a sparse port is frozen", {.most = VERDICT_FAULT, AT_FIRST}, {SPARSE, CHANGE(HANG, AT_FIRST)}},
+    {"a backend of a sparse port has a wrong gateway with DSR", {.most = VERDICT_FAULT, AT_FIRST}, {SPARSE, DSR, CHANGE(UNFINISHED, AT_FIRST, .crowd = 1)}},
+
     /* The answers of a whole port. */
     {"the service hangs", FAILS(10, .kind = HANG, .is_alike = true), {FEW, CHANGE(HANG)}},
     {"all clients use one backend, which hangs", FAILS(10, .kind = HANG, .is_at_one = true), {FEW, .n_backends = 1, CHANGE(HANG)}},
@@ -235,6 +253,7 @@ static const struct row rows[] = {
     {"the answers to routed clients are lost", FAILS(10, .is_routed = true), {CROWDS(STEADY(2, 2), STEADY(2, 4, LINK)), CHANGE(OUTCOME_REPLY_LOST, .crowd = 1)}},
     {"the service restarts again and again", PASSES, {CROWDS(STEADY(3, 4)), CHANGE(CLOSED), .during_s = 3, .after_s = 10, .n_repeats = 5}},
     {"the port never answers", PASSES, {FEW, USUAL(HANG, .wait_s = FOREVER)}},
+    {"the port only receives uploads", PASSES, {CROWDS(RANDOM(80, 0.7)), USUAL(HANG, .wait_s = 8)}},
     {"the port has hardly answered", PASSES, {CROWDS(STEADY(2, 1)), .before_s = 3, CHANGE(HANG)}},
     {"the port last answered over an hour ago", PASSES, {FEW, .pause_s = 3700, CHANGE(HANG)}},
     {"one of two clients is rejected", MAY_WARN, {CROWDS(STEADY(1, 3), STEADY(1, 3, EARLIER)), CHANGE(CLOSED), .during_s = 120}},
@@ -242,6 +261,7 @@ static const struct row rows[] = {
     {"a proxy's user resets", WARNS(7), {CROWDS(STEADY(1, 3)), CHANGE(OUTCOME_RESET), .during_s = 55}},
     {"a proxy is rejected for minutes", FAILS(63), {CROWDS(STEADY(1, 3)), CHANGE(CLOSED), .during_s = 180}},
     {"monitors only connect", PASSES, {FEW, CHANGE(OUTCOME_UNCLEAR)}},
+    {"monitors are most clients of a quiet port", PASSES, {CROWDS(RANDOM(80, 0.1), STEADY(2, 2, MEANWHILE)), .before_s = 300, CHANGE(OUTCOME_UNCLEAR, .crowd = 2)}},
     {"monitors connect and wait", PASSES, {FEW, CHANGE(OUTCOME_LEFT_SILENT)}},
 
     /* Large replies. */
@@ -254,13 +274,16 @@ static const struct row rows[] = {
     {"the first client loses large replies", MAY_WARN, {CROWDS(STEADY(1, 1, LARGE, MEANWHILE)), CHANGE(SMALL_MTU)}},
     {"scanners acknowledge no large replies", PASSES, {CROWDS(STEADY(2, 4, EARLIER), STEADY(9, 1, LARGE, MEANWHILE, .is_forged = true)), CHANGE(SMALL_MTU)}},
     {"one client of many has a small MTU", MAY_WARN, {CROWDS(STEADY(1, 3, LARGE), RANDOM(20, 2)), CHANGE(SMALL_MTU)}},
+    {"a third of the clients have a small MTU", FAILS(20, .kind = SMALL_MTU, .ends_s = 15), {CROWDS(RANDOM(40, 2, LARGE), RANDOM(40, 2, LARGE), RANDOM(40, 2, LARGE, LINK)), CHANGE(SMALL_MTU, .crowd = 1)}},
     {"a client vanishes in its downloads", PASSES, {CROWDS(STEADY(1, 3, LARGE)), CHANGE(SMALL_MTU), .during_s = 3}},
+    {"some clients of a busy port vanish in their downloads", PASSES, {CROWDS(RANDOM(80, 10, LARGE), RANDOM(40, 0.75, LARGE, MEANWHILE)), CHANGE(SMALL_MTU, .crowd = 2)}},
 
     /* Waits. */
     {"answers take 5 s", PASSES, {FEW, CHANGE(SLOW(5))}},
     {"one client's answers take 20 s", MAY_WARN, {CROWDS(STEADY(1, 1)), CHANGE(SLOW(20))}},
     {"all begin to poll for 30 s", MAY_WARN, {FEW, CHANGE(SLOW(30)), .during_s = 120}},
     {"all begin to poll for 45 s", MAY_WARN, {CROWDS(STEADY(4, 8, EARLIER), STEADY(4, 0.33)), CHANGE(SLOW(45))}},
+    {"all clients of a sparse port begin to poll", MAY_WARN, {SPARSE, CHANGE(SLOW(25))}},
     {"many begin to poll for 5 minutes", MAY_WARN, {BUSY, CHANGE(SLOW(300)), .during_s = 300}},
     {"polls of 20 s begin beside idle connections", MAY_WARN, {FEW, CHANGE(IDLE, .percent = 50), AND(SLOW(20))}},
     {"polls have always been usual", PASSES, {FEW, USUAL(SLOW(45), .percent = 20), CHANGE(SLOW(45)), .during_s = 300}},
@@ -272,6 +295,7 @@ static const struct row rows[] = {
 
     /* What is usual. */
     {"hours of healthy traffic", PASSES, {CROWDS(RANDOM(200, 1)), HOURS}},
+    {"a busy port falls silent", PASSES, {CROWDS(RANDOM(80, 10, EARLIER), STEADY(1, 1 / 42.0, MEANWHILE))}},
     {"hours of bursts and pauses", PASSES, {CROWDS(RANDOM(20, 10, MEANWHILE)), USUAL(HANG, .percent = 2), .during_s = 10, .after_s = 600, .n_repeats = 10}},
     {"2 % give up for hours", PASSES, {CROWDS(STEADY(3, 1)), USUAL(HANG, .percent = 2), HOURS}},
     {"10 % give up for hours", PASSES, {CROWDS(STEADY(3, 1)), USUAL(HANG, .percent = 10), HOURS}},
@@ -290,11 +314,14 @@ static const struct row rows[] = {
     {"a UDP service hangs for its only client", FAILS(14), {CROWDS(STEADY(1, 1, LINK)), UDP, .before_s = 4, CHANGE(HANG)}},
     {"a UDP service of many clients hangs", FAILS(9), {BUSY, UDP, CHANGE(HANG)}},
     {"a UDP backend hangs", FAILS(14, AT_FIRST), {FEW, UDP, .n_backends = 2, CHANGE(HANG, AT_FIRST)}},
+    {"a UDP backend of many clients hangs", FAILS(14, AT_FIRST), {CROWDS(RANDOM(80, 10)), UDP, CHANGE(HANG, AT_FIRST)}},
+    {"the UDP service of a sparse port stops", FAILS(60, .ends_s = 34), {SPARSE, UDP, CHANGE(HANG)}},
     {"a UDP port never answers", PASSES, {FEW, UDP, USUAL(HANG)}},
     {"a UDP port has answered once", PASSES, {CROWDS(STEADY(1, 1)), UDP, .before_s = 1, CHANGE(HANG)}},
     {"a UDP port answers every other flow", PASSES, {FEW, UDP, USUAL(HANG, .percent = 50), .during_s = 600}},
     {"a UDP port last answered 6 minutes ago", PASSES, {FEW, UDP, .pause_s = 360, CHANGE(HANG)}},
     {"a UDP port ignores scanners", PASSES, {CROWDS(STEADY(1, 1, EARLIER), RANDOM(20, 5, MEANWHILE)), UDP, CHANGE(HANG)}},
+    {"a UDP port ignores junk that is half of its flows", PASSES, {CROWDS(RANDOM(80, 10), RANDOM(10, 10, MEANWHILE)), UDP, CHANGE(HANG, .crowd = 2)}},
     {"a public UDP port ignores a flood", PASSES, {CROWDS(RANDOM(ENDLESS, 2), RANDOM(ENDLESS, 200, MEANWHILE)), UDP, CHANGE(HANG, .crowd = 2)}},
     {"a UDP port ignores one client of four", MAY_WARN, {FEW, UDP, CHANGE(HANG, .n_clients = 1)}},
 
