@@ -1,18 +1,16 @@
-"""What checked load balancers cost, beside two earlier releases: the part backends-costs."""
+"""What checked load balancers cost, beside an earlier commit: the part backends-costs."""
 import contextlib
 import os
 import statistics
 import time
 
 from balancers import FEW, Lbtraffic, new_lab, start_cluster
-from checks import cpu_seconds, read_tcp_counter
-from lab import Daemon
+from direct_costs import stopwatch
+from lab import Daemon, Host
+from lone_node import MANY, LoneNode, peak_memory
 from report import markdown, median_with_spread
-from systems import command
-from traffic import MANY, LoneNode, peak_memory
 from traffic_baseline import as_build, in_turns
 
-OLDER = "91ce0af9"  # Release 0.2.0, which doesn't trace new connections.
 RATE_GOAL = 0.95
 COST_GOAL = 1.1
 PERIOD_S = 10  # Each target gets a probe within it.
@@ -42,12 +40,19 @@ def measure_rates(directory: str, builds: list[str], turns: int) -> list[list[fl
     return rates
 
 
+def count_connects(host: Host) -> int:
+    """The TCP connections that HOST has begun."""
+    names, values = (line.split() for line in host.run("cat", "/proc/net/snmp").splitlines()
+                     if line.startswith("Tcp:"))
+    return int(values[names.index("ActiveOpens")])
+
+
 def measure_period(nodes: list[LoneNode]) -> list[tuple[float, float]]:
     """Returns the percent of a processor, and the probes a second, of each node."""
+    watches = {node: stopwatch(node.lan.daemons(node.node)) for node in nodes}
+
     def read(node: LoneNode) -> tuple[float, float, int]:
-        daemons = (node.node.traffic, node.node.store)
-        return (time.monotonic(), sum(cpu_seconds(each.running_process()) for each in daemons),
-                read_tcp_counter(node.node, "ActiveOpens"))
+        return time.monotonic(), watches[node](), count_connects(node.node)
 
     before = [read(node) for node in nodes]
     time.sleep(PERIOD_S)
@@ -56,7 +61,7 @@ def measure_period(nodes: list[LoneNode]) -> list[tuple[float, float]]:
     return [(100 * used / seconds, probes / seconds) for seconds, used, probes in growths]
 
 
-def compare_checks(directory: str, builds: list[str], turns: int, beside: str) -> list[list[str]]:
+def compare_checks(directory: str, builds: list[str], turns: int) -> list[list[str]]:
     """Both nodes probe all the time, so they are measured in the same periods."""
     def peak(daemon: Daemon) -> list[float]:
         return [peak_memory(daemon.running_process())]
@@ -72,7 +77,7 @@ def compare_checks(directory: str, builds: list[str], turns: int, beside: str) -
         ours, theirs = zip(*(measure_period(nodes) for _ in range(turns)))
         traffic = [peak(node.node.traffic) for node in nodes]
         store = [peak(node.node.store) for node in nodes]
-    text = f"{3 * MANY:,} targets, beside {beside}"
+    text = f"{3 * MANY:,} targets"
     return [make_row(f"{text}: CPU use of both daemons", "%", [each[0] for each in ours],
                      [each[0] for each in theirs], most=COST_GOAL),
             make_row(f"{text}: probes", "/s", [each[1] for each in ours],
@@ -82,20 +87,12 @@ def compare_checks(directory: str, builds: list[str], turns: int, beside: str) -
             make_row(f"{text}: peak memory of lbstated", "MB", store[0], store[1], most=COST_GOAL)]
 
 
-def describe(programs: str) -> str:
-    version = command(os.path.join(programs, "lbstated"), "--version").split()[1]
-    return f"{version} ({os.path.basename(programs).split('-')[0]})"
-
-
-def measure(directory: str, build: str, previous: str, older: str, turns: int, periods: int) -> str:
-    """PREVIOUS and OLDER are the folders of the baselines' programs. Returns Markdown."""
-    previous_build, older_build = (as_build(directory, build, each) for each in (previous, older))
-    # In the middle, our turn is next to that of each baseline.
-    of_previous, ours, of_older = measure_rates(directory, [previous_build, build, older_build],
-                                                turns)
+def measure(directory: str, build: str, programs: str, turns: int, periods: int) -> str:
+    """PROGRAMS is the folder of the baseline. Returns Markdown."""
+    builds = [build, as_build(directory, build, programs)]
+    ours, theirs = measure_rates(directory, builds, turns)
     rows = [["", "lbstate", "baseline", "ratio (quartiles)", "goal", "reached"],
-            make_row(f"new connections, beside {describe(previous)}", "/s", ours, of_previous,
-                     least=RATE_GOAL),
-            make_row(f"new connections, beside {describe(older)}", "/s", ours, of_older, least=1),
-            *compare_checks(directory, [build, previous_build], periods, describe(previous))]
-    return f"## Load balancers with default health checks\n\n{markdown(rows)}"
+            make_row("new connections", "/s", ours, theirs, least=RATE_GOAL),
+            *compare_checks(directory, builds, periods)]
+    commit = os.path.basename(programs).split("-")[0]
+    return f"## Checked load balancers beside commit {commit}\n\n{markdown(rows)}"

@@ -1,16 +1,14 @@
-"""What clients notice of failing backends, beside HAProxy: the parts backends, backends-steady."""
+"""What clients notice of failing backends, beside HAProxy: the part backends."""
 import asyncio
-import collections
 import contextlib
 import dataclasses
 import itertools
-import re
 import statistics
 import sys
 import time
 from collections.abc import Callable, Sequence
 
-from balancers import PROCESSORS, new_lab
+from balancers import new_lab
 from pools import (CONNECT_TIMEOUT_S, INTERVAL_S, LIMIT_S, PATIENCE_S, RATE, SUBNET, SYSTEMS,
                    Backend, Client, Pool, Site, await_next)
 from report import markdown
@@ -22,14 +20,8 @@ LATER_S = 1
 RETURN_GOAL_S = 6
 RESTARTS_APART_S = 8
 RESTART_S = 6  # Long enough for three failed checks.
-FAR_MS = 300
-SHARE_S = 3
-# A fair random choice among three misses one of these less than once in a thousand runs.
-SHARE_MIN = 0.18
+# With a fair random choice among three, a backend hardly ever misses so many clients in a row.
 GAP_MAX = 50
-# In the log of lbtrafficd.
-DIVERTED = re.compile("Found a problem.*gets no new clients")
-TAKEN_OUT = "A target is offline"
 
 Fault = Callable[[Backend], contextlib.AbstractContextManager[None]]
 DEATHS: dict[str, Fault] = {"stops": Backend.stopped, "loses its cable": Backend.unplugged,
@@ -77,9 +69,6 @@ def lag_row(*of_systems: Sequence[Outcome]) -> list[str]:
 
 def format_range(seconds: list[float]) -> str:
     return f"{statistics.median(seconds):.1f} s ({min(seconds):.1f} to {max(seconds):.1f})"
-
-
-# -- Faults --------------------------------------------------------------------
 
 
 async def await_phase(pool: Pool, turn: int, turns: int) -> None:
@@ -178,7 +167,7 @@ def measure_family(site: Site, turns: int) -> list[list[str]]:
 
 
 def measure(directory: str, build: str, turns: int) -> str:
-    """The part backends. Returns Markdown."""
+    """Returns Markdown."""
     text = (f"## One of three backends fails\n\n{SETTINGS} Counts are sums of {turns} turns, and "
             "times are their median and range.\n")
     for family, name in FAMILIES.items():
@@ -187,58 +176,3 @@ def measure(directory: str, build: str, turns: int) -> str:
             rows = measure_family(Site(lab, family), turns)
         text += f"\n### {name}\n\n{markdown([HEADINGS, *rows])}"
     return text
-
-
-# -- Healthy backends ----------------------------------------------------------
-
-
-def lowest_share(answers: Sequence[str | None], names: Sequence[str]) -> float:
-    """Of any backend, among the clients of SHARE_S. ANSWERS has the backend of each client."""
-    size = min(SHARE_S * RATE, len(answers))
-    periods = [collections.Counter(answers[first:first + size])
-               for first in range(0, len(answers) - size + 1, size)]
-    return min(counts[name] for counts in periods for name in names) / size
-
-
-def longest_gap(answers: Sequence[str | None], names: Sequence[str]) -> int:
-    """The most clients in a row of which one backend has answered none."""
-    def gaps(name: str) -> list[int]:
-        served = [-1, *(i for i, each in enumerate(answers) if each == name), len(answers)]
-        return [after - before - 1 for before, after in zip(served, served[1:])]
-    return max(gap for name in names for gap in gaps(name))
-
-
-async def stay(pool: Pool, seconds: int) -> Outcome:
-    async with pool.running():
-        await asyncio.sleep(seconds)
-    return Outcome(pool.clients)
-
-
-def measure_steady(directory: str, build: str, seconds: int) -> str:
-    """The part backends-steady. Returns Markdown."""
-    with new_lab(directory, build, SUBNET) as lab:
-        site = Site(lab, "ipv4")
-        pools = [site.add_pool(system) for system in SYSTEMS]
-        for pool in pools:
-            pool.backends[0].move_away(FAR_MS)
-        for _ in range(4 * PROCESSORS):
-            site.client.spawn("busy", "sh", "-c", "while :; do :; done")
-        outcomes = site.run([stay(pool, seconds) for pool in pools])
-        log = "".join(node.traffic.log.read_text() for node in site.nodes)
-        taken_out = [log.count(TAKEN_OUT),
-                     site.proxy.log("haproxy").read_text().count(" is DOWN")]
-    diverted = len(DIVERTED.findall(log))
-    answers = [([each.backend for each in pool.clients], [each.host.name for each in pool.backends])
-               for pool in pools]
-    shares = [lowest_share(*each) for each in answers]
-    gaps = [longest_gap(*each) for each in answers]
-    rows = [HEADINGS,
-            make_row("backends taken out, by the log", taken_out, "0", taken_out[0] == 0),
-            make_row("backends diverted, by the log", [diverted, "-"], "0", diverted == 0),
-            make_row(f"lowest share of a backend in {SHARE_S} s", [f"{of:.0%}" for of in shares],
-                     f"≥ {SHARE_MIN:.0%}", shares[0] >= SHARE_MIN),
-            make_row("most clients in a row without one of the backends", gaps, f"≤ {GAP_MAX}",
-                     gaps[0] <= GAP_MAX),
-            failure_row("failed clients", outcomes), lag_row(outcomes[:1], outcomes[1:])]
-    return (f"## Three healthy backends, one {FAR_MS} ms away, and {seconds} s of busy processors"
-            f"\n\n{SETTINGS}\n\n{markdown(rows)}")

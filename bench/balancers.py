@@ -8,6 +8,7 @@ import ipaddress
 import json
 import os
 import pathlib
+import re
 import select
 import socket
 import tempfile
@@ -278,6 +279,12 @@ class Lbtraffic(Balancer):
 
         wait_for("all voters", is_healthy)
         return wait_for("addresses on all nodes", attempt)
+
+
+def count_held(node: Node) -> int:
+    """The addresses for which lbtrafficd answers, according to its log."""
+    counts = re.findall(r'"Holding addresses","addresses":(\d+),', node.traffic.log.read_text())
+    return int(counts[-1]) if counts else 0
 
 
 def start_cluster(lab: Lab, n_nodes: int = len(NODES), failover_ms: int | None = None,

@@ -7,7 +7,6 @@ import os
 import statistics
 
 from cells import measure_cell
-from change_log import without_errors
 from goals import CELLS, in_turns
 from report import OPERATIONS, Key, Results, markdown
 from systems import Baseline, BenchError, Cluster, Lbstate
@@ -34,8 +33,10 @@ def measure(directory: str, build: str, programs: str, turns: int) -> str:
     with Lbstate(directory, build) as ours, Baseline(directory, build, programs) as theirs:
         clusters: list[Cluster] = [ours, theirs]
         for cluster in clusters:
-            without_errors(cluster, cluster.figures(
-                cluster.load("update", clients=256, count=LOG_CHANGES, seconds=86400)))
+            figures = cluster.figures(
+                cluster.load("update", clients=256, count=LOG_CHANGES, seconds=86400))
+            if figures["bad"]:
+                raise BenchError(f"{cluster.name} refuses a write: {figures['problem']}")
         for operation, clients in [("update", 1), *CELLS]:
             for cluster in in_turns(clusters, turns):
                 measure_cell(cluster, results, operation, clients, seconds=1)

@@ -1,14 +1,18 @@
 """Direct return beside that of an earlier commit: the part direct-baseline."""
 import os
 
-from balancers import FEW, new_lab
-from direct import Many
+from balancers import FEW, PORT, new_lab
+from farms import Direct
+from lone_node import LoneNode, await_all
 from report import markdown
-from traffic import LoneNode, await_all
 from traffic_baseline import RATE_TURNS, as_build, in_turns, make_row, time_changes
 
 TOLERANCE = 0.1
 CHANGES = 400
+
+
+class Many(Direct):
+    ports = [PORT]
 
 
 def compare_clusters(clusters: list[Many], size: int, turns: int) -> list[list[str]]:

@@ -5,7 +5,6 @@
 #include "bench/load.h"
 #include "bench/program.h"
 #include "bench/record.h"
-#include "bench/tls.h"
 
 #include "base/clock.h"
 
@@ -23,42 +22,32 @@
 #define CLIENTS_MAX  1000
 #define SECONDS_MAX  86400
 #define PATIENCE_US  (60 * 1000000ULL) /* For answers that are missing when the time is up. */
-#define MIXED_SHARE  10 /* In the mixed load, one of so many requests is an update. */
 #define RECEIVE_SIZE (256 * 1024)
 
 struct client {
     int fd;
-    SSL *ssl;        /* NULL without TLS. */
-    bool waits;      /* For the answer to request. */
-    bool has_record; /* In churn: it has created request.number, and deletes it next. */
+    bool waits; /* For the answer to request. */
     uint64_t asked_us;
     struct request request;
     struct connection connection;
 };
 
+static const struct protocol *const protocols[] = {&protocol_lbstate, &protocol_etcd};
+
 static const char *const operation_names[OPERATION_MAX] = {
-    [OPERATION_CREATE] = "create", [OPERATION_UPDATE] = "update",
-    [OPERATION_GET] = "get",       [OPERATION_GET_LOCAL] = "get-local",
-    [OPERATION_LIST] = "list",     [OPERATION_DELETE] = "churn",
+    [OPERATION_CREATE] = "create",       [OPERATION_UPDATE] = "update", [OPERATION_GET] = "get",
+    [OPERATION_GET_LOCAL] = "get-local", [OPERATION_LIST] = "list",
 };
 
 static struct {
     const struct protocol *protocol;
     enum operation operation;
-    bool is_mixed; /* OPERATION is a get, and some requests are updates instead. */
     uint64_t n_clients;
     uint64_t seconds;
     uint64_t first;
     uint64_t n_records;
     uint64_t count;
-    const char *certificate; /* NULL: no TLS. */
 } options = {.n_clients = 1, .seconds = 3, .n_records = RECORD_LISTED, .count = RECORD_MAX};
-
-/* The times of good answers. */
-struct latencies {
-    uint32_t *times_us;
-    size_t n_times;
-};
 
 static int epoll;
 static struct client clients[CLIENTS_MAX];
@@ -70,39 +59,35 @@ static uint64_t end_us;
  * commit nothing. */
 static uint64_t first_version;
 
-static struct latencies latencies;       /* In the mixed load: of the gets. */
-static struct latencies write_latencies; /* Of the updates in the mixed load. */
 static size_t n_good;
-static uint64_t waited_us; /* Together. */
-static uint64_t last_good_us;
-static uint64_t pause_us; /* The longest time between two good answers. */
+static uint64_t waited_us; /* For the good answers, together. */
 static size_t n_bad;
 static char first_problem[PROBLEM_SIZE];
 
 static void usage(FILE *file)
 {
     fprintf(file,
-            "usage: load [OPTION]... lbstate|etcd|ovsdb OPERATION SERVER...\n"
-            "OPERATION is create, update, get, get-local, list, mixed or churn.\n"
-            "mixed is nine gets to one update.\n"
-            "churn creates and deletes records in turn; it is for lbstate only.\n"
+            "usage: load [OPTION]... lbstate|etcd OPERATION SERVER...\n"
+            "OPERATION is create, update, get, get-local or list.\n"
             "SERVER is the path of a socket, or 127.0.0.1:PORT; clients are spread over them.\n"
             "      --clients N   1 to 1000 (default: 1)\n"
             "      --seconds N   how long requests are sent (default: 3)\n"
             "      --first N     number of the first record (default: 0)\n"
             "      --records N   gets and updates choose among so many (default: 1000)\n"
             "      --count N     end after as many requests\n"
-            "      --certificate FILE  use TLS, with the key and certificate in FILE\n"
             "Exit codes: 0 if there was no error; 1 if there was one, or no answer; 2 usage.\n");
 }
 
 static void read_options(int argc, char **argv)
 {
     static const struct option long_options[] = {
-        {"clients", required_argument, NULL, 'c'}, {"seconds", required_argument, NULL, 's'},
-        {"first", required_argument, NULL, 'f'},   {"count", required_argument, NULL, 'n'},
-        {"records", required_argument, NULL, 'r'}, {"certificate", required_argument, NULL, 't'},
-        {"help", no_argument, NULL, 'h'},          {NULL, 0, NULL, 0},
+        {"clients", required_argument, NULL, 'c'},
+        {"seconds", required_argument, NULL, 's'},
+        {"first", required_argument, NULL, 'f'},
+        {"count", required_argument, NULL, 'n'},
+        {"records", required_argument, NULL, 'r'},
+        {"help", no_argument, NULL, 'h'},
+        {NULL, 0, NULL, 0},
     };
     int option;
 
@@ -123,9 +108,6 @@ static void read_options(int argc, char **argv)
         case 'r':
             options.n_records = program_read_number(optarg, 1, RECORD_MAX);
             break;
-        case 't':
-            options.certificate = optarg;
-            break;
         case 'h':
             usage(stdout);
             exit(0);
@@ -136,16 +118,18 @@ static void read_options(int argc, char **argv)
     }
     options.operation = OPERATION_MAX;
     if (argc - optind >= 3) {
-        options.protocol = protocol_find(argv[optind]);
-        options.is_mixed = strcmp(argv[optind + 1], "mixed") == 0;
+        for (size_t i = 0; i < sizeof protocols / sizeof *protocols; i++) {
+            if (strcmp(argv[optind], protocols[i]->name) == 0) {
+                options.protocol = protocols[i];
+            }
+        }
         for (int i = 0; i < OPERATION_MAX; i++) {
-            if (strcmp(options.is_mixed ? "get" : argv[optind + 1], operation_names[i]) == 0) {
+            if (strcmp(argv[optind + 1], operation_names[i]) == 0) {
                 options.operation = (enum operation)i;
             }
         }
     }
-    if (options.protocol == NULL || options.operation == OPERATION_MAX ||
-        (options.protocol->operations & 1U << options.operation) == 0) {
+    if (options.protocol == NULL || options.operation == OPERATION_MAX) {
         usage(stderr);
         exit(2);
     }
@@ -186,9 +170,7 @@ static void flush(struct client *client)
     struct buffer *out = &client->connection.out;
 
     while (client->fd != -1 && out->size > 0) {
-        ssize_t size = client->ssl != NULL
-                           ? tls_send(client->ssl, out->data, out->size)
-                           : send(client->fd, out->data, out->size, MSG_NOSIGNAL | MSG_DONTWAIT);
+        ssize_t size = send(client->fd, out->data, out->size, MSG_NOSIGNAL | MSG_DONTWAIT);
 
         if (size > 0) {
             buffer_consume(out, (size_t)size);
@@ -209,16 +191,9 @@ static void ask(struct client *client, uint64_t now_us)
     if (now_us >= end_us || n_asked >= options.count) {
         return;
     }
-    request->operation =
-        options.is_mixed && n_asked % MIXED_SHARE == 0 ? OPERATION_UPDATE : options.operation;
+    request->operation = options.operation;
     request->version = n_asked + (request->operation == OPERATION_UPDATE ? first_version : 0);
-    if (options.operation == OPERATION_DELETE && client->has_record) {
-        client->has_record = false;
-    } else if (options.operation == OPERATION_DELETE) {
-        client->has_record = true;
-        request->operation = OPERATION_CREATE;
-        request->number = options.first + n_asked;
-    } else if (options.operation == OPERATION_CREATE) {
+    if (options.operation == OPERATION_CREATE) {
         request->number = options.first + n_asked;
     } else if (options.operation == OPERATION_LIST) {
         request->number = 0;
@@ -230,31 +205,6 @@ static void ask(struct client *client, uint64_t now_us)
     client->waits = true;
     client->asked_us = now_us;
     options.protocol->ask(&client->connection, request);
-}
-
-static void count_pause(uint64_t now_us)
-{
-    if (last_good_us != 0 && now_us - last_good_us > pause_us) {
-        pause_us = now_us - last_good_us;
-    }
-    last_good_us = now_us;
-}
-
-static void count_good(enum operation operation, uint64_t latency_us)
-{
-    struct latencies *l =
-        options.is_mixed && operation == OPERATION_UPDATE ? &write_latencies : &latencies;
-
-    if ((l->n_times & (l->n_times - 1)) == 0) {
-        l->times_us =
-            realloc(l->times_us, (l->n_times == 0 ? 1 : 2 * l->n_times) * sizeof *l->times_us);
-        if (l->times_us == NULL) {
-            program_fail("latencies");
-        }
-    }
-    l->times_us[l->n_times++] = latency_us > UINT32_MAX ? UINT32_MAX : (uint32_t)latency_us;
-    n_good++;
-    waited_us += latency_us;
 }
 
 /* Takes what came, and goes on with the next request once the answer is complete. */
@@ -271,8 +221,7 @@ static void receive(struct client *client)
         if (room == NULL) {
             program_fail("an answer");
         }
-        size = client->ssl != NULL ? tls_receive(client->ssl, room, RECEIVE_SIZE)
-                                   : recv(client->fd, room, RECEIVE_SIZE, MSG_DONTWAIT);
+        size = recv(client->fd, room, RECEIVE_SIZE, MSG_DONTWAIT);
         in->size += size > 0 ? (size_t)size : 0;
     } while (size == RECEIVE_SIZE || (size == -1 && errno == EINTR));
 
@@ -284,8 +233,8 @@ static void receive(struct client *client)
             client->waits = false;
             n_waiting--;
             if (answer == ANSWER_GOOD) {
-                count_good(client->request.operation, now_us - client->asked_us);
-                count_pause(now_us);
+                n_good++;
+                waited_us += now_us - client->asked_us;
             } else {
                 count_bad(problem);
             }
@@ -303,7 +252,6 @@ static void receive(struct client *client)
 
 static void run(char **servers, size_t n_servers)
 {
-    SSL_CTX *tls = options.certificate == NULL ? NULL : tls_open(options.certificate);
     struct epoll_event events[64];
 
     epoll = epoll_create1(EPOLL_CLOEXEC);
@@ -312,9 +260,6 @@ static void run(char **servers, size_t n_servers)
     }
     for (size_t i = 0; i < options.n_clients; i++) {
         clients[i].fd = program_connect(servers[i % n_servers]);
-        if (tls != NULL) {
-            clients[i].ssl = tls_connect(tls, clients[i].fd, options.protocol == &protocol_etcd);
-        }
         clients[i].connection.state = calloc(1, options.protocol->state_size);
         if (clients[i].connection.state == NULL) {
             program_fail("a connection");
@@ -342,7 +287,6 @@ static void run(char **servers, size_t n_servers)
         count_bad("no answer within a minute");
     }
     close(epoll);
-    SSL_CTX_free(tls);
 }
 
 static void print_figures(void)
@@ -352,14 +296,6 @@ static void print_figures(void)
         /* Clients do nothing but wait. So this holds also where answers take longer than the run,
          * or a single one does. */
         printf("rate %.1f\n", (double)(options.n_clients * n_good) * 1e6 / (double)waited_us);
-        printf("pause_ms %.3f\n", (double)pause_us / 1000);
-    }
-    if (latencies.n_times > 0) {
-        program_print_times(options.is_mixed ? "read_" : "", latencies.times_us, latencies.n_times);
-    }
-    if (write_latencies.n_times > 0) {
-        printf("writes %zu\n", write_latencies.n_times);
-        program_print_times("write_", write_latencies.times_us, write_latencies.n_times);
     }
     if (n_bad > 0) {
         printf("problem %s\n", first_problem);
@@ -377,9 +313,6 @@ int main(int argc, char **argv)
         buffer_close(&clients[i].connection.in);
         buffer_close(&clients[i].connection.out);
         free(clients[i].connection.state);
-        SSL_free(clients[i].ssl);
     }
-    free(latencies.times_us);
-    free(write_latencies.times_us);
     return n_bad == 0 && n_good > 0 ? 0 : 1;
 }

@@ -1,8 +1,8 @@
 /* load.h - what the core of the load generator and its protocols know of each other.
  *
- * A client has one connection and one request under way. The core (load.c, watch.c) sends and
+ * A client has one connection and one request under way. The core (load.c) sends and
  * receives; a protocol writes requests into connection->out and reads answers from
- * connection->in. One thread at a time uses a connection. */
+ * connection->in. */
 #ifndef LBSTATE_BENCH_LOAD_H
 #define LBSTATE_BENCH_LOAD_H
 
@@ -16,7 +16,6 @@ enum operation {
     OPERATION_GET,    /* Shows every write that was acknowledged before. */
     OPERATION_GET_LOCAL,
     OPERATION_LIST, /* All records that are listed (record.h), whole. */
-    OPERATION_DELETE,
     OPERATION_MAX
 };
 
@@ -43,29 +42,15 @@ enum answer {
 struct protocol {
     const char *name;
     size_t state_size;
-    unsigned operations; /* A bit for each operation that the system has. */
 
     void (*ask)(struct connection *connection, const struct request *request);
 
     /* Takes the answer to REQUEST, if it is complete. PROBLEM says what is bad about it. */
     enum answer (*read)(struct connection *connection, const struct request *request,
                         char problem[PROBLEM_SIZE]);
-
-    /* Asks for all future changes of the set "more". The connection then has no other use. */
-    void (*watch)(struct connection *connection);
-
-    /* Moves what a watcher has received to the end of TEXT, without the protocol's framing. Returns
-     * ANSWER_GOOD if TEXT then ends with a whole notification, which a client could act on; the
-     * caller empties TEXT. The first notification confirms the watch. */
-    enum answer (*read_changes)(struct connection *connection, struct buffer *text,
-                                char problem[PROBLEM_SIZE]);
 };
 
 extern const struct protocol protocol_lbstate;
 extern const struct protocol protocol_etcd;
-extern const struct protocol protocol_ovsdb;
-
-/* NULL: there is none of that name. */
-const struct protocol *protocol_find(const char *name);
 
 #endif

@@ -92,10 +92,9 @@ static void write_head(struct buffer *out, uint32_t stream, const char *path)
     buffer_append(out, end, sizeof end - 1);
 }
 
-static void write_message(struct buffer *out, uint32_t stream, int flags,
-                          const struct buffer *message)
+static void write_message(struct buffer *out, uint32_t stream, const struct buffer *message)
 {
-    write_frame_head(out, MESSAGE_HEAD + message->size, FRAME_DATA, flags, stream);
+    write_frame_head(out, MESSAGE_HEAD + message->size, FRAME_DATA, FLAG_END_STREAM, stream);
     buffer_append_char(out, 0);
     write_u32(out, (uint32_t)message->size);
     buffer_append(out, message->data, message->size);
@@ -187,7 +186,7 @@ static void ask(struct connection *connection, const struct request *request)
         write_range(&message, key, request);
     }
     write_head(out, state->stream, writes ? "/etcdserverpb.KV/Txn" : "/etcdserverpb.KV/Range");
-    write_message(out, state->stream, FLAG_END_STREAM, &message);
+    write_message(out, state->stream, &message);
     buffer_close(&message);
 }
 
@@ -220,9 +219,8 @@ static bool is_good(const struct state *state, enum operation operation)
            (operation != OPERATION_LIST || state->answer_size >= RECORD_LISTED * RECORD_SIZE_MIN);
 }
 
-/* Consumes the whole frames, and appends their data to TEXT unless it is NULL. Returns true if the
- * stream has ended. */
-static bool read_frames(struct connection *connection, struct buffer *text)
+/* Consumes the whole frames. Returns true if the stream has ended. */
+static bool read_frames(struct connection *connection)
 {
     struct state *state = connection->state;
     const unsigned char *frame = (const unsigned char *)connection->in.data;
@@ -241,9 +239,6 @@ static bool read_frames(struct connection *connection, struct buffer *text)
         }
         if (type == FRAME_DATA) {
             take_data(connection, payload, size);
-            if (text != NULL) {
-                buffer_append(text, payload, size);
-            }
         } else if (type == FRAME_SETTINGS && (flags & FLAG_ACK) == 0) {
             write_frame_head(&connection->out, 0, FRAME_SETTINGS, FLAG_ACK, 0);
         } else if (type == FRAME_PING && (flags & FLAG_ACK) == 0) {
@@ -266,7 +261,7 @@ static enum answer read_answer(struct connection *connection, const struct reque
 {
     const struct state *state = connection->state;
 
-    if (!read_frames(connection, NULL)) {
+    if (!read_frames(connection)) {
         return ANSWER_PARTIAL;
     }
     if (!is_good(state, request->operation)) {
@@ -278,45 +273,9 @@ static enum answer read_answer(struct connection *connection, const struct reque
     return ANSWER_GOOD;
 }
 
-static void watch(struct connection *connection)
-{
-    struct state *state = connection->state;
-    struct buffer create = {0};
-    struct buffer message = {0};
-
-    write_bytes(&create, 1, "more", 4);
-    write_bytes(&create, 2, "morf", 4); /* The end: the first key behind those of "more". */
-    write_bytes(&message, 1, create.data, create.size); /* create_request */
-
-    state->stream = 1;
-    greet(&connection->out);
-    write_head(&connection->out, state->stream, "/etcdserverpb.Watch/Watch");
-    write_message(&connection->out, state->stream, 0, &message);
-    buffer_close(&message);
-    buffer_close(&create);
-}
-
-static enum answer read_changes(struct connection *connection, struct buffer *text,
-                                char problem[PROBLEM_SIZE])
-{
-    size_t end = 0;
-
-    if (read_frames(connection, text)) {
-        snprintf(problem, PROBLEM_SIZE, "etcd ended the watch; its log may say why");
-        return ANSWER_BAD;
-    }
-    while (end + MESSAGE_HEAD <= text->size) {
-        end += MESSAGE_HEAD + read_u32((const unsigned char *)text->data + end + 1);
-    }
-    return end > 0 && end == text->size ? ANSWER_GOOD : ANSWER_PARTIAL;
-}
-
 const struct protocol protocol_etcd = {
     .name = "etcd",
     .state_size = sizeof(struct state),
-    .operations = ((1 << OPERATION_MAX) - 1) & ~(1 << OPERATION_DELETE),
     .ask = ask,
     .read = read_answer,
-    .watch = watch,
-    .read_changes = read_changes,
 };

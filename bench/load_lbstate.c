@@ -1,5 +1,4 @@
-/* load_lbstate.c - lbstate's REST API: HTTP/1.1 on a Unix socket (doc/reference/api.md,
- * doc/reference/watch.md). */
+/* load_lbstate.c - lbstate's REST API: HTTP/1.1 on a Unix socket (doc/reference/api.md). */
 #include "bench/load.h"
 #include "bench/record.h"
 
@@ -9,14 +8,13 @@
 
 struct state {
     size_t answer_size; /* Of head and body; 0 while the head isn't complete. */
-    bool watches;       /* The head of the watch's response has arrived. */
 };
 
 static void ask(struct connection *connection, const struct request *request)
 {
     static const char *const methods[] = {
         [OPERATION_CREATE] = "POST",   [OPERATION_UPDATE] = "PUT", [OPERATION_GET] = "GET",
-        [OPERATION_GET_LOCAL] = "GET", [OPERATION_LIST] = "GET",   [OPERATION_DELETE] = "DELETE",
+        [OPERATION_GET_LOCAL] = "GET", [OPERATION_LIST] = "GET",
     };
     struct buffer *out = &connection->out;
     struct buffer body = {0};
@@ -91,52 +89,9 @@ static enum answer read_answer(struct connection *connection, const struct reque
     return answer;
 }
 
-static void watch(struct connection *connection)
-{
-    buffer_printf(&connection->out,
-                  "GET /2.0/watch?kind=load-balancer&network=%s HTTP/1.1\r\nHost: lbstate\r\n\r\n",
-                  record_set(RECORD_LISTED));
-}
-
-/* A client applies changes only when the progress line after them has arrived. */
-static bool ends_with_progress(const struct buffer *text)
-{
-    static const char end[] = "\"type\":\"progress\"}\n";
-
-    return text->size >= sizeof end - 1 &&
-           memcmp(text->data + text->size - (sizeof end - 1), end, sizeof end - 1) == 0;
-}
-
-static enum answer read_changes(struct connection *connection, struct buffer *text,
-                                char problem[PROBLEM_SIZE])
-{
-    struct state *state = connection->state;
-    struct buffer *in = &connection->in;
-
-    if (!state->watches) {
-        size_t size = measure(in);
-
-        if (size == 0 || in->size < size) {
-            return ANSWER_PARTIAL;
-        }
-        if (memcmp(in->data, "HTTP/1.1 200", 12) != 0) {
-            snprintf(problem, PROBLEM_SIZE, "%.*s", (int)size, in->data);
-            return ANSWER_BAD;
-        }
-        buffer_consume(in, size);
-        state->watches = true;
-    }
-    buffer_append(text, in->data, in->size);
-    buffer_reset(in);
-    return ends_with_progress(text) ? ANSWER_GOOD : ANSWER_PARTIAL;
-}
-
 const struct protocol protocol_lbstate = {
     .name = "lbstate",
     .state_size = sizeof(struct state),
-    .operations = (1 << OPERATION_MAX) - 1,
     .ask = ask,
     .read = read_answer,
-    .watch = watch,
-    .read_changes = read_changes,
 };

@@ -154,15 +154,6 @@ class Backend:
         yield
         self.is_awake.set()
 
-    def move_away(self, delay_ms: int) -> None:
-        """Delays all frames that the host sends."""
-        lab, port = self.host.lab, self.host.port
-        lab.switch.ip(f"link add {port}i up type veth peer name {port}o",
-                      f"link set {port}o master {lab.lan.name} up", f"link set {port} nomaster")
-        lab.switch.spawn(port, lab.build / "contrib" / "impair-link", "--delay-ms", delay_ms, port,
-                         f"{port}i")
-        wait_for("impair-link", lambda: "ready" in lab.switch.log(port).read_text())
-
 
 class Pool:
     """One load balancer, its backends, and its clients, which are in the loop's namespace."""

@@ -111,24 +111,3 @@ int program_accept(int listener)
         }
     }
 }
-
-static int compare(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a;
-    uint32_t y = *(const uint32_t *)b;
-
-    return (x > y) - (x < y);
-}
-
-void program_print_times(const char *prefix, uint32_t *times_us, size_t n_times)
-{
-    size_t last = n_times - 1;
-    uint32_t p50_us;
-    uint32_t p99_us;
-
-    qsort(times_us, n_times, sizeof *times_us, compare);
-    p50_us = times_us[last / 2];
-    p99_us = times_us[last * 99 / 100];
-    printf("%sp50_ms %.3f\n%sp99_ms %.3f\n%smax_ms %.3f\n", prefix, p50_us / 1000.0, prefix,
-           p99_us / 1000.0, prefix, times_us[last] / 1000.0);
-}

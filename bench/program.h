@@ -3,7 +3,6 @@
 #define LBSTATE_BENCH_PROGRAM_H
 
 #include <netinet/in.h>
-#include <stddef.h>
 #include <stdint.h>
 
 /* Exits with 2 unless TEXT is a number of MIN to MAX. */
@@ -24,9 +23,5 @@ int program_listen(uint16_t port);
 
 /* Waits for a connection, and returns it. */
 int program_accept(int listener);
-
-/* Sorts the times, of which there is at least one, and prints PREFIXp50_ms, PREFIXp99_ms and
- * PREFIXmax_ms. */
-void program_print_times(const char *prefix, uint32_t *times_us, size_t n_times);
 
 #endif

@@ -2,7 +2,7 @@
  *
  * Each has a number, from which its address follows. Those below RECORD_LISTED are in the set
  * "base": they are listed, and by default read and updated. The others are in the set "more". A set is a
- * network of lbstate, a prefix of etcd's keys, and a table of ovsdb-server. */
+ * network of lbstate, and a prefix of etcd's keys. */
 #ifndef LBSTATE_BENCH_RECORD_H
 #define LBSTATE_BENCH_RECORD_H
 

@@ -13,7 +13,7 @@ from typing import Any, TypeVar
 
 from backend_faults import make_row
 from balancers import LISTEN, PORT, TARGET_PORT, Lbtraffic, listen_address, new_lab
-from checks import cpu_seconds
+from direct_costs import stopwatch
 from pools import HAPROXY, INTERVAL_S, N_BACKENDS, OURS, PATIENCE_S, SUBNET, Backend, Pool, Site
 from report import markdown
 
@@ -175,7 +175,7 @@ def measure_costs(directory: str, build: str) -> list[tuple[float, int]]:
 
     def send_flows(seconds: int) -> tuple[float, int]:
         begin = due = time.monotonic()
-        used = cpu_seconds(node.traffic.running_process())
+        used = stopwatch([node.traffic.running_process().pid])
         while due < begin + seconds:
             sender = lab.cleanup.enter_context(lan.client.make_socket("", socket.SOCK_DGRAM))
             for number in numbers:
@@ -183,7 +183,7 @@ def measure_costs(directory: str, build: str) -> list[tuple[float, int]]:
                 due += FLOW_S / N_FLOWS
                 if number % 50 == 0:
                     time.sleep(max(due - time.monotonic(), 0))
-        return ((cpu_seconds(node.traffic.running_process()) - used) / (time.monotonic() - begin),
+        return (used() / (time.monotonic() - begin),
                 int(node.run("sysctl", "-n", "net.netfilter.nf_conntrack_count")))
 
     numbers = range(1, N_BALANCERS + 1)

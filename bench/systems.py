@@ -1,9 +1,9 @@
-"""Clusters of three nodes on this machine's loopback network: lbstate, etcd and ovsdb-server.
+"""Clusters of three nodes on this machine's loopback network: lbstate and etcd.
 
 Each node is a child process, with its files in a folder of its own. Nobody else starts it
 again, and Cluster.close() ends it.
 """
-import json
+import abc
 import os
 import pathlib
 import shutil
@@ -12,7 +12,6 @@ import statistics
 import subprocess
 import time
 import urllib.request
-from collections.abc import Iterable
 from typing import Any
 
 import cluster
@@ -49,8 +48,8 @@ class Detached(Daemon):
     has_own_session = True  # An interrupt of the terminal is for bench/run alone.
 
 
-class Cluster:
-    """What the systems have in common. A subclass has name, command_of(), form() and leader()."""
+class Cluster(abc.ABC):
+    """What the systems have in common."""
 
     name: str
 
@@ -77,34 +76,25 @@ class Cluster:
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def close(self):
-        self.kill(NODES)
+    def close(self) -> None:
+        for daemon in self.daemons:
+            daemon.kill()
         shutil.rmtree(self.directory)
 
     def path(self, node: int, *names: str) -> str:
         return os.path.join(self.directory, str(node), *names)
 
+    @abc.abstractmethod
     def servers(self) -> list[str]:
         """Where clients connect to, one a node."""
-        return [self.path(node, "socket") for node in NODES]
 
-    # -- Processes -------------------------------------------------------------
+    @abc.abstractmethod
+    def form(self) -> None:
+        """Starts the nodes."""
 
-    @property
-    def processes(self):
-        return [daemon.process for daemon in self.daemons]
-
-    def start(self, node: int, *more: str) -> None:
-        self.daemons[node].command = self.command_of(node)
-        self.daemons[node].start(*more)
-
-    def kill(self, nodes: Iterable[int]) -> None:
-        """kill -9 for all at once, as a power failure would end them."""
-        running = [self.daemons[node] for node in nodes if self.daemons[node].process]
-        for daemon in running:
-            daemon.process.kill()
-        for daemon in running:
-            daemon.kill()
+    @abc.abstractmethod
+    def leader(self) -> int | None:
+        """The node that leads, if there is one."""
 
     def check(self) -> None:
         for node, daemon in enumerate(self.daemons):
@@ -112,28 +102,28 @@ class Cluster:
                 raise BenchError("\n".join([f"node {node + 1} of {self.name} ended by itself:",
                                             *daemon.last_lines(5)]))
 
-    def wait_leader(self) -> int:
-        """The node that leads."""
-        wait_for(f"a leader of {self.name}", lambda: self.leader() is not None)
-        return self.leader()
+    def leader_server(self) -> str:
+        """Waits for a leader, and returns where clients connect to it."""
+        def find() -> str | None:
+            node = self.leader()
+            return None if node is None else self.servers()[node]
+
+        return wait_for(f"a leader of {self.name}", find)
 
     # -- Load ------------------------------------------------------------------
 
     def protocol(self) -> str:
-        """The system's name for bench/load and bench/watch."""
+        """The system's name for bench/load."""
         return self.name
-
-    def run(self, program: str, *words: str, **options: int) -> "subprocess.Popen[str]":
-        """Starts a program of bench/; figures() waits for what it tells."""
-        arguments = [f"--{name}={value}" for name, value in options.items()]
-        return subprocess.Popen(
-            [os.path.join(self.build, "bench", program), *arguments, self.protocol(), *words],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
     def load(self, operation: str, servers: list[str] | None = None,
              **options: int) -> "subprocess.Popen[str]":
-        """Starts the load generator."""
-        return self.run("load", operation, *(servers or self.servers()), **options)
+        """Starts the load generator; figures() waits for what it tells."""
+        arguments = [f"--{name}={value}" for name, value in options.items()]
+        return subprocess.Popen(
+            [os.path.join(self.build, "bench", "load"), *arguments, self.protocol(), operation,
+             *(servers or self.servers())],
+            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
     def figures(self, load: "subprocess.Popen[str]") -> dict[str, Any]:
         out, errors = load.communicate()
@@ -143,35 +133,29 @@ class Cluster:
         lines = (line.split(" ", 1) for line in out.splitlines())
         return {name: value if name == "problem" else float(value) for name, value in lines}
 
-    def fill(self, first, count):
+    def fill(self, first: int, count: int) -> None:
         """Creates records by way of the leader, which is the fastest for all."""
-        leader = self.servers()[self.wait_leader()]
+        leader = self.leader_server()
         figures = self.figures(
             self.load("create", [leader], first=first, count=count, clients=64, seconds=86400))
         if figures["bad"]:
             raise BenchError(f"{self.name} refuses records: {figures['problem']}")
 
-    def fill_up(self, size: int) -> None:
-        """Creates records until there are SIZE."""
-        missing = size - self.next_record
-        if missing > 0:
-            self.fill(self.next_record, missing)
-            self.next_record = size
-
     def create(self, **options: int) -> dict[str, Any]:
         """Creates records that aren't there yet."""
-        figures = self.figures(self.load("create", first=self.next_record, **options))
+        figures = self.figures(
+            self.load("create", self.servers(), first=self.next_record, **options))
         self.next_record += int(figures["asked"])
         return figures
 
-    def first_write(self, node: int) -> float:
-        """Seconds until a create by way of this node is acknowledged.
+    def first_write(self, node: int) -> None:
+        """Waits until a create by way of this node is acknowledged.
 
         A new client tries every 50 ms, because some systems hold a request for seconds that
         came at a bad moment.
         """
         begin = time.monotonic()
-        tries = []
+        tries: list["subprocess.Popen[str]"] = []
         try:
             while not any(load.poll() == 0 for load in tries):
                 now = time.monotonic()
@@ -184,7 +168,6 @@ class Cluster:
                                            first=self.next_record))
                     self.next_record += 1
                 time.sleep(0.001)
-            return time.monotonic() - begin
         finally:
             for load in tries:
                 load.kill()
@@ -192,47 +175,20 @@ class Cluster:
 
     # -- What the nodes use ----------------------------------------------------
 
-    def _of_processes(self, file, field):
-        """The number behind FIELD in /proc/PID/FILE, of each node."""
-        values = []
-        for process in self.processes:
-            with open(f"/proc/{process.pid}/{file}") as lines:
-                values.append(next(int(line.split()[1]) for line in lines if line.startswith(field)))
-        return values
+    def _read_of_processes(self, file: str) -> list[str]:
+        return [pathlib.Path(f"/proc/{daemon.running_process().pid}/{file}").read_text()
+                for daemon in self.daemons]
 
     def cpu(self) -> float:
         """Seconds of processor time that the nodes have used, all together."""
-        ticks = 0
-        for process in self.processes:
-            with open(f"/proc/{process.pid}/stat") as stat:
-                ticks += sum(map(int, stat.read().rsplit(")", 1)[1].split()[11:13]))
+        ticks = sum(int(field) for stat in self._read_of_processes("stat")
+                    for field in stat.rsplit(")", 1)[1].split()[11:13])
         return ticks / os.sysconf("SC_CLK_TCK")
-
-    def idle(self, seconds):
-        """Percent of a processor that the busiest node uses in the next SECONDS."""
-        def used():  # Linux derives the id of a process's clock from its pid: clock_getcpuclockid().
-            return [time.clock_gettime(~process.pid << 3 | 2) for process in self.processes]
-
-        before = used()
-        time.sleep(seconds)
-        return max(end - begin for begin, end in zip(before, used())) / seconds * 100
 
     def written(self) -> float:
         """Bytes that a node has had written to its disk, on the average."""
-        return statistics.mean(self._of_processes("io", "write_bytes:"))
-
-    def memories(self) -> list[float]:
-        """MB of each node."""
-        return [size / 1024 for size in self._of_processes("status", "VmRSS:")]
-
-    def memory(self) -> float:
-        """MB of a node."""
-        return statistics.median(self.memories())
-
-    def disk(self):
-        """MB of a node."""
-        return statistics.median(
-            int(command("du", "-sk", self.path(node)).split()[0]) / 1024 for node in NODES)
+        return statistics.mean(int(io.split("\nwrite_bytes:")[1].split()[0])
+                               for io in self._read_of_processes("io"))
 
 
 class Lbstate(Cluster):
@@ -254,15 +210,11 @@ class Lbstate(Cluster):
         return [member.socket for member in self.members]
 
     def lbctl(self, *words: str) -> str:
-        """Tries once, because a measurement must not include a repetition."""
         first = self.members[0]
         return command(first.release.lbctl, "--socket", first.socket, *words)
 
     def status(self) -> Any:
         return self.members[0].get("/internal/cluster/status")
-
-    def command_of(self, node):
-        return self.daemons[node].command
 
     def form(self) -> None:
         formed = cluster.Cluster()
@@ -270,7 +222,7 @@ class Lbstate(Cluster):
             member.daemon.start(*formed.invite(member))
             member.await_ready()
         wait_for("three voters of lbstate",
-                 lambda: self.status()["health"]["voters_online"] == len(NODES))
+                 lambda: int(self.status()["health"]["voters_online"]) == len(NODES))
         self.lbctl("network", "create", "uplink", "--type", "physical", "parent=bench",
                    "ipv4.gateway=192.0.2.1/24", "ipv4.ovn.ranges=192.0.2.100-192.0.2.254",
                    "ipv4.routes=10.0.0.0/8")
@@ -278,7 +230,7 @@ class Lbstate(Cluster):
             self.lbctl("network", "create", name, "--type", "ovn", "network=uplink",
                        "ipv4.address=172.16.0.1/24", "ipv4.nat=true", "ipv6.address=none")
 
-    def leader(self):
+    def leader(self) -> int | None:
         return next((node for node, member in enumerate(self.status()["members"])
                      if member["leads"]), None)
 
@@ -303,7 +255,7 @@ class Etcd(Cluster):
         super().__init__(directory, build)
         self.clients = [f"127.0.0.1:{port}" for port in free_ports(len(NODES))]
 
-    def servers(self):
+    def servers(self) -> list[str]:
         return self.clients
 
     def command_of(self, node: int) -> list[str]:
@@ -315,52 +267,15 @@ class Etcd(Cluster):
                 "--initial-advertise-peer-urls", f"http://{self.addresses[node]}",
                 "--initial-cluster", members, "--log-level", "warn"]
 
-    def form(self):
-        for node in NODES:
-            self.start(node)
+    def form(self) -> None:
+        for node, daemon in enumerate(self.daemons):
+            daemon.command = self.command_of(node)
+            daemon.start()
 
     def metrics(self, node: int) -> bytes:
         with urllib.request.urlopen(f"http://{self.clients[node]}/metrics", timeout=10) as text:
             return bytes(text.read())
 
-    def leader(self):
+    def leader(self) -> int | None:
         return next((node for node in NODES
                      if b"\netcd_server_is_leader 1\n" in self.metrics(node)), None)
-
-
-class Ovsdb(Cluster):
-    name = "ovsdb"
-
-    TABLE = {
-        "columns": {
-            "listen_address": {"type": "string"},
-            "description": {"type": "string"},
-            **{column: {"type": {"key": "string", "value": "string", "min": 0, "max": "unlimited"}}
-               for column in ("config", "backends", "ports")},
-        },
-        "indexes": [["listen_address"]],
-        "isRoot": True,
-    }
-    SCHEMA = {"name": "bench", "version": "1.0.0", "tables": {"base": TABLE, "more": TABLE}}
-
-    def command_of(self, node):
-        return ["ovsdb-server", "--no-chdir", f"--unixctl={self.path(node, 'control')}",
-                f"--remote=punix:{self.servers()[node]}", self.path(node, "database")]
-
-    def form(self):
-        schema = self.path(0, "schema")
-        with open(schema, "w") as file:
-            json.dump(self.SCHEMA, file)
-        first, *others = [f"tcp:{address}" for address in self.addresses]
-        command("ovsdb-tool", "create-cluster", self.path(0, "database"), schema, first)
-        self.start(0)
-        for node, address in enumerate(others, 1):
-            command("ovsdb-tool", "join-cluster", self.path(node, "database"), "bench", address, first)
-            self.start(node)
-
-    def leader(self):
-        return next((node for node in NODES if "Role: leader" in command(
-            "ovs-appctl", "-t", self.path(node, "control"), "cluster/status", "bench")), None)
-
-
-SYSTEMS: dict[str, type[Cluster]] = {system.name: system for system in (Lbstate, Etcd, Ovsdb)}

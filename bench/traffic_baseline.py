@@ -8,12 +8,13 @@ from collections.abc import Callable, Sequence
 from typing import TypeVar
 
 from balancers import FEW, RECORDS, Lbtraffic, listen_address, new_lab, start_cluster
+from lone_node import MANY, LoneNode
 from report import markdown, median_with_spread
-from traffic import CHANGE_PERIOD, MANY, LoneNode
 
 TOLERANCE = 0.05
 RATE_TURNS = 4  # For each turn of the options: the spread of a second is larger than TOLERANCE.
 CHANGES = 1000
+CHANGE_PERIOD = 0.0005  # Seconds between connections that look for a change.
 STARTS = 30  # Even, so that both sides begin equally many turns.
 
 Side = TypeVar("Side")

@@ -2,15 +2,20 @@
 import collections
 import itertools
 import os
+import pathlib
+import re
 import signal
+import statistics
+import sys
 import time
 
-from balancers import FEW, Balancer, Keepalived, Lbtraffic, listen_address, new_lab, start_cluster
+from balancers import (FEW, LISTEN, Balancer, Keepalived, Lbtraffic, count_held, listen_address,
+                       new_lab, start_cluster)
 from lab import Host, wait_for
-from report import markdown
+from report import markdown, median_with_spread
 from systems import BenchError
-from traffic import Table, count_held, count_moves, follow_neighbours
 
+SYSTEMS = "lbstate", "keepalived, HAProxy", "tuned keepalived, HAProxy"
 QUICK_MS = 120  # For traffic.failover_ms.
 PAUSE_S = 0.4
 PAUSES = 2  # Of each node.
@@ -19,6 +24,42 @@ SPLIT_S = 3  # Then each side knows whether it is alone.
 QUICK_GOAL = 0.5  # Of the time of tuned keepalived.
 DEFAULT_GOAL_S = 0.95
 HEAL_GOAL_S = 1
+
+
+class Table:
+    def __init__(self) -> None:
+        self.rows = [["", *SYSTEMS, "ratio", "goal", "reached"]]
+
+    def add(self, text: str, unit: str, *of_systems: list[float], most: float,
+            over: list[float] | None = None) -> None:
+        """The goal is for lbstate's median, divided by that of OVER if that is given."""
+        cells = [median_with_spread(values, unit) for values in of_systems]
+        figure = statistics.median(of_systems[0]) / (statistics.median(over) if over else 1)
+        row = [text, *cells, *["-"] * (len(SYSTEMS) - len(cells)), f"{figure:.2f}" if over else "",
+               f"≤ {most}" if over else f"≤ {most} {unit}", "yes" if figure <= most else "no"]
+        self.rows.append(row)
+        print("  " + " | ".join(row), file=sys.stderr)
+
+
+def follow_neighbours(lan: Balancer) -> pathlib.Path:
+    """Returns a file with the client's neighbours, to which their changes are appended."""
+    lan.rate(FEW, 0)
+    log = lan.client.log("neighbours")
+    log.write_text(lan.client.run("ip", "neighbour"))
+    lan.client.spawn("neighbours", "ip", "monitor", "neigh")
+    return log
+
+
+def count_moves(neighbours: str) -> int:
+    """How often a listen address changes its Ethernet address in the output of `ip neighbour`."""
+    listen_addresses = {str(LISTEN[number]) for number in range(1, FEW + 1)}
+    holders: dict[str, str] = {}
+    moves = 0
+    for address, holder in re.findall(r"^(\S+) .*lladdr (\S+)", neighbours, re.MULTILINE):
+        if address in listen_addresses:
+            moves += holders.get(address, holder) != holder
+            holders[address] = holder
+    return moves
 
 
 def pull_cable(lan: Balancer, holder: Host, held: int, phase: float) -> float:

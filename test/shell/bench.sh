@@ -34,10 +34,6 @@ END
 
 exits 1 packages_of goals
 said '^packages: etcd-server$'
-exits 1 packages_of https
-said '^packages: etcd-server openssl$'
-exits 1 packages_of checks
-said '^packages: haproxy nftables openssl$'
 exits 1 packages_of traffic-failover,backends,sustained-highest
 said '^packages: haproxy keepalived nftables$'
 
@@ -54,11 +50,10 @@ said '^bad 1$'
 load 0 lbstate create --count 1000 --clients 20 --seconds 600 "$socket"
 said '^good 1000$'
 said '^bad 0$'
-for operation in update get get-local list mixed; do
+for operation in update get get-local list; do
     load 0 lbstate "$operation" --count 10 --clients 3 --seconds 600 "$socket"
     said '^good 10$'
 done
-said '^writes 1$'
 
 # Each update changes its record, also in a second run.
 revision() {
@@ -83,6 +78,7 @@ for wrong in --clients=0 --clients=1001 --seconds=0 --seconds=86401 --first=-1 -
     --count=0 --count=x --records=0 --records=16777217; do
     load 2 lbstate get "$wrong" "$socket"
 done
-load 2 ovsdb get "$socket" # It has local reads only.
+load 2 unknown get "$socket"
+load 2 lbstate unknown "$socket"
 load 2 lbstate get
 stop_daemon node

@@ -1,1 +1,0 @@
-../contrib/lab/routing.py
