@@ -1,5 +1,5 @@
 AC_PREREQ([2.69])
-AC_INIT([lbstate], [0.6.0], [], [lbstate])
+AC_INIT([lbstate], [0.7.0], [], [lbstate])
 AC_CONFIG_SRCDIR([src/base/error.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIR([m4])

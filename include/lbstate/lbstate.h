@@ -92,7 +92,7 @@ struct lbstate_options {
 
 struct lbstate_client;
 
-/* The version of the library, such as "0.6.0". */
+/* The version of the library, such as "0.7.0". */
 LBSTATE_PUBLIC const char *lbstate_version(void);
 
 /* Creates a client of the daemon that listens on SOCKET_PATH. NULL stands for $LBSTATE_SOCKET or,

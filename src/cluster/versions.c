@@ -22,9 +22,11 @@
 /* Pause between two looks at an update that a request waits for. */
 #define UPDATE_POLL_US UINT64_C(10000)
 
-#define SCHEMA_OF_0_2 4
-#define SCHEMA_OF_0_3 5
-#define SCHEMA_OF_0_4 6
+/* The releases that this program can't serve beside, by their schemas. 0.1.0 doesn't answer. */
+static const char *const too_old[] = {
+    [4] = "version 0.2.0", [5] = "version 0.3.0", [6] = "version 0.4.0", [7] = "version 0.5.0"};
+
+#define N_TOO_OLD ((json_int_t)(sizeof too_old / sizeof too_old[0]))
 
 /* -- When the schema is updated --------------------------------------------- */
 
@@ -35,6 +37,15 @@ struct verdict {
     int64_t database;     /* The schema version of its copy; 0: unknown. */
     uint64_t age_s;       /* See upgrade_age.h. */
 };
+
+/* Returns NULL if the schema of a member's PROGRAM doesn't hold the update back. */
+static const char *name_obstacle(json_int_t program)
+{
+    if (program >= 0 && program < N_TOO_OLD && too_old[program] != NULL) {
+        return too_old[program];
+    }
+    return program < schema_of_program.version ? "older version" : NULL;
+}
 
 static struct verdict judge_answer(const struct peer_request *question)
 {
@@ -55,14 +66,11 @@ static struct verdict judge_answer(const struct peer_request *question)
         json_unpack(root, "{s:I, s:I, s?I}", "schema", &program, "database_schema", &database,
                     "upgrade_age_s", &age_s) == 0) {
         verdict = (struct verdict){
-            .obstacle = program == SCHEMA_OF_0_2              ? "version 0.2.0"
-                        : program == SCHEMA_OF_0_3            ? "version 0.3.0"
-                        : program == SCHEMA_OF_0_4            ? "version 0.4.0"
-                        : program < schema_of_program.version ? "older version"
-                                                              : NULL,
-            .is_too_old = program <= SCHEMA_OF_0_4,
-            .database = database,
-            .age_s = age_s > 0 ? (uint64_t)age_s : 0,
+            .obstacle = name_obstacle(program),
+            .is_too_old =
+                program<SCHEMA_OF_PREVIOUS_RELEASE, .database = database, .age_s = age_s> 0
+                    ? (uint64_t)age_s
+                    : 0,
         };
     }
     json_decref(root);
@@ -115,7 +123,7 @@ static void judge_round(struct cluster *c)
     directory_free(directory);
     if (has_too_old && !round->has_too_old) {
         log_event(LOG_LEVEL_WARNING, "cluster",
-                  "This version can't serve beside versions before 0.5.0: stop the members that "
+                  "This version can't serve beside versions before 0.6.0: stop the members that "
                   "run them, upgrade them, and start them again",
                   LOG_TEXT("members", reports.awaited));
     }
@@ -290,6 +298,13 @@ static bool program_serves(int64_t program, int64_t database)
     return schema_oldest_served(program) <= database && database <= program;
 }
 
+/* 0.6.0 also serves the schema before its own, which the schema of its program doesn't tell. */
+static bool member_serves(const struct member_state *member, int64_t database)
+{
+    return program_serves(member->schema_version, database) ||
+           (strcmp(member->version, "0.6.0") == 0 && database == member->schema_version - 1);
+}
+
 bool versions_is_outdated(struct cluster *c, const struct member_state *member)
 {
     return member->schema_version > 0 &&
@@ -311,7 +326,7 @@ static bool can_take_over(struct cluster *c, const struct roles_member *candidat
         candidate->evacuated || candidate->leaving || candidate->client_only) {
         return false;
     }
-    return program_serves(member->schema_version, database);
+    return member_serves(member, database);
 }
 
 struct roles_change versions_choose_successor(struct cluster *c, const struct roles_member *members,

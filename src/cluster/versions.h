@@ -8,7 +8,8 @@
  *
  * The update ends the way back to the previous release. So from that release's schema the leader
  * makes it only for cluster_update_schema(), or when each member has UPGRADE_AGE_MAX_S. An older
- * schema can't be served, and is updated at once.
+ * schema can't be served, and is updated at once. If the previous release has this program's schema,
+ * there is no update, and the way back stays open.
  *
  * For the files of src/cluster; called on the loop. */
 #ifndef LBSTATE_CLUSTER_VERSIONS_H
@@ -28,7 +29,7 @@ struct versions {
 
     /* The last round that has ended. */
     uint64_t n_rounds; /* Its number. */
-    bool has_too_old;  /* It found a member with a version before 0.5.0. */
+    bool has_too_old;  /* It found a member with a version before 0.6.0. */
     bool is_held_back; /* It found a member without this program's schema, or a silent one. */
     struct update_permit permit; /* What it allows otherwise. */
 };

@@ -24,7 +24,7 @@ static const char introduction[] =
     "value. Groups of nodes (`lbctl cluster group`) take only `user.` keys. For `true` and "
     "`false`, lbstate also accepts `yes` and `no`, `on` and `off`, and `1` and `0`.\n"
     "\n"
-    "The mark *new* means that release 0.5.0 lacks the key, or some of its values. You can use "
+    "The mark *new* means that release 0.6.0 lacks the key, or some of its values. You can use "
     "such keys and values only when [all nodes are upgraded](releases.md#the-schema).\n"
     "\n"
     "The settings of the daemons themselves are in lbstated(8) and lbtrafficd(8).\n";

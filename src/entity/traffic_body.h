@@ -5,8 +5,6 @@
  *     member_id, member  the sender's member
  *     revision           that the sender's watch must reach before the lease confirms it
  *     level              what every member understands
- *     reads_codes        true. An lbtrafficd of 0.5.0 that has met an older leader omits the codes of its
- *                        findings until it reads this.
  *     evacuated
  *     members            the number of members
  *     serving            the ids of those whose leases are fresh, and have the phase `serving`
@@ -33,10 +31,10 @@
 //generate-database:mapper json -e lease_offer *
 //generate-database:mapper json -e lease_body *
 
-/* What an lbtrafficd understands. Release 0.5.0 has the level 3, and lacks rules/keys/additions.h. A
+/* What an lbtrafficd understands. Release 0.6.0 has the level 4, and lacks rules/keys/additions.h. A
  * daemon below LEASE_LEVEL_MIN may misread any record. */
-#define LEASE_LEVEL     4
-#define LEASE_LEVEL_MIN 3
+#define LEASE_LEVEL     5
+#define LEASE_LEVEL_MIN 4
 
 enum lease_phase {
     LEASE_STARTING, /* It keeps its addresses, but takes no others. Also while it has no watch. */
@@ -47,7 +45,7 @@ enum lease_phase {
 
 struct lease_refusal {
     const char *address; //db: max=64
-    /* A name of rules/traffic/refusal.h, or of a later release. Release 0.5.0 sends none. */
+    /* A name of rules/traffic/refusal.h, or of a later release. */
     const char *code;   //db: max=48 omitempty=yes
     const char *reason; //db: max=1024
     bool by_check;      /* Only the check of a floating address' service speaks against it. */
@@ -136,7 +134,7 @@ struct lease_finding {
     enum finding_severity severity; //db: values=warning,unserved,unfit
     const char *cause;              //db: max=400
     const char *remedy;             //db: max=400
-    /* The address of the backend that CAUSE names. Release 0.5.0 sends none, and its lbstated drops it. */
+    /* The address of the backend that CAUSE names. */
     const char *backend; //db: max=64 omitempty=yes
     /* The node serves the address in place of its holder. */
     bool stands_in;
@@ -211,13 +209,12 @@ struct lease_body {
     int64_t more_failing; //db: omitempty=yes range=0..1000000000
     /* How many of its addresses the node answers for, leaves to another program because they are
      * staged, or has yielded to a machine that isn't in STAND_INS. -1: it doesn't say. */
-    int64_t answered; //db: default=-1
-    /* Release 0.5.0 sends neither of the next two, and its lbstated drops them. */
+    int64_t answered;                   //db: default=-1
     struct lease_behind *copies_behind; //db: max=64 omitempty=yes
     size_t n_copies_behind;
     /* The node will answer for an address as soon as its kernel has the flows and the rules. */
     bool taking; //db: omitempty=yes
-    /* At most LEASE_STAGED_MAX. Release 0.5.0 sends none. */
+    /* At most LEASE_STAGED_MAX. */
     struct lease_staged *staged; //db: max=1024 omitempty=yes
     size_t n_staged;
 

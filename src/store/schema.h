@@ -31,16 +31,19 @@
 /* No table: every member can apply the steps of vacuum.h, and none returns to a release that can't. */
 #define SCHEMA_WITH_VACUUM 7
 
-#define SCHEMA_WITH_LEASES           7 /* No table: every leader reads leases with codes. */
 #define SCHEMA_WITH_SOURCE_ADDRESSES 7 /* networks_source_addresses */
 
-#define SCHEMA_WITH_PROBLEMS 8 /* traffic_problems; their changes in store_changes */
+/* traffic_problems. Every leader reads all fields of a lease, and keeps no behaviour switched off. */
+#define SCHEMA_WITH_LEASES 8
 
-/* Returns the oldest version that a program with schema VERSION serves in full. On still older ones
- * it only reads records and changes members, until the update. */
+/* That of release 0.6.0. It is also this program's, until src/schema has a further update. */
+#define SCHEMA_OF_PREVIOUS_RELEASE 8
+
+/* Returns the oldest version that a program with schema VERSION serves in full: that of the release
+ * before it. On still older ones it only reads records and changes members, until the update. */
 static inline int64_t schema_oldest_served(int64_t version)
 {
-    return version - 1;
+    return version == SCHEMA_OF_PREVIOUS_RELEASE ? version : version - 1;
 }
 
 /* Updates a database from VERSION - 1 to VERSION. */

@@ -127,7 +127,11 @@ static void explain(struct store *store, char *text, size_t size)
                  "`lbctl cluster update-schema`",
                  schema_of_program.version, minutes / 60, minutes % 60);
     } else {
-        snprintf(text, size, "The update to schema version %" PRId64 " isn't complete yet",
+        /* A leader of the previous release may be waiting for its day, on a schema that this
+         * program doesn't serve. */
+        snprintf(text, size,
+                 "The update to schema version %" PRId64
+                 " isn't complete yet. If that lasts, run `lbctl cluster update-schema`",
                  schema_of_program.version);
     }
     pthread_mutex_unlock(&store->mutex);

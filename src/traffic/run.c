@@ -10,7 +10,6 @@
 #include "traffic/flows/capacity_watch.h"
 #include "traffic/balance/single_target_file.h"
 #include "traffic/host/filter_check.h"
-#include "traffic/flows/conntrackd_0_5_0.h"
 #include "traffic/direct/transit_check.h"
 #include "traffic/flows/floods.h"
 #include "traffic/host/own_forwarding.h"
@@ -67,7 +66,6 @@ struct run {
     struct client_watch client_watch;
     struct boot_check boot_check;
     struct tenant_watch tenant_watch;
-    struct conntrackd conntrackd;
     struct capacity_watch capacity_watch;
     struct share_watch share_watch;
     struct notifier notifier;
@@ -274,7 +272,6 @@ static void serve(struct run *run)
     floods_start(&run->floods, &run->loop, run->flow_reader);
     reconnect_watch_start(&run->reconnect_watch, run->flow_reader);
     tenant_watch_start(&run->tenant_watch, run->flow_reader, &run->vips, &run->vips.tenants);
-    conntrackd_start(&run->conntrackd, run->flow_reader, &run->vips);
     capacity_watch_start(&run->capacity_watch, run->flow_reader, &run->vips, &run->counters);
     share_watch_start(&run->share_watch, &run->loop, &run->vips);
     run->self_test = self_test_open(&run->loop, &run->vips, run->trials, &run->client_evidence);

@@ -20,7 +20,7 @@ function shorten({items, next}) {
     };
 }
 
-// A leader with release 0.5.0 refuses the parameter "problems".
+// A cluster with release 0.5.0 refuses the parameter "problems".
 async function requestPage(query, cursor) {
     const ask = text => request(`/2.0/history?${text}&cursor=${encodeURIComponent(cursor)}`);
     try {

@@ -71,7 +71,7 @@ def holding(server, routes=tuple(ROUTES.values())):
     def renew():
         while not end.wait(0.2):
             server.call("POST", "/internal/traffic/lease",
-                        {"phase": "serving", "level": 4, "routes": routes})
+                        {"phase": "serving", "level": 5, "routes": routes})
 
     end = threading.Event()
     thread = threading.Thread(target=renew)
@@ -500,11 +500,9 @@ def test_each_live_member_behind_bgp_counts(server):
                 "backends": {"a": {"open_connections": n}}}
 
     transact(server, [balancer("203.0.113.1", backend("a", H4, state="drain"), backend("b", H5))])
-    # The codes decide, whatever the sentences say. Release 0.5.0 sends none.
+    # The codes decide, whatever the sentences say.
     busy = {"unanswered": "It has no time", "code": "busy", "remedy": "Wait"}
     dead = {"unanswered": "Its lbstated doesn't answer", "code": "other", "remedy": "Try again"}
-    old_busy = {"unanswered": "Its lbstated is starting, stopping or busy", "remedy": "Try again"}
-    old_dead = {"unanswered": "Its lbstated doesn't answer", "remedy": "See `lbctl status`"}
     unknown = "draining,unknown\n"
     at_n2 = "The connections are unknown at n2 ({}). ".format
     host_wait, lb_wait = f"host wait {H4}", "lb backend wait lan 203.0.113.1 a"
@@ -526,7 +524,6 @@ def test_each_live_member_behind_bgp_counts(server):
         for connections, cause, listed in [
                 (counted(0), None, "drained,0\n"), (dead, None, unknown),
                 (503, at_n2("Refused"), unknown), (busy, at_n2(busy["unanswered"]), unknown),
-                (old_dead, None, unknown), (old_busy, at_n2(old_busy["unanswered"]), unknown),
                 (counted(2), "2 connections are still open", "draining,2\n"),
                 ({**counted(0), "revision": 1}, "The members haven't confirmed", "drained,0\n")]:
             with interrupted(server, answers={
@@ -555,13 +552,11 @@ def test_a_check_judges_steps_by_their_codes(server):
     proven, doubted = "one BGP session carries both", "Real clients may differ"
     with holding(server):
         wait_for("the holder", lambda: lbctl(server, "lb list lan -f csv -c h")[0] != "none\n")
-        # Release 0.5.0 sends no codes.
-        for step in session, {**session, "code": "no_session", "subject": "BGP"}:
-            assert proven in check(step, sessions="proven")
+        assert proven in check({**session, "code": "no_session"}, sessions="proven")
         assert proven not in check({**session, "code": "other"}, sessions="proven")
-        for step in port, {**port, "code": "tried_port", "port": "tcp/80", "subject": "the web"}:
-            assert doubted in check(step, served=["tcp/443"])
-            assert doubted not in check(step, served=["tcp/80"])
+        tried = {**port, "code": "tried_port", "port": "tcp/80", "subject": "the web"}
+        assert doubted in check(tried, served=["tcp/443"])
+        assert doubted not in check(tried, served=["tcp/80"])
         assert doubted not in check({**port, "code": "other"})
 
 

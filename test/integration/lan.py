@@ -153,7 +153,7 @@ def test_waiting_ends_with_the_holders_report(keep_for_test):
     def report(drained, record_revision):
         def is_stored():
             server.call("POST", "/internal/traffic/lease",
-                        {"phase": "serving", "level": 4, "routes": ["192.0.2.80/28"]})
+                        {"phase": "serving", "level": 5, "routes": ["192.0.2.80/28"]})
             server.call("POST", "/internal/traffic/health", {"reports": [{
                 "project": "default", "network": "lan", "name": "192.0.2.80", "record": {
                     "targets": [], "drained": drained, "record_revision": record_revision}}]})

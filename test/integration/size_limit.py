@@ -131,7 +131,7 @@ def test_other_writes_go_on(server):
                       lb_op("create", record=load_balancer("0.0.0.0"))])
 
     traffic = "/internal/traffic/networks/lan/load-balancers/203.0.113.1"
-    lease = {"phase": "serving", "level": 4, "routes": ["203.0.113.0/24"]}
+    lease = {"phase": "serving", "level": 5, "routes": ["203.0.113.0/24"]}
     wait_for("a holder", lambda: server.call("POST", "/internal/traffic/lease", lease)
              and server.get(traffic)["holder"])
     health = {"targets": [{"address": "10.10.10.10", "protocol": "tcp", "port": 8080,

@@ -83,7 +83,7 @@ def leasing(member, lease):
     """Renews a lease for MEMBER. The caller may change the values of LEASE meanwhile."""
     def renew():
         member.call("POST", "/internal/traffic/lease",
-                    {"phase": "serving", "level": 4, "routes": ["192.0.2.0/24"], **lease})
+                    {"phase": "serving", "level": 5, "routes": ["192.0.2.0/24"], **lease})
 
     def run():
         while not end.wait(0.1):

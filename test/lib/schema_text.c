@@ -72,18 +72,13 @@ void schema_text_append(struct buffer *out, const char *text)
     buffer_append_char(out, '\n');
 }
 
-char *schema_text_released(const char *folder, int64_t version)
+char *schema_text_read(const char *path)
 {
-    struct buffer path = {0};
+    FILE *file = fopen(path, "re");
     struct buffer text = {0};
     char *room;
     size_t size;
-    FILE *file;
 
-    buffer_printf(&path, "%s/released/schema-%" PRId64 ".sql", folder, version);
-    assert_non_null(buffer_string(&path));
-    file = fopen(path.data, "re");
-    buffer_close(&path);
     if (file == NULL) {
         assert_int_equal(errno, ENOENT);
         return NULL;
@@ -98,4 +93,16 @@ char *schema_text_released(const char *folder, int64_t version)
     fclose(file);
     assert_non_null(buffer_string(&text));
     return buffer_detach(&text, &size);
+}
+
+char *schema_text_released(const char *folder, int64_t version)
+{
+    struct buffer path = {0};
+    char *text;
+
+    buffer_printf(&path, "%s/released/schema-%" PRId64 ".sql", folder, version);
+    assert_non_null(buffer_string(&path));
+    text = schema_text_read(path.data);
+    buffer_close(&path);
+    return text;
 }

@@ -14,6 +14,9 @@ extern const char *const schema_text_queries[];
  * quotes around names, which ALTER TABLE adds. Texts in '..' stay as they are. */
 void schema_text_append(struct buffer *out, const char *text);
 
+/* Returns the file PATH, for free(). NULL: it doesn't exist. */
+char *schema_text_read(const char *path);
+
 /* The schema that VERSION was released with, from FOLDER, which is src/schema; for free().
  * NULL: VERSION wasn't released. */
 char *schema_text_released(const char *folder, int64_t version);

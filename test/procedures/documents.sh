@@ -2,7 +2,7 @@
 # Runs the commands of the guides for backups, repairs and upgrades as written, and those that form
 # a pair. Only the paths, the addresses and the commands of stand_ins.bash are replaced. The user
 # lbstate and a small disk exist in a mount namespace of this test. The upgrade is from the previous
-# release, or from $OLD_COMMIT.
+# release. With $OLD_COMMIT it is from that commit, and nothing else runs.
 if [[ ${1-} != --inside ]]; then
     namespace=(unshare --mount)
     ((EUID == 0)) || namespace+=(--map-root-user)
@@ -104,7 +104,6 @@ upgrade() {
     [[ /proc/$(pid_of n1)/exe -ef $LBSTATED ]] || die "the old release still runs"
     write n1 b
     has n1 a b
-    must block n1 'Complete the upgrade' 1
     use_release "$old" n1
     must block n1 'Restore the state directory of a single server' 1
     has n1 a
@@ -272,6 +271,10 @@ provide passwd 'lbstate:x:0:0::/:/bin/false'
 provide group 'lbstate:x:0:'
 renew n1 n2 n3
 make_cluster
+if [[ -n ${OLD_COMMIT-} ]]; then
+    run_cases upgrade
+    exit
+fi
 run_cases '' backup_and_restore upgrade majority_lost undo reinstate state_directory_lost \
     damaged_log lost_log full_disk all_machines_lost rehearsal pair
 missing=$(comm -23 <(ls "$work/blocks") <(ls "$work/done"))

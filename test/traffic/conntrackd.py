@@ -1,4 +1,4 @@
-"""conntrackd on a node, with the configuration that release 0.5.0 recommended."""
+"""conntrackd on a node, with the configuration in conntrackd.conf."""
 import re
 
 from fixture import TOP, await_text

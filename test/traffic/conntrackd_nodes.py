@@ -1,9 +1,6 @@
-"""Three nodes that still run conntrackd, as release 0.5.0 needed, keep their connections."""
-import concurrent.futures
+"""Three nodes that still run conntrackd keep their connections."""
 import contextlib
-import functools
 import signal
-import threading
 import time
 
 import pytest
@@ -12,9 +9,9 @@ from conntrackd import start_conntrackd
 from fixture import COMMAND_PAUSE_S, FAMILIES, running_site
 from lab import wait_for
 from needs import require
-from peers import UDP, Connections, await_answer, connect, exchange
+from peers import Connections, await_answer, connect, exchange
 
-NOT_COPIED = {"traffic.keep_connections": "false"}  # As in a cluster with a node of 0.5.0.
+NOT_COPIED = {"traffic.keep_connections": "false"}
 
 
 @pytest.fixture(scope="module")
@@ -27,10 +24,7 @@ def shared_site(keep):
 
 
 def test_conntrackds_copy_of_a_used_connection_lasts_for_days(site):
-    """An event during an exchange would leave the copy the 300 s of unacknowledged data.
-
-    This comes before the test that shortens the host's timeouts, which lbtrafficd follows late.
-    """
+    """An event during an exchange would leave the copy the 300 s of unacknowledged data."""
     address = site.serve(site.backends)
 
     def await_copy(node, client):
@@ -52,68 +46,6 @@ def test_conntrackds_copy_of_a_used_connection_lasts_for_days(site):
         for node in site.nodes:
             stack.callback(start_conntrackd(node).stop)
         site.unless_moved(scenario)
-
-
-def test_conntrackd_keeps_the_copies_of_old_busy_flows(site):
-    """Each flow has a timeout of 5 s, from the key or from the host."""
-    sysctls = {"tcp_timeout_established": 432000, "udp_timeout_stream": 120}
-    keyed = [site.serve(site.backends, family, config={**NOT_COPIED, "traffic.idle_timeout": "5"})
-             for family in FAMILIES]
-    plain = site.serve(site.backends, config=NOT_COPIED)
-
-    @functools.cache  # A client that was reset has no peer any more.
-    def name_flow(client):
-        return client.getpeername()[0], client.getsockname()[1]
-
-    def list_flows(node, client):
-        address, port = name_flow(client)
-        return node.run("conntrack", "-L", "-f", "ipv6" if ":" in address else "ipv4",
-                        "-p", "udp" if client.type == UDP else "tcp",
-                        "-d", address, "--sport", str(port))
-
-    def has_short_timeout():
-        with connect(site.client, plain, 80) as client:
-            exchange(client)
-            return int(list_flows(site.holder(plain), client).split()[2]) <= 5
-
-    def stay_busy(connections, session, is_over):
-        while not is_over.wait(0.2):
-            connections.check()
-            exchange(session)
-        connections.check()
-
-    def await_timeout():
-        """The idle timeout still ends silent connections, and their copies."""
-        with Connections(site.client, keyed, 80, 2) as silent:
-            for client in silent.clients:
-                name_flow(client)
-            wait_for("the end of the silent flows", lambda: not any(
-                list_flows(node, client) for client in silent.clients for node in site.nodes), 0.5)
-
-    with contextlib.ExitStack() as stack:
-        for node in site.nodes:
-            stack.callback(start_conntrackd(node).stop)
-            for name, usual_s in sysctls.items():
-                node.sysctl(f"net.netfilter.nf_conntrack_{name}", 5)
-                stack.callback(node.sysctl, f"net.netfilter.nf_conntrack_{name}", usual_s)
-        wait_for("the new timeout", has_short_timeout, COMMAND_PAUSE_S)
-        busy = stack.enter_context(Connections(site.client, [*keyed, plain], 80, 12))
-        session = stack.enter_context(connect(site.client, plain, 80, UDP))
-        pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor())
-        is_over = threading.Event()
-        stack.callback(is_over.set)
-        traffic = pool.submit(stay_busy, busy, session, is_over)
-        await_timeout()
-        await_timeout()  # The first copy of a UDP session lasts 2 s longer.
-        copies = [list_flows(node, session) for node in site.nodes]
-        for address in *keyed, plain:
-            holder = site.holder(address)
-            holder.lbctl("cluster", "evacuate", holder.name)
-            assert site.holder(address) is not holder
-            holder.lbctl("cluster", "restore", holder.name)
-        is_over.set()
-        traffic.result()
-        assert all(copies)
 
 
 def test_conntrackd_does_not_end_the_connections_that_lbstate_carries(site):

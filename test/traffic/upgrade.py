@@ -1,4 +1,4 @@
-"""A node of 0.2.0 to 0.4.0 is upgraded with a stop. Its lbtrafficd alone gets no address."""
+"""A node of 0.2.0 to 0.5.0 is upgraded with a stop. Its lbtrafficd alone gets no address."""
 import pathlib
 
 import pytest
@@ -7,11 +7,11 @@ from cluster import Release
 from fixture import FAMILIES, Site, await_text, running_site
 from lab import running_lab, wait_for
 from peers import UDP, Connections, connect, exchange
-from programs import LAST_0_2_0, LAST_0_3_0, LAST_0_4_0
+from programs import LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0
 from releases import build_release, restart, table_handle
 
 
-@pytest.fixture(scope="module", params=[LAST_0_2_0, LAST_0_3_0, LAST_0_4_0])
+@pytest.fixture(scope="module", params=[LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0])
 def released(request):
     return build_release(request.param)
 

@@ -5,7 +5,7 @@ import pytest
 
 import takeovers
 from cluster import Release, step
-from fixture import CHECKED, Site, await_text, backend, running_site
+from fixture import CHECKED, FAMILIES, Site, await_text, backend, running_site
 from holders import translates
 from lab import Failure, running_lab, wait_for
 from leases import LEVEL
@@ -21,14 +21,13 @@ def released():
 @pytest.fixture(scope="module")
 def shared_site(released, keep):
     site = keep(running_site(1))
-    site.node.sysctl("net.ipv6.conf.all.forwarding", 1)  # The previous release needs it for IPv6.
     site.add_network()
     return site
 
 
 def test_a_node_returns_with_both_daemons(keep_for_test, released):
-    """The previous release reads what this lbtrafficd has reported. This test and the next two
-    come first, so that the shared site doesn't run beside theirs."""
+    """The previous release reads what this lbtrafficd has reported. This test and the next
+    three come first, so that the shared site doesn't run beside theirs."""
     def install(folder):
         restart(node, folder, lambda: node.member.restart(Release.in_folder(folder)))
 
@@ -96,10 +95,10 @@ def test_findings_pass_between_the_releases(keep_for_test, released):
             return True
         wait_for(f"the codes on {asked.name}", attempt)
 
-    def check_listing(asked, words):
-        result = asked.attempt(current / "lbctl", "--socket", asked.socket, "lb", "connections",
-                               "lan", address)
-        assert result.returncode == 1 and words in result.stderr, result
+    def check_listing():
+        for node in site.nodes:
+            node.run(current / "lbctl", "--socket", node.socket, "lb", "connections", "lan",
+                     address)
 
     code, current, local = "notify_failed", pathlib.Path.cwd(), "?consistency=local"
     site = Site(keep_for_test(running_lab(released)), 2)
@@ -114,8 +113,7 @@ def test_findings_pass_between_the_releases(keep_for_test, released):
     install(n1, current)
     n1.member.take_lead()
     await_codes(n1, "", LEVEL - 1, LEVEL - 1)
-    check_listing(n1, "n1: Its lbtrafficd is too old for this question. n2: Its release can't list")
-    check_listing(n2, "The daemon can't list connections: upgrade")
+    check_listing()
 
     step("a new lbtrafficd sends through an old lbstated")
     restart(n2, current)
@@ -130,23 +128,23 @@ def test_findings_pass_between_the_releases(keep_for_test, released):
     site.serve(site.backends)
 
 
-def test_nobody_waits_for_copies_of_the_previous_release(keep_for_test, released):
-    def lbctl(*arguments):
-        result = n1.attempt(site.lab.build / "lbctl", "--socket", n1.socket, *arguments)
-        assert result.returncode == 0 and "caught up" not in result.stderr, result
-        return result.stdout
-
-    site = keep_for_test(running_site(2))
-    n1, n2 = site.nodes
+def test_connections_move_between_the_releases(keep_for_test, released):
+    """No behaviour of the previous release waits for the end of the upgrade, whoever leads."""
+    site = Site(keep_for_test(running_lab(released)), 2)
+    (new, old), current = site.nodes, pathlib.Path.cwd()
     site.add_network()
-    restart(n2, released)
+    restart(new, current, lambda: new.member.restart(Release.in_folder(current)))
     site.lab.await_serving()
-    addresses = [site.serve(site.backends) for _ in site.nodes]
-    assert {site.holder(address) for address in addresses} == {n1, n2}
-    for _ in range(2):  # Together they take longer than copies need to be late.
-        assert "copies_" not in lbctl("status", "--wait", "--timeout", "10", "--format", "json")
-    lbctl("cluster", "evacuate", "n2", "--timeout", "10")
-    assert all(translates(n1, address) for address in addresses)
+    addresses = [site.serve(site.backends, family) for family in FAMILIES]
+    with Connections(site.client, addresses, 80, 8) as connections:
+        for leader in old, new:
+            leader.member.take_lead()
+            site.lab.await_serving()
+            for giver, taker in (old, new), (new, old):
+                giver.lbctl("cluster", "evacuate", giver.name)
+                assert all(translates(taker, address) for address in addresses)
+                connections.check()
+                giver.lbctl("cluster", "restore", giver.name)
 
 
 def test_takes_over_table_and_flows(site, released):

@@ -119,6 +119,7 @@ test_unit_test_cluster_replication_LINK = $(cluster_world_link)
 test_unit_test_cluster_spread_SOURCES = test/unit/test_cluster_spread.c $(cluster_world_sources)
 test_unit_test_cluster_spread_LINK = $(cluster_world_link)
 test_unit_test_cluster_versions_SOURCES = test/unit/test_cluster_versions.c $(cluster_world_sources)
+nodist_test_unit_test_cluster_versions_SOURCES = test/upgrade/next_schema_sql.c
 test_unit_test_cluster_versions_LINK = $(cluster_world_link)
 test_unit_test_cluster_votes_SOURCES = test/unit/test_cluster_votes.c $(cluster_world_sources)
 test_unit_test_cluster_votes_LINK = $(cluster_world_link)
@@ -213,6 +214,8 @@ test_unit_test_store_local_LINK = $(LINK) $(wrap_simulated_clock)
 test_unit_test_store_memory_LINK = $(LINK) $(wrap_allocations) -Wl,--wrap=executor_main,--wrap=reader_main
 test_unit_test_store_pages_LINK = $(LINK) -Wl,--wrap=db_replica_change
 test_unit_test_store_schema_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
+test_unit_test_store_upgrade_SOURCES = test/unit/test_store_upgrade.c
+nodist_test_unit_test_store_upgrade_SOURCES = test/upgrade/next_schema_sql.c
 test_unit_test_store_upgrade_CPPFLAGS = $(test_unit_test_store_update_CPPFLAGS)
 test_unit_test_store_update_CPPFLAGS = $(AM_CPPFLAGS) -DSCHEMA_DIR=\"$(abs_top_srcdir)/src/schema\"
 test_unit_test_state_dir_LINK = $(LINK) -Wl,--wrap=fsync,--wrap=write

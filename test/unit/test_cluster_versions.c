@@ -1,7 +1,10 @@
-/* Members with different versions, on simulated time. Their heartbeats report schema 1. */
+/* Members with different versions, on simulated time. Their heartbeats report schema 1.
+ *
+ * This program has the schema of lbstated-next (test/upgrade), so the one before it is always served. */
 #include "cluster/upgrade_age.h"
 #include "node/state_file.h"
 #include "node/state_stamp.h"
+#include "store/schema.h"
 #include "test/lib/cmocka_all.h"
 #include "test/unit/cluster_world.h"
 
@@ -9,7 +12,7 @@
 
 #define NEW           "{\"schema\":1000,\"database_schema\":1}"
 #define AGED(SECONDS) "{\"schema\":1000,\"database_schema\":1,\"upgrade_age_s\":" #SECONDS "}"
-#define OLD           "{\"schema\":7,\"database_schema\":1}"
+#define OLD           "{\"schema\":8,\"database_schema\":1}"
 #define TOO_OLD       "{\"schema\":4,\"database_schema\":1}"
 #define HEARTBEAT(VERSION, SCHEMA)                                                                 \
     "{\"time_ms\":1,\"directory_revision\":1000,\"engine_runs\":true,\"engine\":\"e\","            \
@@ -43,6 +46,8 @@ static void update_needs_all_answers_of_one_round(void **state)
     assert_held_back(&w, "n3 (version 0.2.0)");
     answer_with(&w, 3, 200, "{\"schema\":6,\"database_schema\":1}");
     assert_held_back(&w, "n3 (version 0.4.0)");
+    answer_with(&w, 3, 200, "{\"schema\":7,\"database_schema\":1}");
+    assert_held_back(&w, "n3 (version 0.5.0)");
     answer_with(&w, 2, 200, OLD);
     answer_with(&w, 3, 200, NEW);
     assert_held_back(&w, "n2 (older version)");
@@ -217,13 +222,30 @@ static void last_old_member_gets_a_vote_and_leads(void **state)
     world_open(&w, 4);
     answer_with(&w, 2, 200, HEARTBEAT("9.0.0", 1000));
     answer_with(&w, 3, 200, HEARTBEAT("9.0.0", 1000));
-    answer_with(&w, 4, 200, HEARTBEAT("0.4.0", 6));
+    answer_with(&w, 4, 200, HEARTBEAT("0.5.0", 7));
     w.n_updates_due = 1;
     world_pass(&w, CLUSTER_HEARTBEAT_MS);
     w.orders[0] = '\0';
-    w.n_updates_due++;
+    w.n_updates_due = (int)schema_of_program.version - 7;
     world_pass(&w, 2 * CLUSTER_HEARTBEAT_MS);
     assert_string_equal(w.orders, "n4=V n4 leads");
+    world_close(&w);
+}
+
+static void of_the_releases_with_schema_8_only_0_6_0_leads_on_schema_7(void **state)
+{
+    struct world w;
+
+    (void)state;
+    world_open(&w, 3);
+    answer_with(&w, 2, 200, HEARTBEAT("0.7.0", 8));
+    answer_with(&w, 3, 200, HEARTBEAT("0.6.0", 8));
+    w.n_updates_due = 1;
+    world_pass(&w, CLUSTER_HEARTBEAT_MS);
+    w.orders[0] = '\0';
+    w.n_updates_due = (int)schema_of_program.version - 7;
+    world_pass(&w, 2 * CLUSTER_HEARTBEAT_MS);
+    assert_string_equal(w.orders, "n3 leads");
     world_close(&w);
 }
 
@@ -248,6 +270,7 @@ int main(void)
         cmocka_unit_test(age_is_stored_until_another_release_starts),
         cmocka_unit_test(order_needs_fresh_answers_and_the_leader),
         cmocka_unit_test(last_old_member_gets_a_vote_and_leads),
+        cmocka_unit_test(of_the_releases_with_schema_8_only_0_6_0_leads_on_schema_7),
         cmocka_unit_test(outdated_member_that_would_not_hand_over_loses_its_vote),
     };
 

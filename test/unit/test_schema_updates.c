@@ -187,7 +187,8 @@ static void released_schema_with_its_updates_is_the_present_one(void **state)
         free(updated);
         free(sql);
     }
-    assert_in_range(version, 2, schema_of_program.version + 1);
+    /* Otherwise the build would accept a change of an update that databases have already run. */
+    assert_in_range(version - 1, SCHEMA_OF_PREVIOUS_RELEASE, schema_of_program.version);
     free(present);
 }
 

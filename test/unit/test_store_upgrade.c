@@ -1,4 +1,6 @@
-/* The store of a cluster member on a database of an earlier schema version. */
+/* The store of a cluster member on a database of an earlier schema version.
+ *
+ * This program has the schema of lbstated-next (test/upgrade), so the previous one is that of the tree. */
 #include "base/clock.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
@@ -20,6 +22,16 @@ static void open_released(struct store_fixture *f, int64_t version, const char *
     char *sql = schema_text_released(SCHEMA_DIR, version);
 
     store_fixture_create(f, version, sql, contents);
+    free(sql);
+    store_fixture_open(f);
+}
+
+static void open_previous(struct store_fixture *f, const char *contents)
+{
+    char *sql = schema_text_read(SCHEMA_DIR "/schema.sql");
+
+    assert_non_null(sql);
+    store_fixture_create(f, schema_of_program.version - 1, sql, contents);
     free(sql);
     store_fixture_open(f);
 }
@@ -46,7 +58,7 @@ static void update_needs_a_fresh_permit_for_all_members(void **state)
     struct store_fixture *f = *state;
     struct error error;
 
-    open_released(f, previous, TWO_MEMBERS);
+    open_previous(f, TWO_MEMBERS);
     assert_int_equal(version_after_write(f, "no permit"), previous);
     assert_int_equal(store_check_schema(f->store, &error), ERROR_NONE);
     permit(f, previous, 2, clock_monotonic_us());
@@ -72,7 +84,7 @@ static void single_server_keeps_the_previous_schema(void **state)
     struct store_fixture *f = *state;
     struct store_upgrade_state upgrade;
 
-    open_released(f, previous, "");
+    open_previous(f, "");
     assert_int_equal(version_after_write(f, "a"), previous);
     store_set_reports(f->store, &(struct store_reports){previous, "", 3601});
     store_get_upgrade_state(f->store, &upgrade);
@@ -84,7 +96,7 @@ static void single_server_updates_an_older_schema(void **state)
 {
     struct store_fixture *f = *state;
 
-    open_released(f, schema_of_program.version - 2, "");
+    open_released(f, SCHEMA_OF_PREVIOUS_RELEASE - 1, "");
     assert_int_equal(version_after_write(f, "a"), schema_of_program.version);
 }
 

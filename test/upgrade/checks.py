@@ -9,6 +9,7 @@ import time
 import uuid
 
 from cluster import Failure, step, wait_for
+from programs import HAS_NEW_SCHEMA, PREVIOUS_SCHEMA
 from subscriber import Subscriber
 
 BALANCERS = "/1.0/networks/ovn0/load-balancers"
@@ -201,7 +202,8 @@ def update_schema(member):
     printed = member.lbctl("cluster", "update-schema")
     state = member.get(SCHEMA)
     assert printed == f"The database has schema version {state['version']}\n", printed
-    assert (state["version"], state["can_downgrade"]) == (state["newest_version"], False), state
+    assert state["version"] == state["newest_version"], state
+    assert state["can_downgrade"] == (state["version"] == PREVIOUS_SCHEMA), state
     # The update takes no revision, so SQL on a follower doesn't wait for it.
     wait_for("the table of the schema", lambda: member.schema() == state["version"])
 
@@ -210,6 +212,15 @@ def await_day(member):
     """Waits until all members run the new program. Returns the seconds until the update."""
     return wait_for(f"the day to begin on {member.name}",
                     lambda: member.get(SCHEMA).get("update_in_s"))
+
+
+def await_way_back(member):
+    """Waits until MEMBER says that all nodes can return from this tree to the previous release."""
+    if HAS_NEW_SCHEMA:
+        await_day(member)
+    state = wait_for("the state of the schema", lambda: member.get(SCHEMA))
+    assert (state["version"], state["can_downgrade"]) == (PREVIOUS_SCHEMA, True), state
+    assert ("can still return" in state["message"]) if HAS_NEW_SCHEMA else not state["message"]
 
 
 def use_next_feature(member):

@@ -7,7 +7,7 @@ from cluster import Failure, wait_for
 
 LEASE = "/internal/traffic/lease"
 HEALTH = "/internal/traffic/health"
-LEVEL = 4  # LEASE_LEVEL of src/entity/traffic_body.h.
+LEVEL = 5  # LEASE_LEVEL of src/entity/traffic_body.h.
 ROUTES = ["198.18.0.0/16", "2001:db8::/64"]
 
 

@@ -31,7 +31,6 @@ WITH_ADDITIONS = [
       for op in ("create", "apply", "restore")),
     ("POST", BALANCERS, SWITCHED),
     ("POST", "/2.0/networks/lan/forwards", {"listen_address": "198.18.0.2", "description": "next"})]
-MOVE = ("POST", f"{BALANCERS}/198.18.0.1/move", {})
 WARNING = "This change updates the schema"
 
 
@@ -75,8 +74,8 @@ def test_additions_wait_for_the_last_old_member(keep_for_test):
     for leader, known in (old, "120"), (new, "800"):
         step(f"{leader.name} leads")
         leader.take_lead()
-        for request in *WITH_ADDITIONS, MOVE, ("POST", "/2.0/transactions",
-                                               {"dry_run": True, "operations": [CREATE]}):
+        for request in *WITH_ADDITIONS, ("POST", "/2.0/transactions",
+                                         {"dry_run": True, "operations": [CREATE]}):
             await_refusal(new, f"{old.name} (older version)", *request)
         new.lbctl("network", "set", "lan", f"{KEY}={known}")
         assert old.get("/2.0/networks/lan")["config"][KEY] == known

@@ -1,7 +1,8 @@
 """A rolling upgrade from this tree to a program with a further schema version."""
+import itertools
 import signal
 
-from checks import Workload, await_day, await_listed, await_refusal, use_next_feature
+from checks import Workload, await_day, await_listed, await_refusal, use_next_feature, write
 from cluster import CURRENT, running_cluster, step, wait_for
 from programs import NEXT
 from rolling import check_join_is_refused
@@ -20,6 +21,7 @@ def test_rolling_upgrade_to_the_next_schema(keep_for_test):
         await_refusal(n3, "n1 (older version), n2 (older version)")
     listed = await_listed(n1, f"(schema {schema + 1})")
     assert "Needs updating" not in listed, listed
+    await_listed(n3, "Each node can still return to the previous release. The update to ")
 
     step("The report of a member that died, or stepped back, doesn't count")
     n2.restart(NEXT)
@@ -57,12 +59,16 @@ def test_rolling_upgrade_to_the_next_schema(keep_for_test):
     step("An old program can't join any more")
     check_join_is_refused(cluster, CURRENT, schema + 1)
 
-    step("A member that steps back too late isn't ready, and doesn't stay leader")
+    step("A member that steps back too late isn't ready, relays, and doesn't stay leader")
+    n2.take_lead()
     n1.stop()
     n1.start(CURRENT, ready=False)
     wait_for("n1 not to be ready",
              lambda: "install a newer one" in n1.request("GET", "/internal/ready")[1]["error"])
-    await_listed(n2, "Needs updating")
+    assert "BLOCKED" in await_listed(n2, "Needs updating")
+    wait_for("the warning", lambda: "Warning: n1: lbstated on n1 is too old" in n2.lbctl("status"))
+    write(itertools.repeat(n1), "PATCH", "/1.0/projects/default", {"description": "relayed"})
+    assert n1.get("/1.0/projects/default")["description"] == "relayed"
     wait_for("n1 to hand over",
              lambda: "can't serve the schema" in n1.log.read_text() or n1.ask_to_lead())
     workload.await_writes()

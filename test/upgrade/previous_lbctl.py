@@ -4,16 +4,18 @@ import re
 
 from cluster import CURRENT
 from lbctl_comparison import compare, make_certificates, read_lines, run_lines
-from programs import LAST_0_5_0, build_release
+from programs import LAST_0_6_0, build_release
 
 # The results of these depend on lbtrafficd, on a second address, or on a browser.
-NOT_COMPARED = {"address check", "address info", "forward check", "load-balancer check",
+NOT_COMPARED = {"address check", "address info", "address move", "forward check",
+                "forward connections", "forward info", "forward move", "load-balancer check",
+                "load-balancer connections", "load-balancer move", "take-over", "give-back",
                 "cluster meet", "cluster move", "ui"}
 
 
 def test_each_released_command_has_a_line():
     script = "\n".join(line.text for line in read_lines())
-    released = (pathlib.Path(__file__).parent / "../data/lbctl" / LAST_0_5_0).read_text()
+    released = (pathlib.Path(__file__).parent / "../data/lbctl" / LAST_0_6_0).read_text()
     missing = set()
     for row in released.splitlines()[1:]:
         # The same tables of verbs stand below "network" and at the top.
@@ -29,4 +31,4 @@ def test_the_results_are_equal(tmp_path):
     certificates = make_certificates(tmp_path)
     released = run_lines(build_release().lbctl, certificates)
     assert [line.text for line, result in zip(read_lines(), released) if result is None] == []
-    compare(LAST_0_5_0, released, run_lines(CURRENT.lbctl, certificates))
+    compare(LAST_0_6_0, released, run_lines(CURRENT.lbctl, certificates))

@@ -1,9 +1,7 @@
-"""A member of the previous release takes the parameters that lbctl sends."""
+"""A member of the previous release takes the parameters that lbctl sends, and the leases."""
 import json
 import subprocess
-import time
 
-from checks import update_schema
 from cluster import CURRENT, running_cluster, wait_for
 from leases import ROUTES, Node, await_verdict
 from programs import build_release
@@ -42,43 +40,21 @@ def test_dry_runs_and_hosts():
             assert lbctl(member, "host", "list", HOST, "-f", "csv", "-c", "l") == "10.64.0.1\n"
 
 
-def test_the_history_lacks_problems_until_the_schema_is_updated():
-    lan = {"kind": "network", "name": "lan", "type": "lan", "config": {"ipv4.routes": ROUTES[0]}}
-    with running_cluster(build_release(), CURRENT) as cluster:
-        old, new = cluster.members
-        wait_for("a leader", lambda: new.call("GET", "/2.0"))
-        lbctl(new, "apply", "-",
-              text=json.dumps([lan, {**balancer(0), "listen_address": "198.18.0.1"}]))
-        node = Node(new, failure="No nftables")
-        for leader in old, new:
-            leader.take_lead()
-            await_verdict(new, "unserved", "No nftables")
-            for member in old, new:
-                assert "+ network default/lan" in lbctl(member, "history", "--since", "1h")
-        assert "upgrade all members" in lbctl(old, "history", "--kind", "problem", code=1)
-        since, = {problem["since"] for problem in await_verdict(new, "unserved")["problems"]
-                  if "No nftables" in problem["cause"] and problem["severity"] == "error"}
-        wait_for("some readings", lambda: time.time() > since + 4)
-        assert lbctl(new, "history", "--kind", "problem") == "The history has no such change\n"
-
-        old.restart(CURRENT)
-        wait_for("a leader", lambda: old.call("GET", "/2.0"))
-        update_schema(new)
-        wait_for("the error", lambda: "No nftables" in lbctl(old, "history", "--kind", "problem"))
-        node.stop()
-
-
-def test_an_old_leader_ignores_the_backend_of_a_finding():
+def test_each_leader_takes_a_finding_and_records_its_problem():
     lan = {"kind": "network", "name": "lan", "type": "lan", "config": {"ipv4.routes": ROUTES[0]}}
     finding = {"address": "198.18.0.1", "code": "backend_answers_ended", "topic": "replies",
-               "severity": "unserved", "cause": "It hangs", "remedy": "Mend it", "backend": HOST}
+               "severity": "unserved", "remedy": "Mend it", "backend": HOST}
     with running_cluster(build_release(), CURRENT) as cluster:
         old, new = cluster.members
         wait_for("a leader", lambda: new.call("GET", "/2.0"))
-        old.take_lead()
         lbctl(new, "apply", "-",
               text=json.dumps([lan, {**balancer(0), "listen_address": finding["address"]}]))
-        node = Node(new, findings=[finding])
-        problems = await_verdict(old, "unserved", "It hangs")["problems"]
-        assert not any("backend" in problem for problem in problems), problems
+        node = Node(new)
+        for leader, asked, code in (old, new, "backend_answers_ended"), (new, old, "of_the_future"):
+            cause = f"It hangs while {leader.name} leads"
+            leader.take_lead()
+            node.set(findings=[finding | {"cause": cause, "code": code}])
+            problems = await_verdict(asked, "unserved", cause)["problems"]
+            assert [each["backend"] for each in problems if cause in each["cause"]] == [HOST]
+            wait_for("the error", lambda: cause in lbctl(asked, "history", "--kind", "problem"))
         node.stop()

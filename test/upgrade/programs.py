@@ -18,7 +18,11 @@ LAST_0_2_0 = "91ce0af9"
 LAST_0_3_0 = "7136f579"
 LAST_0_4_0 = "4be8da33"
 LAST_0_5_0 = "5f4f4c23"
-PREVIOUS_SCHEMA = 7  # That of the commit which build-release names.
+LAST_0_6_0 = "57d47cc5"
+PREVIOUS_SCHEMA = 8  # That of the commit which build-release names.
+# That of this tree. It is the previous release's until a change needs a new one.
+CURRENT_SCHEMA = 1 + len(list(pathlib.Path(__file__).parents[2].glob("src/schema/update-*.sql")))
+HAS_NEW_SCHEMA = CURRENT_SCHEMA > PREVIOUS_SCHEMA
 
 
 def build(*arguments):

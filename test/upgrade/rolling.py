@@ -2,9 +2,10 @@
 import itertools
 import signal
 
-from checks import (SCHEMA, WEIGHTED, apply_weighted, await_day, await_listed, await_refusal,
+from checks import (SCHEMA, WEIGHTED, apply_weighted, await_listed, await_refusal, await_way_back,
                     check_watch)
 from cluster import CURRENT, LIMIT_S, step, wait_for
+from programs import HAS_NEW_SCHEMA
 from remote_common import Remote, enable_https, make_certificate, trust
 from snapshots import catch_up_by_snapshot, snapshots
 
@@ -64,8 +65,8 @@ def lead_with_each_release(workload, tenants):
         workload.check()
         check_version_2(cluster)
         check_rights(tenants)
-        await_listed(n1, "Each node can still return to the previous release. The update to ")
-        await_listed(n1, "are removed: n2 (older version), n3 (older version).")
+        if HAS_NEW_SCHEMA:
+            await_listed(n1, "are removed: n2 (older version), n3 (older version).")
     await_listed(n1, "VERSION")
     assert "(schema" not in n1.lbctl("cluster", "list", "--format", "csv")
 
@@ -79,15 +80,16 @@ def step_back_and_forth(workload, old):
     n2.restart(old)
     workload.check_with_each_leader()
 
-    step("The last old member holds the update back, also against an order")
+    step("One old member is left. It holds an update back, also against an order")
     n2.restart(CURRENT, signal.SIGKILL)
     n1.restart(CURRENT)
     workload.check()
-    await_refusal(n1, "n3 (older version)", "POST", SCHEMA)
+    if HAS_NEW_SCHEMA:
+        await_refusal(n1, "n3 (older version)", "POST", SCHEMA)
 
 
-def upgrade_last_member(workload, schema, history):
-    """Upgrades n3. The cluster must still have SCHEMA and HISTORY."""
+def upgrade_last_member(workload, history):
+    """Upgrades n3. The cluster must still have its schema and HISTORY."""
     cluster = workload.cluster
     n1, _, n3, _ = cluster.members
     step("All members are new. Watchers resume from before the last upgrade")
@@ -95,8 +97,7 @@ def upgrade_last_member(workload, schema, history):
     n_before = n3.count("SELECT COUNT(*) FROM networks_load_balancers"
                         f" WHERE revision <= {since} AND listen_address LIKE '198.18.%'")
     n3.restart(CURRENT)
-    await_day(n3)
-    assert n1.schema() == schema
+    await_way_back(n3)
     assert n1.get("/2.0")["history"] == history
     addresses = workload.await_writes()
     for member in cluster.members:

@@ -1,12 +1,11 @@
 """Fills and kills the members of a release, and starts this tree with their state directories."""
-import functools
 import itertools
 import pathlib
 import signal
 
 from checks import WEIGHTED, apply_weighted, await_listed, update_schema, write
 from cluster import CURRENT, running_cluster, wait_for
-from programs import PREVIOUS_SCHEMA
+from programs import CURRENT_SCHEMA, PREVIOUS_SCHEMA
 from snapshots import make_snapshot
 
 REAL = pathlib.Path(__file__).resolve().parents[1] / "data" / "real"
@@ -15,12 +14,6 @@ LISTS = ["/1.0/projects?recursion=1", "/1.0/networks?recursion=1&all-projects=tr
          *(f"/1.0/networks/{network}/load-balancers?recursion=1&project={project}"
            for project, network in (("default", "ovn0"), ("default", "ovn1"), ("web", "ovnweb"),
                                     ("mail", "ovnmail")))]
-
-
-@functools.cache
-def program_schema():
-    with running_cluster(CURRENT) as fresh:
-        return fresh.members[0].schema()
 
 
 def fill_and_kill(cluster, with_snapshot):
@@ -49,11 +42,11 @@ def fill_and_kill(cluster, with_snapshot):
 def start_and_check(cluster, answers, old_schema):
     """Starts one member after the other. An update from OLD_SCHEMA must wait for the third, and
     from that of the previous release also for an order."""
-    schema = program_schema()
     first = cluster.members[0]
     for member in cluster.members:
         if len(cluster.running()) == 2:
-            await_listed(first, f"are removed: {member.name} (no answer).")
+            await_listed(first, f"are removed: {member.name} (no answer)."
+                         if old_schema < CURRENT_SCHEMA else member.name)
             assert first.schema() == old_schema
             for target, answer in answers.items():
                 assert first.get(target) == answer, f"before the update: {target}"
@@ -64,7 +57,7 @@ def start_and_check(cluster, answers, old_schema):
         update_schema(first)
     for member in cluster.members:
         wait_for(f"{member.name} to be ready", member.is_ready)
-        wait_for("the update of the schema", lambda: member.schema() == schema)
+        wait_for("the update of the schema", lambda: member.schema() == CURRENT_SCHEMA)
         for target, answer in answers.items():
             assert member.get(target) == answer, f"{member.name}: {target}"
             wait_for(f"{target} in the copy of {member.name}",

@@ -183,9 +183,6 @@ static void move(struct api_call *call, enum record_kind kind)
     m->record.listen_address = call->params[1];
     snprintf(m->action, sizeof m->action, "network-%s-moved", record_kind_name(kind));
     call->min_schema = SCHEMA_WITH_LEASES;
-    /* A leader of 0.5.0 lacks the route, so such a member causes 503. But a move stores nothing new,
-     * so it doesn't update the schema. */
-    call->has_additions = true;
     api_submit(call, &m->assign.base, "traffic_move", &type);
 }
 

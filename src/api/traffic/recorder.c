@@ -27,7 +27,6 @@
 struct round {
     struct problems_request found; /* First, for status_read(). */
     struct problem_rows rows;
-    bool has_table;
     uint64_t cpu_us; /* Of the reading. */
 
     /* The roster takes its memory from a call. */
@@ -164,7 +163,7 @@ static void on_read(struct store_request *request)
         end_round(r);
         return;
     }
-    reading.will_store = round->has_table && has_traffic(r->api);
+    reading.will_store = has_traffic(r->api);
     problem_memory_update(&r->memory, &reading);
     if (!reading.will_store || round->found.is_own_view || reading.now_us < r->retry_us ||
         !write_due(r, reading.now_us)) {
@@ -181,7 +180,6 @@ static int read_all(struct store_request *request, struct store_tx *tx, struct e
                  : error_set(error, ERROR_UNAVAILABLE, "The schema is too old for the status");
 
     rv = rv != ERROR_NONE ? rv : traffic_problems_read(tx, &round->rows, error);
-    round->has_table = tx->schema >= SCHEMA_WITH_PROBLEMS;
     round->cpu_us = clock_thread_cpu_us() - start_us;
     return rv;
 }

@@ -120,7 +120,6 @@ static void finish_lease(struct api_call *call, struct store_request *done)
     json_write_member(&response.json, "member", member->name);
     json_write_integer_member(&response.json, "revision", done->revision);
     json_write_integer_member(&response.json, "level", l->level);
-    json_write_bool_member(&response.json, "reads_codes", true);
     json_write_bool_member(&response.json, "evacuated", member->is_evacuated);
     member_addresses_write(call->api->cluster, &response.json);
     write_serving(assigner_leases(call->api), &response.json);

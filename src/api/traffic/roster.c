@@ -15,8 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Without the parameter, release 0.5.0 omits the codes of the findings. */
-#define LEASE_PATH "/internal/traffic/lease?codes=true"
+#define LEASE_PATH "/internal/traffic/lease"
 
 #define HEARTBEAT_MISSED_MS (CLUSTER_HEARTBEAT_MS * 3 / 2)
 

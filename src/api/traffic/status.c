@@ -405,8 +405,7 @@ static int write_frontend(struct api_call *call, struct store_request *done, str
     json_write_object_begin(w);
     json_write_bool_member(w, "served", network_is_served(&network));
     if (network_is_served(&network)) {
-        write_move_outcome(w, move_outcome_find(r->kind, &lb->config, &network.config,
-                                                tx->schema >= SCHEMA_WITH_ADDITIONS));
+        write_move_outcome(w, move_outcome_find(r->kind, &lb->config, &network.config));
     }
     if (stage != STAGE_NONE) {
         json_write_member(w, "stage", stage_name(stage));

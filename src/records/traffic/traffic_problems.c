@@ -30,9 +30,7 @@ int traffic_problems_read(struct store_tx *tx, struct problem_rows *ret_rows, st
     const struct db_value limit = db_integer(2 * (int64_t)PROBLEM_SUBJECTS_MAX);
     struct db_rows rows = {.n_rows = 0};
     struct problem_row *all;
-    int rv = tx->schema >= SCHEMA_WITH_PROBLEMS
-                 ? db_query(tx->db, &get_all, &limit, tx->arena, &rows, error)
-                 : ERROR_NONE;
+    int rv = db_query(tx->db, &get_all, &limit, tx->arena, &rows, error);
 
     if (rv != ERROR_NONE) {
         return rv;

@@ -19,10 +19,6 @@ static const struct move_outcome node_source = {
 static const struct move_outcome bgp = {
     "no", "bgp",
     "end at a move, because with NAT behind BGP only connections from a source pool can move"};
-static const struct move_outcome old_schema = {
-    "no", "old_schema",
-    "end at a move until all members are upgraded and the schema is updated. See `lbctl cluster "
-    "update-schema --help`"};
 static const struct move_outcome source_pool = {
     "partly", "source_pool",
     "survive a move if they have a source from the pool; those with the holder's own address end"};
@@ -42,8 +38,7 @@ static enum service_source find_source(const struct string_map *config,
 }
 
 const struct move_outcome *move_outcome_find(enum record_kind kind, const struct string_map *config,
-                                             const struct string_map *network_config,
-                                             bool has_additions)
+                                             const struct string_map *network_config)
 {
     const bool is_bgp = announce_is_bgp(string_map_get_or_empty(network_config, ANNOUNCE_KEY));
     const bool has_pool = string_map_get_or_empty(config, SOURCE_POOL_KEY)[0] != '\0';
@@ -60,10 +55,6 @@ const struct move_outcome *move_outcome_find(enum record_kind kind, const struct
     }
     if (!has_pool && (is_bgp || source == SOURCE_NODE)) {
         return is_bgp ? &bgp : &node_source;
-    }
-    /* The causes above outlast an upgrade, so they come first. */
-    if (!has_additions) {
-        return &old_schema;
     }
     if (is_bgp || source == SOURCE_NODE) {
         return &source_pool;

@@ -6,8 +6,6 @@
 #include "base/string_map.h"
 #include "rules/record_kind.h"
 
-#include <stdbool.h>
-
 /* Programs read SURVIVE and CODE, so a release keeps their values. */
 struct move_outcome {
     const char *survive; /* "yes", "no", "partly" or "conditionally". */
@@ -15,10 +13,8 @@ struct move_outcome {
     const char *text; /* For people, after "Open connections: ". */
 };
 
-/* CONFIG is that of a frontend of KIND. HAS_ADDITIONS: the cluster has the schema with which the
- * switches of rules/keys/additions.h are on. The result is static. */
+/* CONFIG is that of a frontend of KIND. The result is static. */
 const struct move_outcome *move_outcome_find(enum record_kind kind, const struct string_map *config,
-                                             const struct string_map *network_config,
-                                             bool has_additions);
+                                             const struct string_map *network_config);
 
 #endif

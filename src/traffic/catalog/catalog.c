@@ -719,9 +719,6 @@ static void apply_with_switches(struct catalog *catalog, const struct lbstate_ch
     switched_change_close(&copy);
 }
 
-_Static_assert(LEASE_LEVEL_MIN == 3, "Remove lacks_additions from vips_forward_themselves(). "
-                                     "Otherwise the next upgrade switches IPv6 forwarding off");
-
 void catalog_set_level(struct catalog *catalog, int64_t level)
 {
     const bool lacks_additions = level < LEASE_LEVEL;

@@ -11,7 +11,7 @@
 
 #define FLOATING_TARGET 1
 
-/* 0.5.0 takes each port under the other key for a TCP port. */
+/* The other key has the TCP ports. */
 #define UDP_KEY "answered_udp"
 
 void answered_ports_init(struct answered_ports *ports, const struct catalog *catalog)

@@ -141,8 +141,6 @@ void copies_take_answer(struct copies *copies, uint64_t id, const json_t *answer
     }
     if (answer == NULL || json_object_get(answer, "unanswered") != NULL) {
         peer_copies_note_failure(peer);
-    } else if (member == NULL) {
-        peer_copies_note_too_old(peer, clock_monotonic_us());
     } else if (take_copies(copies, peer, member, &error) != ERROR_NONE) {
         if (!peer->has_failed) {
             log_event(LOG_LEVEL_WARNING, "sharing", "Can't copy the connections of a member",
@@ -187,8 +185,7 @@ void copies_answer(struct copies *copies, const char *text, struct json_writer *
     }
     peer->question_us = clock_monotonic_us();
     peer->has_final_flows = copies->is_final && is_whole;
-    /* A member that was too old for copies has been upgraded. */
-    if (question.has_news || peer->release == PEER_TOO_OLD) {
+    if (question.has_news) {
         peer_copies_hurry(peer, false);
     }
 }
@@ -203,7 +200,7 @@ void copies_note_doubt(struct vips *vips)
         return;
     }
     QUEUE_FOR_EACH(struct peer_copies, peer, &vips->copies->peers.all, link) {
-        if (peer->release == PEER_SHARES_FLOWS && !peer->has_failed) {
+        if (peer->answered_us != 0 && !peer->has_failed) {
             peer_copies_await(peer,
                               (struct awaited_answer){.asked_us = now_us + DOUBT_ASKED_MS * MS,
                                                       .until_us = now_us + DOUBT_MS * MS});

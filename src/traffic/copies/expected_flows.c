@@ -48,7 +48,7 @@ void expected_flows_follow(struct vip *vip, const struct service *service)
     struct vip_copies *own = &vip->copies;
 
     if (!has_routed_pool(service) || !own->is_published || now_us < own->renewal_us ||
-        own->source == NULL || own->source->release == PEER_TOO_OLD) {
+        own->source == NULL) {
         return;
     }
     /* A holder that the store has just named may not have been asked yet. */

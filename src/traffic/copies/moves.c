@@ -2,6 +2,7 @@
 #include "traffic/copies/copies_private.h"
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "base/xalloc.h"
 #include "traffic/copies/expected_flows.h"
 #include "traffic/copies/patience.h"
@@ -294,7 +295,7 @@ static struct peer_copies *ask_former_holder(const struct vip *vip, const struct
     const uint64_t now_us = clock_monotonic_us();
     bool is_silent;
 
-    if (former == NULL || former->release == PEER_TOO_OLD) {
+    if (former == NULL) {
         return NULL;
     }
     peer_copies_hurry(former, false);
@@ -427,14 +428,18 @@ static void begin_releasing(struct vip *vip, const struct vip_facts *facts)
     vip->vips->needs_commit = true;
 }
 
-/* True: conntrackd would pass the deletion of a flow on to the next holder. A failure to find that
- * out is left to conntrackd_0_5_0.c, which logs it. */
+/* True: conntrackd would pass the deletion of a flow on to the next holder. */
 static bool has_conntrackd(void)
 {
     struct error error;
     bool is_found = false;
 
-    return sockets_find_flow_follower(&is_found, &error) == ERROR_NONE && is_found;
+    if (sockets_find_flow_follower(&is_found, &error) != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "sharing", "Can't tell whether conntrackd runs",
+                  LOG_TEXT("error", error.message));
+        return false;
+    }
+    return is_found;
 }
 
 enum ending { ENDING_KEEP, ENDING_DELETE, ENDING_RESET };
@@ -714,16 +719,6 @@ void copies_note_claim(struct vip *vip, uint64_t peer_id)
 
 /* -- For a shutdown ----------------------------------------------------------- */
 
-static bool all_share_flows(const struct copies *copies)
-{
-    QUEUE_FOR_EACH(const struct peer_copies, peer, &copies->peers.all, link) {
-        if (peer->release == PEER_TOO_OLD) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static bool is_fetching(const struct peer_copies *peer)
 {
     return peer->question_us != 0 && peer->question_us + ASKING_MS * MS > clock_monotonic_us();
@@ -763,7 +758,7 @@ static bool are_fetched(const struct copies *copies)
 bool copies_can_carry(const struct vip *vip)
 {
     return vip->copies.is_published && vip->copies.state == COPIES_SERVING &&
-           vip->plan->service->source != SOURCE_NODE && all_share_flows(vip->vips->copies);
+           vip->plan->service->source != SOURCE_NODE;
 }
 
 void copies_prepare_end(const struct vip *vip, struct flow_ending *out)
@@ -778,8 +773,7 @@ void copies_prepare_end(const struct vip *vip, struct flow_ending *out)
         return;
     }
     /* If the next holder has a copy nevertheless, the ends get only an ACK. */
-    is_copied = vip->copies.is_published && all_share_flows(vip->vips->copies) &&
-                are_fetched(vip->vips->copies);
+    is_copied = vip->copies.is_published && are_fetched(vip->vips->copies);
     QUEUE_FOR_EACH(const struct flow_entry, entry, &group->flows, in_group) {
         const struct flow flow = flow_from_record(&entry->record);
         const enum ending ending =

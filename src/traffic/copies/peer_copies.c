@@ -81,11 +81,9 @@ void peer_copies_hurry(struct peer_copies *peer, bool has_news)
 
 void peer_copies_await(struct peer_copies *peer, struct awaited_answer awaited)
 {
-    if (peer->release != PEER_TOO_OLD) {
-        peer->awaited = (struct awaited_answer){MAX(awaited.revision, peer->awaited.revision),
-                                                MAX(awaited.asked_us, peer->awaited.asked_us),
-                                                MAX(awaited.until_us, peer->awaited.until_us)};
-    }
+    peer->awaited = (struct awaited_answer){MAX(awaited.revision, peer->awaited.revision),
+                                            MAX(awaited.asked_us, peer->awaited.asked_us),
+                                            MAX(awaited.until_us, peer->awaited.until_us)};
 }
 
 uint64_t peer_copies_get_due_us(const struct peer_copies *peer, uint64_t now_us)
@@ -96,7 +94,7 @@ uint64_t peer_copies_get_due_us(const struct peer_copies *peer, uint64_t now_us)
     if (peer_copies_are_awaited(peer, now_us)) {
         return peer->sent_us + (peer->has_failed ? RETRY_PERIOD_MS : AWAITING_PERIOD_MS) * MS;
     }
-    if (peer->release != PEER_TOO_OLD && peer->n_addresses + peer->flows.entries.n_entries > 0) {
+    if (peer->n_addresses + peer->flows.entries.n_entries > 0) {
         return peer->sent_us + PEER_COPIES_PERIOD_MS * MS;
     }
     return CLOCK_NEVER_US;
@@ -186,10 +184,6 @@ int peer_copies_take(struct peer_copies *peer, const struct exchange_answer *ans
             return error_no_memory(error);
         }
     }
-    if (peer->release == PEER_TOO_OLD) {
-        peer->expected_us = now_us; /* No copies were due before its upgrade. */
-    }
-    peer->release = PEER_SHARES_FLOWS;
     peer->answered_us = now_us;
     peer->has_failed = false;
     peer->cursor = answer->cursor;
@@ -198,16 +192,6 @@ int peer_copies_take(struct peer_copies *peer, const struct exchange_answer *ans
         take_state(peer, answer->state);
     }
     return ERROR_NONE;
-}
-
-void peer_copies_note_too_old(struct peer_copies *peer, uint64_t now_us)
-{
-    flow_table_clear(&peer->flows);
-    peer->cursor = (struct lasting_cursor){0};
-    peer->release = PEER_TOO_OLD;
-    peer->answered_us = now_us;
-    peer->has_failed = false;
-    peer->awaited = (struct awaited_answer){0};
 }
 
 void peer_copies_note_failure(struct peer_copies *peer)
@@ -230,7 +214,7 @@ void peer_copies_drop(struct peer_copies *peer, struct flow_group *group)
 
 static bool is_expected(const struct peer_copies *peer)
 {
-    return peer->n_addresses > 0 && peer->release != PEER_TOO_OLD;
+    return peer->n_addresses > 0;
 }
 
 uint64_t peer_copies_get_lag_ms(const struct peer_copies *peer, uint64_t now_us)

@@ -18,15 +18,12 @@ struct awaited_answer {
     uint64_t until_us; /* The node waits no longer. 0: no answer is awaited. */
 };
 
-enum peer_release { PEER_UNKNOWN, PEER_SHARES_FLOWS, PEER_TOO_OLD };
-
 struct peer_copies {
     uint64_t member_id;
     struct queue link; /* In its struct peer_list. */
 
     /* Read-only. */
     struct flow_table flows;
-    enum peer_release release;
     struct lasting_cursor cursor;
     uint64_t answered_us; /* When its last answer came. 0: never. */
     bool has_failed;      /* The last question has got no answer. */
@@ -95,16 +92,13 @@ static inline bool peer_copies_are_awaited(const struct peer_copies *peer, uint6
 /* Returns when the next question is due. CLOCK_NEVER_US: the copies need none. */
 uint64_t peer_copies_get_due_us(const struct peer_copies *peer, uint64_t now_us);
 
-/* Returns the question that is sent now. Call one of the next three functions before the next. */
+/* Returns the question that is sent now. Call one of the next two functions before the next. */
 struct exchange_question peer_copies_ask(struct peer_copies *peer, uint64_t own_id,
                                          uint64_t now_us);
 
 /* Applies ANSWER. ERROR_NO_MEMORY: all copies are dropped, and will be fetched again. */
 MUST_CHECK int peer_copies_take(struct peer_copies *peer, const struct exchange_answer *answer,
                                 uint64_t now_us, struct error *error);
-
-/* The member's release has no copies. */
-void peer_copies_note_too_old(struct peer_copies *peer, uint64_t now_us);
 
 void peer_copies_note_failure(struct peer_copies *peer);
 

@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/traffic_rpc.h"
-#include "rules/traffic/answers_0_5_0.h"
 #include "traffic/direct/mtu_relay.h"
 #include "traffic/direct/note.h"
 
@@ -100,6 +99,7 @@ static bool take_page(struct sync_peer *peer, const json_t *metadata)
 static void take_too_big(struct sync_peer *peer, const json_t *metadata)
 {
     const json_t *told = json_object_get(metadata, "too_big");
+    const char *code = json_string_value(json_object_get(metadata, "code"));
     struct error error = ERROR_INIT;
     bool has_failed = mtu_relay_read(peer->peers->vips, told, &error) != ERROR_NONE;
 
@@ -109,7 +109,7 @@ static void take_too_big(struct sync_peer *peer, const json_t *metadata)
     }
     peer->has_relay_failed = has_failed;
     if ((json_is_array(told) && !has_failed) ||
-        strcmp(answers_0_5_0_rpc_code(metadata), RPC_CODE_NO_DAEMON) == 0) {
+        (code != NULL && strcmp(code, RPC_CODE_NO_DAEMON) == 0)) {
         peer->relayed_us = clock_monotonic_us();
     }
 }

@@ -49,11 +49,10 @@ struct router_report {
 struct vip_notes {
     struct host_path_vip *host_path; /* host_path.c's diagnosis: does the host pass the packets? */
     struct router_report router_report;
-    uint64_t visited_ms;      /* When a round of the self-test last came to the VIP, or 0. */
-    unsigned n_tried_rounds;  /* The rounds that have sent it trials. Rotates ports and routers. */
-    uint32_t shortest_idle_s; /* The shortest idle timeout of any version of the record, or 0. */
-    bool was_reached;         /* This node's self-test has reached the VIP. */
-    bool was_heard;           /* A self-test of the VIP has got an answer, even if a wrong one. */
+    uint64_t visited_ms;     /* When a round of the self-test last came to the VIP, or 0. */
+    unsigned n_tried_rounds; /* The rounds that have sent it trials. Rotates ports and routers. */
+    bool was_reached;        /* This node's self-test has reached the VIP. */
+    bool was_heard;          /* A self-test of the VIP has got an answer, even if a wrong one. */
 };
 
 /* A node may have 10,000 VIPs, so the order of this struct's fields keeps its padding small. */
@@ -373,13 +372,10 @@ static inline bool vip_needs_notify(const struct vip *vip)
            route->is_notify;
 }
 
-/* True: lbtrafficd switches the forwarding of FAMILY on where it is off. For IPv6 it waits for the end
- * of an upgrade: after a downgrade, release 0.5.0 would remove that filter, but not the forwarding. */
+/* True: lbtrafficd switches the forwarding of FAMILY on where it is off. */
 static inline bool vips_forward_themselves(const struct vips *vips, int family)
 {
-    return family == 4
-               ? vips->own_forwarding.has_ipv4
-               : vips->own_forwarding.ipv6 != OWN_IPV6_NONE && !vips->catalog.lacks_additions;
+    return family == 4 ? vips->own_forwarding.has_ipv4 : vips->own_forwarding.ipv6 != OWN_IPV6_NONE;
 }
 
 /* True: the RECORD of VIP can't be served unless the host's own settings forward its family. */

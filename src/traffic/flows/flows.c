@@ -19,7 +19,7 @@ struct filter {
 };
 
 /* Applies VERDICT to the flow in MESSAGE. CTA_ID protects a newer flow with the same tuple from
- * deletion. FLOWS_REPORT is an empty update, for which the kernel still sends an event. */
+ * deletion. */
 static void change_flow(struct filter *filter, const struct nlmsghdr *message,
                         enum flow_verdict verdict)
 {

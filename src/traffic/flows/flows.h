@@ -21,7 +21,6 @@ struct flows_scope {
 /* What to do with a flow. If several modules judge it, the last of these values applies. */
 enum flow_verdict {
     FLOWS_KEEP,
-    FLOWS_REPORT, /* Makes the kernel send a conntrack event. The flow doesn't change. */
     FLOWS_LOOSEN, /* Stops the check of a TCP flow's sequence numbers. */
     FLOWS_DELETE_SILENTLY,
     FLOWS_DELETE, /* With flow_reader.h, both ends of an open TCP connection are reset, too. */

@@ -10,8 +10,8 @@
 #define NO_IPV4_FORWARDING "does not forward IPv4: start lbtrafficd with --forwarding=own"
 #define NO_IPV6_FORWARDING                                                                         \
     "does not forward IPv6: add --forwarding=own-ipv6 to LBTRAFFICD_OPTIONS, and restart "         \
-    "lbtrafficd. After an upgrade, run `lbctl cluster update-schema` first. In a container, or "   \
-    "to route for others, see \"Forward IPv6\" in doc/how-to/firewalls.md"
+    "lbtrafficd. In a container, or to route for others, see \"Forward IPv6\" in "                 \
+    "doc/how-to/firewalls.md"
 
 struct interfaces {
     struct inventory_watch *watch;

@@ -14,7 +14,7 @@
 #define INTERFACE_LOOPBACK_INDEX 1 /* In each network namespace. */
 
 /* lbtrafficd sets net.ipv4.conf.NAME.tag to one of these when it enables an interface's forwarding.
- * Release 0.5.0 knows only the first, which is "lb" in ASCII. */
+ * The first is "lb" in ASCII. */
 #define INTERFACE_TAG_IPV4 27746
 #define INTERFACE_TAG_IPV6 27747
 #define INTERFACE_TAG_BOTH 27748

@@ -93,7 +93,7 @@ static bool has_id(const json_t *ids, const json_t *id)
 }
 
 /* A member that serves again may have had this node's addresses, if only by the rules of its last
- * run. A leader of 0.5.0 sends no list. */
+ * run. */
 static void take_serving(struct session *session, json_t *serving)
 {
     for (size_t i = 0; i < json_array_size(serving); i++) {

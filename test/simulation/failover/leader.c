@@ -152,10 +152,10 @@ json_t *leader_take_lease(const struct node *sender, const struct buffer *body)
     assigner_renew(&own()->api, sender->id, decode_lease(body), &(struct arena){0});
     links = judge_links(assigner_leases(&own()->api), sender->id);
     running = caller;
-    return json_pack("{sI ss sI si sb sb so*}", "member_id", (json_int_t)sender->id, "member",
+    return json_pack("{sI ss sI si sb so*}", "member_id", (json_int_t)sender->id, "member",
                      sender->name, "revision", (json_int_t)store_head()->revision, "level",
-                     LEASE_LEVEL, "reads_codes", true, "evacuated",
-                     store_head()->is_evacuated[sender->index], "links", links);
+                     LEASE_LEVEL, "evacuated", store_head()->is_evacuated[sender->index], "links",
+                     links);
 }
 
 const struct lease *leader_get_lease(const struct node *node)

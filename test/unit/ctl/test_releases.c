@@ -18,8 +18,8 @@
 #define LINE_SIZE 400
 #define WORDS_MAX 32
 
-static const char *const releases[] = {"6851fe7",  "7c8247d",  "91ce0af9",
-                                       "7136f579", "4be8da33", "5f4f4c23"};
+static const char *const releases[] = {"6851fe7",  "7c8247d",  "91ce0af9", "7136f579",
+                                       "4be8da33", "5f4f4c23", "57d47cc5"};
 
 struct released_option {
     char name[32];

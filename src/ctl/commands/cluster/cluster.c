@@ -471,7 +471,7 @@ int verb_cluster_rebalance(struct ctl *ctl, struct lbstate_error *error)
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    /* A leader of 0.5.0 doesn't count. A program that names a format gets the released line. */
+    /* A cluster of 0.5.0 doesn't count the moves. A program that names a format gets the released line. */
     if (json_object_get(result, "moved") != NULL && ctl->arguments->format == FORMAT_DEFAULT) {
         const json_int_t n_moved = member_integer(result, "moved");
 

@@ -317,10 +317,10 @@ const struct verb verbs_cluster[] = {
      .summary = "Complete an upgrade now, and give up the way back",
      .run = verb_cluster_update_schema,
      .words = "",
-     .notes = "Afterwards no node can return to the previous release. All members must be\n"
-              "upgraded and online. Without this command the schema is updated a day after the\n"
-              "last node's upgrade, or when an administrator stores a new key. Also works on\n"
-              "a server without a cluster.",
+     .notes = "Afterwards no node can return to a release with an older schema. All members\n"
+              "must be upgraded and online. Without this command the schema is updated a day\n"
+              "after the last node's upgrade, or when an administrator stores a new key. Also\n"
+              "works on a server without a cluster.",
      .example = "lbctl cluster update-schema"},
     {.name = "verify",
      .summary = "Check and compare the members' copies of the database",

@@ -1,7 +1,6 @@
 #include "ctl/commands/status/status_ready.h"
 
 #include "ctl/commands/record.h"
-#include "rules/traffic/answers_0_5_0.h"
 #include "rules/traffic/refusal.h"
 
 #include <string.h>
@@ -41,7 +40,7 @@ static bool is_failed_check(const json_t *finding)
 
 static bool is_for_missing_network(const json_t *refusal)
 {
-    return strcmp(answers_0_5_0_refusal_code(refusal), refusal_code_name(REFUSAL_NO_NETWORK)) == 0;
+    return member_is(refusal, "code", refusal_code_name(REFUSAL_NO_NETWORK));
 }
 
 static bool lacks_network(const json_t *refusals, const char *address)

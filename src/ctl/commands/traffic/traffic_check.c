@@ -9,7 +9,6 @@
 #include "ctl/commands/traffic/traffic_text.h"
 #include "ctl/io/text.h"
 #include "ctl/io/xjson.h"
-#include "rules/traffic/answers_0_5_0.h"
 
 #include <poll.h>
 #include <string.h>
@@ -291,7 +290,7 @@ static void add_answer(struct check *check, const struct traffic_question *quest
     }
     for (size_t i = 0; i < json_array_size(steps); i++) {
         const json_t *item = json_array_get(steps, i);
-        const char *code = answers_0_5_0_step_code(item);
+        const char *code = member_text(item, "code");
         struct step step = {member_text(item, "step"),    question->member,
                             member_text(item, "subject"), member_text(item, "result"),
                             member_text(item, "detail"),  member_text(item, "remedy")};
@@ -311,7 +310,7 @@ static void add_answer(struct check *check, const struct traffic_question *quest
         }
         if (strcmp(code, RPC_STEP_TRIED_PORT) == 0 && strcmp(step.result, "warning") == 0) {
             check->has_warned_port = true;
-            check->has_served_port |= is_port_served(check, answers_0_5_0_step_port(item));
+            check->has_served_port |= is_port_served(check, member_text(item, "port"));
         }
         add(check, step);
     }

@@ -5,7 +5,6 @@
 #include "client/call.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/xjson.h"
-#include "rules/traffic/answers_0_5_0.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -290,7 +289,7 @@ int traffic_await(const struct traffic_reader *reader, const struct traffic_ques
 
 bool traffic_is_busy(const json_t *answer)
 {
-    return strcmp(answers_0_5_0_rpc_code(answer), RPC_CODE_BUSY) == 0;
+    return member_is(answer, "code", RPC_CODE_BUSY);
 }
 
 const char *traffic_member_name(const char *member)

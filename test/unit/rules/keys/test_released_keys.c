@@ -3,11 +3,12 @@
 #include "rules/keys/additions.h"
 #include "rules/keys/keys.h"
 #include "rules/text.h"
+#include "store/schema.h"
 #include "test/lib/cmocka_all.h"
 
 #include <string.h>
 
-/* Those of release 0.5.0. */
+/* Those of release 0.6.0. */
 static const char *const released[] = {
     "backups.compression_algorithm bgp.ipv4.instances bgp.ipv4.nexthop bgp.ipv6.instances",
     "bgp.ipv6.nexthop bgp.peers.NAME.address bgp.peers.NAME.asn bgp.peers.NAME.holdtime",
@@ -48,12 +49,13 @@ static const char *const released[] = {
     "security.acls.default.ingress.action security.acls.default.ingress.logged target_address",
     "traffic.affinity traffic.affinity_timeout traffic.allow traffic.announce traffic.balance",
     "traffic.close_offline traffic.failover_ms traffic.gateway_failover traffic.idle_timeout",
-    "traffic.mode traffic.ports traffic.prefer traffic.preserve_source traffic.self_test",
-    "traffic.serve traffic.slow_start traffic.source traffic.source_pool traffic.targets",
-    "traffic.with traffic.withdraw tunnel.NAME.group tunnel.NAME.id tunnel.NAME.interface",
-    "tunnel.NAME.local tunnel.NAME.port tunnel.NAME.protocol tunnel.NAME.remote tunnel.NAME.ttl",
-    "vlan vlan.tagged volatile.last_state.created volatile.network.ipv4.address",
-    "volatile.network.ipv6.address",
+    "traffic.keep_connections traffic.local_checks traffic.mode traffic.other_ports traffic.ports",
+    "traffic.prefer traffic.prefix_length traffic.preserve_source traffic.react traffic.self_test",
+    "traffic.serve traffic.slow_start traffic.source traffic.source_pool traffic.staged",
+    "traffic.targets traffic.udp_timeout traffic.watch_clients traffic.with traffic.withdraw",
+    "tunnel.NAME.group tunnel.NAME.id tunnel.NAME.interface tunnel.NAME.local tunnel.NAME.port",
+    "tunnel.NAME.protocol tunnel.NAME.remote tunnel.NAME.ttl vlan vlan.tagged",
+    "volatile.last_state.created volatile.network.ipv4.address volatile.network.ipv6.address",
 };
 
 static bool is_released(const char *key)
@@ -82,24 +84,21 @@ static void each_key_is_released_or_an_addition(void **state)
     }
 }
 
-static void only_the_value_dead_of_close_offline_is_new(void **state)
+/* Only a schema that the previous release lacks tells that no member runs that release. */
+static void additions_have_a_schema_of_their_own(void **state)
 {
-    struct string_pair pair = {"traffic.close_offline", "true"};
-    const struct network_frontend record = {.config = {.pairs = &pair, .n_pairs = 1}};
-
     (void)state;
-    assert_false(additions_in_config(&record.config));
-    pair.value = "dead";
-    assert_true(additions_in_config(&record.config));
-    assert_string_equal(
-        additions_find_misread(RECORD_LOAD_BALANCER, &record, &(struct string_map){0}), pair.key);
+    if (additions[0].name != NULL && SCHEMA_WITH_ADDITIONS == SCHEMA_OF_PREVIOUS_RELEASE) {
+        fail_msg("%s needs src/schema/update-%d.sql, which may have only a comment",
+                 additions[0].name, SCHEMA_OF_PREVIOUS_RELEASE + 1);
+    }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_key_is_released_or_an_addition),
-        cmocka_unit_test(only_the_value_dead_of_close_offline_is_new),
+        cmocka_unit_test(additions_have_a_schema_of_their_own),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

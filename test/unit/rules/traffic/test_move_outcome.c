@@ -23,22 +23,21 @@ static void each_cause_has_its_code(void **state)
         struct string_pair of_network;
         const char *survive;
         const char *code;
-        const char *code_before_update;
     } cases[] = {
-        {NONE, NONE, "yes", "copied", "old_schema"},
-        {{SOURCE, "listen"}, {SOURCE, "node"}, "yes", "copied", "old_schema"},
-        {POOL, {SOURCE, "client"}, "yes", "copied", "old_schema"},
-        {{"traffic.preserve_source", "false"}, {SOURCE, "client"}, "yes", "copied", "old_schema"},
-        {{"traffic.mode", "direct"}, BGP, "yes", "direct", "direct"},
-        {{"traffic.keep_connections", "no"}, NONE, "no", "switched_off", "switched_off"},
-        {{SOURCE, "node"}, NONE, "no", "node_source", "node_source"},
-        {NONE, {SOURCE, "node"}, "no", "node_source", "node_source"},
-        {NONE, BGP, "no", "bgp", "bgp"},
-        {{SOURCE, "client"}, {"traffic.announce", "bgp-routes"}, "no", "bgp", "bgp"},
-        {POOL, BGP, "partly", "source_pool", "old_schema"},
-        {POOL, {SOURCE, "node"}, "partly", "source_pool", "old_schema"},
-        {{"traffic.preserve_source", "true"}, NONE, "conditionally", "client_source", "old_schema"},
-        {NONE, {SOURCE, "client"}, "conditionally", "client_source", "old_schema"},
+        {NONE, NONE, "yes", "copied"},
+        {{SOURCE, "listen"}, {SOURCE, "node"}, "yes", "copied"},
+        {POOL, {SOURCE, "client"}, "yes", "copied"},
+        {{"traffic.preserve_source", "false"}, {SOURCE, "client"}, "yes", "copied"},
+        {{"traffic.mode", "direct"}, BGP, "yes", "direct"},
+        {{"traffic.keep_connections", "no"}, NONE, "no", "switched_off"},
+        {{SOURCE, "node"}, NONE, "no", "node_source"},
+        {NONE, {SOURCE, "node"}, "no", "node_source"},
+        {NONE, BGP, "no", "bgp"},
+        {{SOURCE, "client"}, {"traffic.announce", "bgp-routes"}, "no", "bgp"},
+        {POOL, BGP, "partly", "source_pool"},
+        {POOL, {SOURCE, "node"}, "partly", "source_pool"},
+        {{"traffic.preserve_source", "true"}, NONE, "conditionally", "client_source"},
+        {NONE, {SOURCE, "client"}, "conditionally", "client_source"},
     };
 
     (void)state;
@@ -46,12 +45,10 @@ static void each_cause_has_its_code(void **state)
         const struct string_map own = {.pairs = &cases[i].own, .n_pairs = 1};
         const struct string_map network = {.pairs = &cases[i].of_network, .n_pairs = 1};
         const struct move_outcome *outcome =
-            move_outcome_find(RECORD_LOAD_BALANCER, &own, &network, true);
+            move_outcome_find(RECORD_LOAD_BALANCER, &own, &network);
 
         assert_string_equal(outcome->survive, cases[i].survive);
         assert_string_equal(outcome->code, cases[i].code);
-        assert_string_equal(move_outcome_find(RECORD_LOAD_BALANCER, &own, &network, false)->code,
-                            cases[i].code_before_update);
     }
 }
 

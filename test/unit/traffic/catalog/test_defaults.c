@@ -91,27 +91,19 @@ static void a_lan_has_the_declared_defaults(void **state)
     catalog_close(&catalog);
 }
 
-static void connections_are_not_copied_with_the_previous_schema(void **state)
+/* A leader of the previous release names its own level. */
+static void released_behaviours_stay_on_during_an_upgrade(void **state)
 {
     struct catalog catalog = {.on_changed = ignore_change};
+    const struct catalog_record *record;
 
     (void)state;
     catalog_set_level(&catalog, LEASE_LEVEL_MIN);
     add_network(&catalog, "lan", LBSTATE_NETWORK_TYPE_LAN,
                 (struct lbstate_pair){"ipv4.routes", ADDRESS "/28"});
-    assert_false(add_load_balancer(&catalog, "lan")->service->keeps_connections);
-    catalog_close(&catalog);
-}
-
-static void nothing_reacts_with_the_previous_schema(void **state)
-{
-    struct catalog catalog = {.on_changed = ignore_change};
-
-    (void)state;
-    catalog_set_level(&catalog, LEASE_LEVEL_MIN);
-    add_network(&catalog, "lan", LBSTATE_NETWORK_TYPE_LAN,
-                (struct lbstate_pair){"ipv4.routes", ADDRESS "/28"});
-    assert_false(add_load_balancer(&catalog, "lan")->reacts);
+    record = add_load_balancer(&catalog, "lan");
+    assert_true(record->service->keeps_connections);
+    assert_true(record->reacts);
     catalog_close(&catalog);
 }
 
@@ -214,8 +206,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lan_has_the_declared_defaults),
-        cmocka_unit_test(connections_are_not_copied_with_the_previous_schema),
-        cmocka_unit_test(nothing_reacts_with_the_previous_schema),
+        cmocka_unit_test(released_behaviours_stay_on_during_an_upgrade),
         cmocka_unit_test(the_watch_of_clients_follows_the_self_test_unless_its_key_is_set),
         cmocka_unit_test(an_ovn_network_has_the_declared_default),
         cmocka_unit_test(only_a_restricted_project_has_shares),

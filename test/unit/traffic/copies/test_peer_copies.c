@@ -222,7 +222,7 @@ static void cause_rare_event(struct world *w)
     const struct ip address = get_address(number);
     struct flow_group *group = flow_table_find_group(&w->peer->flows, &address);
 
-    switch (draw(w, 7)) {
+    switch (draw(w, 6)) {
     case 0:
         restart_holder(w);
         break;
@@ -239,10 +239,6 @@ static void cause_rare_event(struct world *w)
         if (group != NULL) {
             peer_copies_drop(w->peer, group);
         }
-        break;
-    case 4:
-        lose_answer(w);
-        peer_copies_note_too_old(w->peer, w->now_us);
         break;
     default:
         w->now_us += draw(w, 2 * LASTING_TABLE_ENDED_S) * 1000 * MS;
@@ -356,8 +352,6 @@ static void the_lag_counts_from_the_question_and_includes_the_holders(void **sta
     w->now_us += 20 * MS;
     deliver(w);
     assert_int_equal(peer_copies_get_lag_ms(w->peer, w->now_us + 3 * MS), 123);
-    peer_copies_note_too_old(w->peer, w->now_us);
-    assert_int_equal(peer_copies_get_lag_ms(w->peer, w->now_us), 0);
 }
 
 static void only_a_member_with_addresses_or_copies_is_asked(void **state)

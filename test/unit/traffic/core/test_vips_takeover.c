@@ -263,7 +263,7 @@ static void test_a_stand_in_becomes_the_holder_without_a_pause(void **state)
     finish_commit(NULL, "at once stand in " VIP "\nprobe 10.0.0.1 ?\nprobe 10.0.0.2 ?\n");
     assert_lease_has(
         "'silent_ms':125,'kernel_silent_ms':125,'failing':0}],'stand_ins':[{'holder_id':2,"
-        "'member_id':1,'addresses':1,'failing':false}],'level':4,'answered':0,");
+        "'member_id':1,'addresses':1,'failing':false}],'level':5,'answered':0,");
     world_probe("10.0.0.1", CHECK_OFFLINE, "Refused");
     world_probe("10.0.0.2", CHECK_OFFLINE, "Refused");
     expect("set " VIP " --\ncommit\n");
@@ -272,7 +272,7 @@ static void test_a_stand_in_becomes_the_holder_without_a_pause(void **state)
 
     put("holder", MINE);
     deliver("answer " VIP "\nobserve 2 no more\n");
-    assert_lease_has("'stand_ins':[],'level':4,'answered':1,");
+    assert_lease_has("'stand_ins':[],'level':5,'answered':1,");
     assert_report_has("'status':'offline'");
 }
 

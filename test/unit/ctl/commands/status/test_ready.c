@@ -61,19 +61,11 @@ static void failed_checks_do_not_count(void **state)
         is_ready(1, refusal("check", "", true), finding(A, "forwarding_off", "passage", "")));
 }
 
-static void refusals_of_0_5_0_have_no_codes(void **state)
-{
-    (void)state;
-    assert_true(is_ready(2, refusal(NULL, "There is no interface eth1", false), NULL));
-    assert_false(is_ready(2, refusal(NULL, "The interface eth1 has no carrier", false), NULL));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_node_may_lack_some_networks),
         cmocka_unit_test(failed_checks_do_not_count),
-        cmocka_unit_test(refusals_of_0_5_0_have_no_codes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
