@@ -24,7 +24,8 @@
 #define LEARNING_MAX       0.5
 
 /* A target is *empty* if it has at most EMPTY_PART of the open connections that its weight asks
- * for. If it stays empty through EMPTY_ARRIVALS new connections, it may be failing clients. */
+ * for. If it stays empty through EMPTY_ARRIVALS new connections, it may be failing clients. It
+ * then gets no more than the best other target (find_outlier()). */
 #define EMPTY_PART     0.01
 #define EMPTY_ARRIVALS 10
 

@@ -377,7 +377,9 @@ static unsigned count_known(const struct scene *scene, bool only_routed,
     return MAX(n, extent->n_listed) + extent->n_known - MIN(extent->n_known, extent->n_listed);
 }
 
-/* True if the failing clients are a large share of the known ones. */
+/* True if the failing clients are a large share of the known ones. They must also be a third of the
+ * clients that connect meanwhile, and two thirds for a backend or for large replies. If the node's
+ * firewall may have banned them, it takes three quarters, so that fail2ban causes no fault. */
 static bool are_many(const struct scene *scene, const struct group *group,
                      const struct extent *extent)
 {

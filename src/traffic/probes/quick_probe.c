@@ -7,6 +7,8 @@
 #define DIRECT_WAIT_MS 300
 #define WAIT_MAX_MS    1000
 
+/* A quick probe waits TIMEOUT_FACTOR times the target's usual time to connect, and at least
+ * TIMEOUT_MS. So a distant target isn't taken for silent. */
 #define TIMEOUT_MS     200
 #define TIMEOUT_FACTOR 4
 

@@ -31,7 +31,9 @@ enum quick_probe_state {
     QUICK_PROBE_CLEARED,
 };
 
-/* The time that a target's probes take to connect. A zeroed struct has no sample. */
+/* The time that a target's probes take to connect. A zeroed struct has no sample. A node's first
+ * probe from a listen address may include a second of waiting for ARP. The second try is then slow
+ * until the check's next probe. */
 struct connect_time {
     uint16_t usual_ms; /* 0: it isn't known. */
     bool was_repeated; /* Private. */

@@ -27,6 +27,7 @@
  * ADDRESSES_PER_TICK. So one a second is tested, which limits the backends' ARP requests. */
 #define NEIGHBOUR_COST 25
 
+/* The most ports that get further series at a time. The findings of more wouldn't be sent. */
 #define FAILING_PORTS_MAX FINDINGS_SENT_MAX
 
 /* The pause between ARP or ND requests for the tested addresses; shorter if one is unanswered. */
