@@ -18,7 +18,6 @@ nobase_dist_doc_DATA = \
 	doc/development/packets.md \
 	doc/development/terms.md \
 	doc/development/threads.md \
-	doc/development/thresholds.md \
 	doc/development/traffic-protocol.md \
 	doc/explanation/failover.md \
 	doc/explanation/health.md \

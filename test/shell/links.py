@@ -1,5 +1,6 @@
 """Each relative link of the documents leads to a file and a heading, and so does each mention of a
-page in a message or a comment. Each page is in the manual's index, and is installed."""
+page in a message or a comment. Each page is in the manual's index, and is installed. No page for
+operators links one for developers."""
 import pathlib
 import re
 
@@ -70,3 +71,11 @@ def test_the_index_links_each_page():
 
 def test_each_page_is_installed():
     assert doc_pages() - set((TOP / "doc/local.mk").read_text().split()) == set()
+
+
+def test_the_operators_pages_need_no_page_for_developers():
+    """A procedure or a limit belongs on its subject's page."""
+    pages = [TOP / "doc/SECURITY.md", *TOP.glob("doc/man/*"), *TOP.glob("contrib/*/README.md"),
+             *(page for folder in ("explanation", "getting-started", "how-to", "reference")
+               for page in (TOP / "doc" / folder).glob("*.md"))]
+    assert [page for page in pages if re.search(r"development/[\w-]+\.md", page.read_text())] == []
