@@ -11,7 +11,7 @@ from backup_common import (FRONTENDS, api_content, differences, export_of, lbctl
                            number_of)
 from backup_keys import KEYS, PREREQUISITES, REQUIRED, TEXT, check_completeness
 from cluster import CURRENT, running_cluster, step
-from programs import build_release
+from other_programs import build_release
 
 MAX_ROUNDS = 25  # To cover all keys; about five are needed.
 N_TRIES = 6  # For a key in one round.

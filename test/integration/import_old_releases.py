@@ -2,7 +2,7 @@
 from backup_common import REAL, api_content
 from backup_keys import KEYS
 from cluster import running_cluster
-from programs import LAST_0_1_0, LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0, build_release
+from other_programs import LAST_0_1_0, LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0, build_release
 from release_backups import (BUT_GROUPS, check_backups_with_version_2, check_restore, enable,
                              write_history)
 

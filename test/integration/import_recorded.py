@@ -8,7 +8,7 @@ import pytest
 from backup_common import DATA, api_content
 from backup_keys import KEYS
 from cluster import running_cluster
-from programs import build_release
+from other_programs import build_release
 from release_backups import BUT_GROUPS, check_restore, enable, write_history
 
 RECORDED = {1: "6851fe7", 2: "e745865"}  # The commit of each schema.

@@ -1,5 +1,5 @@
 """Backups of the previous release are restored."""
-from programs import build_release
+from other_programs import build_release
 from release_backups import check_backups_with_version_2
 
 

@@ -14,7 +14,7 @@ import pytest
 from cluster import CURRENT, running_cluster, wait_for
 from leases import Node
 from listing_mock import answering, row, serves
-from programs import HAS_NEW_SCHEMA
+from other_programs import HAS_NEW_SCHEMA
 from records import NETWORK, UPLINK, expect
 
 SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent

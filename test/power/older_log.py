@@ -6,7 +6,7 @@ import pytest
 import segments
 from cluster import CURRENT
 from finds import has_replaced_log
-from programs import LAST_0_4_0, LAST_0_5_0, build_release
+from other_programs import LAST_0_4_0, LAST_0_5_0, build_release
 from search import Finding, search_in
 
 

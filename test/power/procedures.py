@@ -5,7 +5,7 @@ import shutil
 
 import segments
 from cluster import CURRENT, wait_for
-from programs import LAST_0_3_0, build_release
+from other_programs import LAST_0_3_0, build_release
 from recording import Recording
 from segments import BARRIER, Entry
 

@@ -6,8 +6,8 @@ import pytest
 from cluster import Release
 from fixture import FAMILIES, Site, await_text, running_site
 from lab import running_lab, wait_for
+from other_programs import LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0
 from peers import UDP, Connections, connect, exchange
-from programs import LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0
 from releases import build_release, restart, table_handle
 
 

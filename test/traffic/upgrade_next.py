@@ -6,7 +6,7 @@ import pytest
 
 from fixture import CHECKED, await_text, running_site
 from lab import wait_for
-from programs import NEXT
+from other_programs import NEXT
 from releases import build_release, restart
 
 

@@ -9,7 +9,7 @@ import time
 import uuid
 
 from cluster import Failure, step, wait_for
-from programs import HAS_NEW_SCHEMA, PREVIOUS_SCHEMA
+from other_programs import HAS_NEW_SCHEMA, PREVIOUS_SCHEMA
 from subscriber import Subscriber
 
 BALANCERS = "/1.0/networks/ovn0/load-balancers"

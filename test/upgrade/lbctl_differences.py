@@ -5,7 +5,7 @@ doc/reference/releases.md.
 """
 from typing import NamedTuple
 
-from programs import LAST_0_1_0, LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, SCHEMA_1, SCHEMA_2
+from other_programs import LAST_0_1_0, LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, SCHEMA_1, SCHEMA_2
 
 UP_TO_0_1_0 = (SCHEMA_1, SCHEMA_2, LAST_0_1_0)
 UP_TO_0_3_0 = (*UP_TO_0_1_0, LAST_0_2_0, LAST_0_3_0)

@@ -9,7 +9,7 @@ from checks import SCHEMA, await_day, await_refusal
 from cluster import CURRENT, running_cluster, step, wait_for
 from damage import lbctl
 from leases import LEASE, LEVEL, Node
-from programs import NEXT
+from other_programs import NEXT
 from remote_common import Remote, enable_https, make_certificate, trust
 from ui import command as ui_command, running_proxy
 

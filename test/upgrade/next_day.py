@@ -6,7 +6,7 @@ import pytest
 from checks import SCHEMA, apply_weighted, await_day
 from cluster import CURRENT, running_cluster, step, wait_for
 from damage import lbctl
-from programs import CURRENT_SCHEMA, NEXT
+from other_programs import CURRENT_SCHEMA, NEXT
 
 DAY_S = 86400
 HOUR_S = 3600

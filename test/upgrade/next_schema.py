@@ -4,7 +4,7 @@ import signal
 
 from checks import Workload, await_day, await_listed, await_refusal, use_next_feature, write
 from cluster import CURRENT, running_cluster, step, wait_for
-from programs import NEXT
+from other_programs import NEXT
 from rolling import check_join_is_refused
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from cluster import CURRENT, running_cluster, wait_for
 from full_record import ADDRESS, RECORD
-from programs import LAST_0_1_0, LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0, build_library
+from other_programs import LAST_0_1_0, LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0, build_library
 
 RELEASES = {"0.1.0": [LAST_0_1_0], "0.2.0": [LAST_0_2_0], "0.3.0": [LAST_0_3_0],
             "0.4.0": [LAST_0_4_0], "0.5.0": [LAST_0_5_0], "previous": []}

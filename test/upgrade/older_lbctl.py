@@ -3,8 +3,8 @@ import pytest
 
 from cluster import CURRENT
 from lbctl_comparison import compare, make_certificates, run_lines
-from programs import (LAST_0_1_0, LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0, SCHEMA_1,
-                      SCHEMA_2, build_lbctl, build_release)
+from other_programs import (LAST_0_1_0, LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0, SCHEMA_1,
+                            SCHEMA_2, build_lbctl, build_release)
 
 # How many of the lines each release knows at least. The others aren't compared.
 N_KNOWN = {SCHEMA_1: 215, SCHEMA_2: 230, LAST_0_1_0: 230, LAST_0_2_0: 260, LAST_0_3_0: 315,

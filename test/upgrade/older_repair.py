@@ -2,7 +2,7 @@
 from cluster import CURRENT, running_cluster, wait_for
 from damage import LOCAL, RIGHT, await_verdicts, create_records, metric, set_aside, target
 from memory import FLIPPED, TEXT, change_text, find_places
-from programs import LAST_0_3_0, build_release
+from other_programs import LAST_0_3_0, build_release
 
 FAILURES = "lbstate_link_connect_failures_total"
 

@@ -1,7 +1,7 @@
 """Servers and clusters of older releases are killed, and start with this tree."""
 import pytest
 
-from programs import LAST_0_1_0, LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0, build_release
+from other_programs import LAST_0_1_0, LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0, build_release
 from state_directories import check_release
 
 

@@ -4,7 +4,7 @@ import subprocess
 
 from checks import await_program_schema
 from cluster import CURRENT, running_cluster, step, wait_for
-from programs import LAST_0_2_0, build_release
+from other_programs import LAST_0_2_0, build_release
 from remote_common import Remote, enable_https, https_address, make_certificate, set_address, trust
 
 ROUTES = {"ipv4.routes": "198.18.0.0/24"}

@@ -4,7 +4,7 @@ import re
 
 from cluster import CURRENT
 from lbctl_comparison import compare, make_certificates, read_lines, run_lines
-from programs import LAST_0_6_0, build_release
+from other_programs import LAST_0_6_0, build_release
 
 # The results of these depend on lbtrafficd, on a second address, or on a browser.
 NOT_COMPARED = {"address check", "address info", "address move", "forward check",

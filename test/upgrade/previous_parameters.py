@@ -4,7 +4,7 @@ import subprocess
 
 from cluster import CURRENT, running_cluster, wait_for
 from leases import ROUTES, Node, await_verdict
-from programs import build_release
+from other_programs import build_release
 
 HOST = "10.0.0.4"
 

@@ -3,7 +3,7 @@ completes it. previous_way_back.py has the steps back after the last member's up
 from checks import SCHEMA, Workload, apply_weighted, update_schema
 from cluster import running_cluster, step
 from damage import await_verdicts, set_aside
-from programs import CURRENT_SCHEMA, HAS_NEW_SCHEMA, build_release
+from other_programs import CURRENT_SCHEMA, HAS_NEW_SCHEMA, build_release
 from rolling import (add_tenants, check_join_is_refused, check_rights, exchange_snapshots,
                      lead_with_each_release, step_back_and_forth, upgrade_last_member)
 

@@ -3,7 +3,7 @@ from cluster import CURRENT, running_cluster, step
 from damage import (RIGHT, await_verdicts, check_copy_from_old_leader, create_records, has_checksum,
                     make_snapshots, newest_snapshot, set_aside, shown_copies, target,
                     without_descriptors)
-from programs import build_release
+from other_programs import build_release
 
 LOCAL = "?consistency=local"
 

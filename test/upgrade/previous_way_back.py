@@ -8,7 +8,7 @@ import pytest
 from checks import SCHEMA, WEIGHTED, apply_weighted, await_way_back, update_schema
 from cluster import CURRENT, running_cluster, step, wait_for
 from damage import await_verdicts, make_snapshots, set_aside
-from programs import CURRENT_SCHEMA, PREVIOUS_SCHEMA, build_release
+from other_programs import CURRENT_SCHEMA, PREVIOUS_SCHEMA, build_release
 from remote_common import Remote, enable_https, make_certificate, trust
 from state_directories import LISTS, REAL
 

@@ -5,7 +5,7 @@ import signal
 from checks import (SCHEMA, WEIGHTED, apply_weighted, await_listed, await_refusal, await_way_back,
                     check_watch)
 from cluster import CURRENT, LIMIT_S, step, wait_for
-from programs import HAS_NEW_SCHEMA
+from other_programs import HAS_NEW_SCHEMA
 from remote_common import Remote, enable_https, make_certificate, trust
 from snapshots import catch_up_by_snapshot, snapshots
 

@@ -1,5 +1,5 @@
 """A spare or its leader runs the previous release."""
-from programs import build_release
+from other_programs import build_release
 from spares import check_watch_on_spare
 
 

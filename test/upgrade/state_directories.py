@@ -5,7 +5,7 @@ import signal
 
 from checks import WEIGHTED, apply_weighted, await_listed, update_schema, write
 from cluster import CURRENT, running_cluster, wait_for
-from programs import CURRENT_SCHEMA, PREVIOUS_SCHEMA
+from other_programs import CURRENT_SCHEMA, PREVIOUS_SCHEMA
 from snapshots import make_snapshot
 
 REAL = pathlib.Path(__file__).resolve().parents[1] / "data" / "real"

@@ -1,7 +1,7 @@
 """A server and a cluster of the previous release are killed, and start with this tree."""
 import pytest
 
-from programs import PREVIOUS_SCHEMA, build_release
+from other_programs import PREVIOUS_SCHEMA, build_release
 from state_directories import check_release
 
 

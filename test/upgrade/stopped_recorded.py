@@ -11,7 +11,7 @@ import pytest
 
 from cluster import Member, running_cluster
 from lab import leave_network
-from programs import build_release
+from other_programs import build_release
 from state_directories import fill_and_kill, start_and_check
 
 DATA = pathlib.Path(__file__).resolve().parents[1] / "data"

@@ -8,8 +8,8 @@ import pytest
 from checks import await_listed, await_program_schema, await_refusal, write
 from cluster import CURRENT, running_cluster, step, wait_for
 from leases import LEASE, LEVEL, ROUTES, Node
-from programs import (CURRENT_SCHEMA, HAS_NEW_SCHEMA, LAST_0_1_0, LAST_0_2_0, LAST_0_3_0,
-                      LAST_0_4_0, LAST_0_5_0, PREVIOUS_SCHEMA, build_release)
+from other_programs import (CURRENT_SCHEMA, HAS_NEW_SCHEMA, LAST_0_1_0, LAST_0_2_0, LAST_0_3_0,
+                            LAST_0_4_0, LAST_0_5_0, PREVIOUS_SCHEMA, build_release)
 
 PROJECT = "/1.0/projects/default"
 STATUS = "/internal/traffic/status"
