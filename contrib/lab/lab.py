@@ -43,6 +43,7 @@ CLONE_NEWUSER = 0x10000000
 CLONE_NEWNET = 0x40000000
 TWO_CAPABILITIES = ("setpriv", "--inh-caps=-all", "--bounding-set=-all,+net_admin,+net_raw")
 OWN_FORWARDING = "--forwarding=own"
+START_PAUSE_S = 0.01  # It is short, because bench/ measures the time from a start.
 
 libc = ctypes.CDLL(None, use_errno=True)
 
@@ -292,6 +293,23 @@ class Daemon(processes.Daemon):
         return self.host.spawn(self.label, *command)
 
 
+class TrafficDaemon(Daemon):
+    def start(self, *options: Argument) -> None:
+        """Returns when lbtrafficd is ready, as `systemctl start` does, or when it has ended.
+
+        A signal would kill it before that. It needs no lbstated to get ready.
+        """
+        def is_ready() -> bool:
+            assert self.process
+            with self.log.open("rb") as log:
+                log.seek(n_logged)
+                return b"Serving" in log.read() or self.process.poll() is not None
+
+        n_logged = self.log.stat().st_size if self.log.exists() else 0
+        super().start(*options)
+        wait_for(f"the start of {self.log.stem}", is_ready, START_PAUSE_S)
+
+
 class Node(Host):
     """A host with lbstate. STORE is its lbstated, and TRAFFIC its lbtrafficd.
 
@@ -309,8 +327,8 @@ class Node(Host):
         self.member = Member(name, lab.folder, f"{self.ipv4}:{CLUSTER_PORT}", self.store)
         self.member.install(Release.in_folder(lab.build))
         self.socket = pathlib.Path(self.member.socket)
-        self.traffic = Daemon(self, "lbtrafficd", *TWO_CAPABILITIES, lab.build / "lbtrafficd",
-                              "--socket", self.socket)
+        self.traffic = TrafficDaemon(self, "lbtrafficd", *TWO_CAPABILITIES,
+                                     lab.build / "lbtrafficd", "--socket", self.socket)
         self.install_traffic(lab.build)
 
     def reset_forwarding(self) -> None:
@@ -359,7 +377,7 @@ class Node(Host):
         assert error == 0, f"{self.name} can't delete its flows: {error}"
 
     def boot(self) -> None:
-        """Follows shut_down() or cut_power(). It doesn't wait for lbtrafficd."""
+        """Follows shut_down() or cut_power(). It doesn't wait for lbtrafficd's first lease."""
         self.clear_kernel()
         self.plug_in()
         self.store.start()
@@ -455,7 +473,7 @@ class Lab:
 
     def add_cluster(self, n: int, traffic: bool = True, links: Sequence[Link] = (),
                     cluster_link: Link | None = None) -> list[Node]:
-        """Adds N nodes. With TRAFFIC, it starts their lbtrafficd, and doesn't wait for them."""
+        """Adds N nodes. With TRAFFIC, it starts their lbtrafficd."""
         nodes = [self.add_node(links, cluster_link) for _ in range(n)]
         if n >= 3:
             self.cluster.await_voters(3)
