@@ -22,7 +22,7 @@ SOURCES = {"ipv4": [f"192.0.2.{n}" for n in range(30, 60)],
 
 @pytest.fixture(scope="module")
 def shared_site(keep):
-    site = keep(running_site(2))
+    site = keep(running_site(2, default_failover=True))
     site.add_network()
     site.client.ip(*(f"address add {source}/24 dev eth0" for source in SOURCES["ipv4"]),
                    *(f"address add {source}/64 dev eth0 nodad" for source in SOURCES["ipv6"]))

@@ -142,8 +142,7 @@ def test_denied_clients_neither_cause_nor_hide_a_loss(site):
 
 
 def test_a_denied_member_fails_no_check(site):
-    site.nodes += site.lab.add_cluster(1)
-    site.lab.await_serving()
+    site.grow(2)
     address = site.serve(site.backends[:1], config=allow(site.client.ipv4))
 
     def visits():

@@ -15,9 +15,8 @@ REQUESTS_S = 2  # For several requests of a hand-over.
 
 @pytest.fixture(scope="module")
 def shared_site(keep):
-    site = keep(running_site(2, back=True, cluster_link="back"))
+    site = keep(running_site(2, back=True, cluster_link="back", default_failover=True))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 

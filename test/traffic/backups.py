@@ -4,7 +4,6 @@ import errno
 import json
 import re
 import select
-import signal
 import socket
 
 import pytest
@@ -20,7 +19,7 @@ METRICS_PORT = 9181
 @pytest.fixture(scope="module")
 def shared_site(keep):
     site = keep(running_site(1))
-    site.node.traffic.stop(signal.SIGKILL)
+    site.node.traffic.stop()
     site.node.traffic.start("--metrics-address", f"127.0.0.1:{METRICS_PORT}")
     site.add_network()
     return site

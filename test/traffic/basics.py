@@ -12,9 +12,8 @@ from peers import TCP, UDP, Connections, Server, ask, await_outcomes
 
 @pytest.fixture(scope="module")
 def shared_site(keep):
-    site = keep(running_site(3))
+    site = keep(running_site(3, default_failover=True))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 

@@ -21,7 +21,7 @@ NEEDED_S = 5  # For so long another node's word keeps a whole route.
 
 @pytest.fixture(scope="module")
 def shared_site(keep):
-    return RoutedSite(keep(running_lab()), 3, [Bird, Frr, Bird])
+    return RoutedSite(keep(running_lab()), 3, [Bird, Frr, Bird], default_failover=True)
 
 
 def await_holder_preferred(site, address, *nodes):

@@ -11,8 +11,8 @@ ROUTES = {"ipv4.routes": "198.18.0.0/16", "ipv6.routes": "2001:db8:ff::/64"}
 class RoutedSite(Site):
     """The client is beyond ROUTER. KINDS has the class of each node's routing daemon."""
 
-    def __init__(self, lab, n_nodes, kinds):
-        super().__init__(lab, n_nodes)
+    def __init__(self, lab, n_nodes, kinds, **options):
+        super().__init__(lab, n_nodes, **options)
         outside = lab.add_link("outside")
         self.router = Router(lab, self.nodes, outside)
         self.speakers = [kind(node) for kind, node in zip(kinds, self.nodes)]
@@ -20,11 +20,7 @@ class RoutedSite(Site):
         self.client.route(self.router.host.on(outside))
         for host in self.backends:
             host.route(self.router.host.on(lab.lan))
-        self.add_network()
-
-    def add_network(self):
-        self.write("POST", "networks", {"name": "lan", "type": "lan",
-                                        "config": {**ROUTES, "traffic.announce": "bgp"}})
+        self.add_network(config={**ROUTES, "traffic.announce": "bgp"})
 
     def free_address(self, family="ipv4"):
         number = next(self.numbers)

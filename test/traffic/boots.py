@@ -33,9 +33,8 @@ def site_with_disks(n_nodes):
             state.mkdir()
             mount("-t", "tmpfs", "-o", "size=128m,nr_inodes=200,mode=700", "disk", state)
             lab.cleanup.callback(subprocess.run, ["umount", "--no-mtab", "--lazy", state])
-        site = Site(lab, n_nodes, cluster_link=True)
+        site = Site(lab, n_nodes, cluster_link=True, default_failover=True)
         site.add_network()
-        lab.await_serving()
         yield site
 
 
@@ -234,7 +233,7 @@ def test_another_server_has_the_cluster_port(site):
 
 
 def test_a_record_expects_a_server_at_the_cluster_port(keep_for_test):
-    site = Site(keep_for_test(running_lab()), 2)
+    site = Site(keep_for_test(running_lab()), 2, default_failover=True)
     site.add_network()
     n1, n2 = site.nodes
     address = site.create([n2], target_port="8443")

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from fixture import COMMAND_PAUSE_S, await_text, running_site
+from fixture import COMMAND_PAUSE_S, running_site
 from lab import wait_for
 from peers import UDP
 
@@ -27,7 +27,6 @@ def shared_site(keep):
     site.size = site.lab.folder / "size"
     site.size.write_text("1000000")
     traffic = site.node.traffic
-    await_text("the log", traffic.log.read_text, '"Serving"')  # It catches signals now.
     traffic.stop()
     traffic.command = ("unshare", "--mount", "sh", "-c", OWN_SIZE, site.size, *traffic.command)
     traffic.start("--metrics-address", METRICS_AT)

@@ -16,7 +16,7 @@ FEW_STYLES = (Idle, Subscribed, Talking, Datagrams)
 @pytest.fixture(scope="module")
 def shared_site(keep):
     """The second node picks up no connection in its middle. b2 needs 30 ms for an answer."""
-    site = keep(running_site(3))
+    site = keep(running_site(3, default_failover=True))
     site.add_network()
     site.nodes[1].sysctl("net.netfilter.nf_conntrack_tcp_loose", 0)
     for node in site.nodes:

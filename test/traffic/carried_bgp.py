@@ -58,7 +58,7 @@ def test_the_connections_of_a_source_pool_survive_evacuations_and_a_crash():
                 stalls.fail(f"these clients still wait: {left}", start)
 
     with running_lab() as lab:
-        site = RoutedSite(lab, 3, [Bird] * 3)
+        site = RoutedSite(lab, 3, [Bird] * 3, default_failover=True)
         old, new, third = site.nodes
         sources = {}
         for family in FAMILIES:
@@ -74,7 +74,7 @@ def test_a_drain_waits_for_the_connections_that_a_standby_gets():
         return new.records("health").get(address, {}).get("drained")
 
     with running_lab() as lab:
-        site = RoutedSite(lab, 2, [Bird] * 2)
+        site = RoutedSite(lab, 2, [Bird] * 2, default_failover=True)
         old, new = site.nodes
         b1, b2, *_ = site.backends
         source = site.free_address()

@@ -24,15 +24,14 @@ RESET_S = 0.3  # A node sends an undelayed reset within this time.
 @pytest.fixture(scope="module")
 def shared_site(keep):
     """The second node's lbtrafficd reads the size of the conntrack table from the file SIZE."""
-    site = keep(running_site(2))
+    site = keep(running_site(2, default_failover=True))
     site.size = site.lab.folder / "size"
     site.size.write_text(USUAL_SIZE)
     traffic = site.nodes[1].traffic
-    traffic.kill()
+    traffic.stop()
     traffic.command = ("unshare", "--mount", "sh", "-c", OWN_SIZE, site.size, *traffic.command)
     traffic.start()
     site.add_network()
-    site.lab.await_serving()
     return site
 
 

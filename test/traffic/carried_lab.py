@@ -382,7 +382,7 @@ def revived(site):
     """For the fixture `site` of a file whose tests stop nodes."""
     yield site
     revive(site)
-    site.delete_all()
+    site.reset()
 
 
 def prepare(site, addresses):

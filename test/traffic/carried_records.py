@@ -29,9 +29,8 @@ FLOW_SIZE = 27  # Of IPv4, in an answer of the RPC. The client's port follows th
 
 @pytest.fixture(scope="module")
 def shared_site(keep):
-    site = keep(running_site(3))
+    site = keep(running_site(3, default_failover=True))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 

@@ -4,6 +4,6 @@ import pytest
 
 @pytest.fixture
 def site(shared_site):
-    """Each test begins without records."""
-    shared_site.delete_all()
+    """Each test begins without records, and with the failover time of its file."""
+    shared_site.reset()
     return shared_site

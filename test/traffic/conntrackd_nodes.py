@@ -17,7 +17,7 @@ NOT_COPIED = {"traffic.keep_connections": "false"}
 @pytest.fixture(scope="module")
 def shared_site(keep):
     require("conntrackd")
-    site = keep(running_site(3))
+    site = keep(running_site(3, default_failover=True))
     site.add_network()
     site.lab.await_serving()
     return site

@@ -38,7 +38,7 @@ MARKING = """table inet marking {
 
 @pytest.fixture(scope="module")
 def shared_site(keep):
-    site = keep(running_site(1, back=True))
+    site = keep(running_site(1, back=True, default_failover=True))
     lab = site.lab
     site.outside = lab.add_link("outside")
     site.router = lab.add_router("router", 1, site.front, site.back, site.outside)

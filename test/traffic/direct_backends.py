@@ -163,7 +163,7 @@ def test_a_backend_that_answers_arp_loses_without_a_majority_too(keep_for_test):
         await_backends(site.client, address, b1)
         return winner
 
-    site = keep_for_test(running_site(2))
+    site = keep_for_test(running_site(2, default_failover=True))
     site.add_network()
     site.lab.await_serving()
     b1, b2, _ = site.backends

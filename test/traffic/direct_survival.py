@@ -31,7 +31,7 @@ ROUTED = {"ipv4": "203.0.113.80", "ipv6": "2001:db8:113::80"}
 
 @pytest.fixture(scope="module")
 def shared_site(keep):
-    site = keep(running_site(3))
+    site = keep(running_site(3, default_failover=True))
     outside = site.outside = site.lab.add_link("outside")
     site.router = site.lab.add_router("router", 254, site.front, outside)
     site.remote = site.lab.add_host("remote", 100, outside)
@@ -43,7 +43,6 @@ def shared_site(keep):
     for host in (*site.nodes, *site.backends):
         host.route(site.router.on(site.front))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 

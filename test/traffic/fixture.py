@@ -1,12 +1,13 @@
 """The LAN that the tests of a file share."""
 import contextlib
+import ipaddress
 import itertools
 import os
 import pathlib
 import re
 import time
 
-from holders import TAKEN
+from holders import TAKEN, translates
 from lab import LIMIT_S, Failure, running_lab, wait_for
 from peers import Server, await_outcomes
 from scenarios import Void, repeat_if_void
@@ -20,10 +21,13 @@ CHECKED = {"healthcheck": "true", "healthcheck.interval": "1", "healthcheck.time
 COMMAND_PAUSE_S = 0.2  # Between attempts that start a process.
 RECORDING_S = 0.5  # A move whose stall came before the first sample is in the store after this.
 LEASE_EXPIRY_S = 15  # The latest move after a stall.
+FAILOVER_KEY = "traffic.failover_ms"
+DEFAULT_FAILOVER_MS = 800
+LONG_FAILOVER_MS = 10000  # The most that the key allows.
 
 
 class NeedlessMove(Exception):
-    """An address has moved, although the machine has held up no daemon."""
+    """An address has moved, and no stall of the machine explains that."""
 
 
 def set_multipath_as_package(node):
@@ -44,10 +48,15 @@ class Site:
     CLUSTER_LINK that of the members. The last two are FRONT, unless the options of their names ask
     for further links; CLUSTER_LINK may also be "back". The nodes are on all, and the backends have
     no gateway.
+
+    With the default failover time, a holder that a busy machine holds up loses its addresses. So
+    the networks of a site with several nodes get a long one, unless DEFAULT_FAILOVER is set.
     """
 
-    def __init__(self, lab, n_nodes, back=False, cluster_link=False):
+    def __init__(self, lab, n_nodes, back=False, cluster_link=False, default_failover=False):
         self.lab = lab
+        self.keeps_default_failover = default_failover
+        self.has_long_failover = n_nodes > 1 and not default_failover
         self.front = lab.lan
         self.back = lab.add_link("back") if back else self.front
         if cluster_link == "back":
@@ -66,7 +75,15 @@ class Site:
         self.keys = itertools.count()
 
     def write(self, method, target, body=None):
-        """Repeats a write through /2.0 while there is no leader, or its outcome is unknown."""
+        """As request(). After the creation of an address, it waits for its holder."""
+        result = self.request(method, target, body)
+        created = re.fullmatch("networks/[^/]+/(load-balancers|forwards|addresses)", target)
+        if method == "POST" and created:
+            self.await_holder(result["listen_address"], is_floating=created[1] == "addresses")
+        return result
+
+    def request(self, method, target, body=None):
+        """Repeats a request to /2.0 while there is no leader, or its outcome is unknown."""
         headers = {"Idempotency-Key": f"write-{next(self.keys)}"}
 
         def attempt():
@@ -79,8 +96,90 @@ class Site:
                 raise
         return wait_for(f"{method} {target}", attempt)[0]
 
-    def add_network(self):
-        self.write("POST", "networks", {"name": "lan", "type": "lan", "config": ROUTES})
+    def read_leases(self):
+        """Returns the last lease of each node whose two daemons run. None: it has sent none.
+
+        The lbstated of 0.2.0 doesn't show the lease, so its node is left out.
+        """
+        leases = {}
+        for node in self.nodes:
+            if node.store.process and node.traffic.process:
+                status, body = node.member.request("GET", "/internal/traffic/lease")
+                if status == 200:
+                    leases[node] = body["metadata"].get("lease")
+                elif status != 501:
+                    raise Failure(f"{node}: {body}")
+        return leases
+
+    def await_leases(self, what, is_good):
+        def attempt():
+            leases = self.read_leases().values()
+            if not all(lease and lease["phase"] == "serving" and is_good(lease)
+                       for lease in leases):
+                raise Failure(str(leases))
+            return True
+        wait_for(what, attempt)
+
+    def await_holder(self, address, is_floating=False):
+        """Waits until the stored holder has loaded the rules of ADDRESS, or says why it can't.
+
+        An answer to a client doesn't show that, because it may come from a stand-in. A floating
+        address has no such rules, so its holder only must know of it.
+        """
+        def attempt():
+            leases = {node: lease for node, lease in self.read_leases().items() if lease}
+            if not any(can_take(lease, address) for lease in leases.values()):
+                return True
+            record = next(iter(leases)).records("holder").get(address)
+            for node, lease in leases.items():
+                if record and (node.name == record["member"] or len(self.lab.nodes) == 1):
+                    if "revision" not in lease:  # An old release doesn't tell.
+                        return True
+                    if lease["revision"] >= record["revision"] and not lease.get("taking") and (
+                            is_floating or withholds(lease, address) or translates(node, address)):
+                        return True
+            raise Failure(f"{record}, {leases}")
+        wait_for(f"the holder of {address} to serve it", attempt)
+
+    def add_network(self, name="lan", config=ROUTES):
+        """Returns when each lbtrafficd knows the network, and the leader can choose any node."""
+        failover = {FAILOVER_KEY: str(LONG_FAILOVER_MS)} if self.has_long_failover else {}
+        revision = self.write("POST", "networks", {
+            "name": name, "type": "lan", "config": config | failover})["revision"]
+        self.await_leases(f"the nodes to know the network {name}",
+                          lambda lease: lease.get("revision", revision) >= revision)
+        if len(self.nodes) > 1:
+            self.lab.await_serving()
+
+    def set_long_failover(self, is_long):
+        """Edits all networks, and returns when each running lbtrafficd uses the new time."""
+        if is_long == self.has_long_failover:
+            return
+        self.has_long_failover = is_long
+        for network in self.write("GET", "networks")["items"]:
+            self.write("PATCH", f"networks/{network['name']}",
+                       {"config": {FAILOVER_KEY: str(LONG_FAILOVER_MS) if is_long else ""}})
+        extra_ms = LONG_FAILOVER_MS - DEFAULT_FAILOVER_MS if is_long else 0
+        self.await_leases("the nodes to know the failover time",
+                          lambda lease: lease.get("patience_ms", 0) == extra_ms)
+
+    def use_default_failover(self):
+        """For a test about failover in a file of other tests. It lasts until reset()."""
+        self.set_long_failover(False)
+
+    def reset(self):
+        """Prepares the site for the next test."""
+        self.delete_all()
+        self.set_long_failover(len(self.nodes) > 1 and not self.keeps_default_failover)
+
+    def grow(self, n_nodes, **options):
+        """Adds nodes until there are N_NODES. OPTIONS are those of Lab.add_cluster()."""
+        if len(self.nodes) < n_nodes:
+            self.set_long_failover(not self.keeps_default_failover)
+            self.nodes += self.lab.add_cluster(n_nodes - len(self.nodes), **options)
+            if n_nodes >= 3:
+                self.lab.cluster.await_voters(3)
+        self.lab.await_serving()
 
     def free_address(self, family="ipv4"):
         number = next(self.numbers)
@@ -151,15 +250,25 @@ class Site:
         with Stalls(self.lab) as stalls:
             return repeat_if_void(name, lambda: scenario(stalls))
 
+    def read_holders(self):
+        return wait_for("the holders", lambda: [self.node.records("holder")])[0]
+
+    @contextlib.contextmanager
+    def without_moves(self):
+        """Raises NeedlessMove if the holder of an address changes during the block."""
+        assert self.has_long_failover, "a stall may move an address, so use unless_moved()"
+        before = self.read_holders()
+        yield
+        if moves := list_moves(before, self.read_holders()):
+            raise NeedlessMove(f"the holders {before} have changed: {moves}")
+
     def unless_moved(self, scenario, enough_s=ENOUGH_S):
         """Returns the result of SCENARIO, which needs every address to stay with its holder.
 
-        A holder that the machine holds up rightly loses its addresses. So a run is void if a stall
-        of ENOUGH_S was measured before each move. Any other move raises NeedlessMove.
+        It is for scenarios in which a stall rightly moves an address, as with the default failover
+        time. A run is void if a stall of ENOUGH_S was measured before each move. Any other move
+        raises NeedlessMove.
         """
-        def holders():
-            return wait_for("the holders", lambda: [self.node.records("holder")])[0]
-
         def count_takeovers():
             return sum(node.traffic.log.read_text().count(TAKEN) for node in self.nodes
                        if node.traffic.log.exists())
@@ -167,14 +276,12 @@ class Site:
         def run(stalls):
             start = time.time()  # A stall explains only one run.
             time.sleep(RECORDING_S)
-            before, n_before, result, error = holders(), count_takeovers(), None, None
+            before, n_before, result, error = self.read_holders(), count_takeovers(), None, None
             try:
                 result = scenario()
             except (AssertionError, Failure, OSError) as caught:
                 error = caught
-            after = holders()
-            moves = {address: after.get(address) for address in before
-                     if after.get(address) != before[address]}
+            moves = list_moves(before, self.read_holders())
             if moves or (error and count_takeovers() > n_before):
                 time.sleep(WINDOW_S)  # The kernel counts a wait only when it ends.
                 for address, new in moves.items():
@@ -192,6 +299,26 @@ class Site:
             return result
 
         return self.with_stalls(run)
+
+
+def can_take(lease, address):
+    return (not lease["failure"] and
+            not any(each["address"] == address for each in lease["refused"]) and
+            any(ipaddress.ip_address(address) in ipaddress.ip_network(route)
+                for route in lease["routes"]))
+
+
+def withholds(lease, address):
+    """True: the node has a reason not to serve ADDRESS."""
+    return (not can_take(lease, address) or
+            any(each["address"] == address for each in lease.get("staged", [])) or
+            any(each["address"] in (address, "") and each["severity"] != "warning"
+                for each in lease["findings"]))
+
+
+def list_moves(before, after):
+    return {address: after.get(address) for address in before
+            if after.get(address) != before[address]}
 
 
 def find_stall(stalls, start, old, new):
@@ -238,6 +365,6 @@ def dropping(site, *matches):
 
 
 @contextlib.contextmanager
-def running_site(n_nodes, **links):
+def running_site(n_nodes, **options):
     with running_lab() as lab:
-        yield Site(lab, n_nodes, **links)
+        yield Site(lab, n_nodes, **options)

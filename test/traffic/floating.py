@@ -26,10 +26,9 @@ def shared_site(keep):
     site = keep(running_site(2))
     for each in site.nodes:
         each.sysctl("net.ipv6.conf.eth0.accept_dad", 1)
-        each.traffic.stop(signal.SIGKILL)
+        each.traffic.stop()
         each.traffic.start("--metrics-address", METRICS_AT)
     site.add_network()
-    site.lab.await_serving()
     return site
 
 
@@ -145,7 +144,8 @@ def test_follows_the_service(site):
         await_status(new, "exit=1", f"Its service at {new.ipv4} port 80 fails the health check")
         await_check(new, addresses[0], "exit=1", "It fails the health check: Connection refused")
         assert not any(entries(old, address) for address in addresses)
-        site.unless_moved(lambda: await_only(site, addresses, [new]))
+        with site.without_moves():
+            await_only(site, addresses, [new])
         services.start(old)
         await_served(site, addresses, [old])
         await_status(old, "exit=0")
@@ -230,7 +230,8 @@ def test_leaves_a_firewall(site):
                        lambda: knock(site.client, addresses))
         assert "ufw" not in await_status(first, "exit=1", "The firewall drops the clients'")
         await_check(first, addresses[1], "exit=1", "failed firewall", "inet wall input")
-        site.unless_moved(keep_knocking)
+        with site.without_moves():
+            keep_knocking()
 
         print("They go to the first node that is mended. The other remembers its fault.")
         load_firewall(first, "ct state untracked accept", raw="tcp dport 80 notrack")
@@ -255,17 +256,6 @@ def test_stays_behind_a_firewall_that_serves_some(site):
         knock(client, datagrams, kind=UDP)
         knock(stranger, [unused])
 
-    def scenario():
-        holder = await_served(site, selective + untracked, site.nodes)
-        for node in site.nodes:
-            load_firewall(node, f"ip saddr {client.ipv4} tcp dport 80 accept",
-                          f"ip6 saddr {client.ipv6} tcp dport 80 accept",
-                          f"ip daddr {datagrams[0]} accept", f"ip6 daddr {datagrams[1]} accept",
-                          raw=f"ip daddr {untracked[0]} notrack")
-        await_findings(site, {(holder, unused): "warning: The node has lost all"}, use_all)
-        await_status(holder, "exit=0")
-        await_only(site, [*selective, *untracked, *datagrams, unused], [holder])
-
     with Services(site), firewalls(site):
         selective = create_pair(site)
         tied = CHECK | {"traffic.with": selective[0]}
@@ -273,7 +263,16 @@ def test_stays_behind_a_firewall_that_serves_some(site):
         datagrams = [create(site, family, tied | {"healthcheck.type": "udp"})
                      for family in FAMILIES]
         await_only(site, [*selective, *untracked, *datagrams, unused], site.nodes)
-        site.unless_moved(scenario)
+        with site.without_moves():
+            holder = await_served(site, selective + untracked, site.nodes)
+            for node in site.nodes:
+                load_firewall(node, f"ip saddr {client.ipv4} tcp dport 80 accept",
+                              f"ip6 saddr {client.ipv6} tcp dport 80 accept",
+                              f"ip daddr {datagrams[0]} accept", f"ip6 daddr {datagrams[1]} accept",
+                              raw=f"ip daddr {untracked[0]} notrack")
+            await_findings(site, {(holder, unused): "warning: The node has lost all"}, use_all)
+            await_status(holder, "exit=0")
+            await_only(site, [*selective, *untracked, *datagrams, unused], [holder])
 
 
 @pytest.mark.parametrize("table, chain, command", [
@@ -298,19 +297,18 @@ def test_a_closed_port_for_monitoring_only_warns(site):
         knock(site.backends[0], [address])
         assert ask(site.client, address, 81).port == 81
 
-    def scenario():
-        await_findings(site, {(node, address): "warning: The firewall closes TCP port 80"
-                              for node in site.nodes}, use)
-        await_text("the failed tries", lambda: use() or lbctl(site.node, "status", "--check"),
-                   "exit=0", "tcp/80 fail: no answer comes. No client is known to use that port")
-        await_check(site.node, address, "exit=0", "Name their ports in traffic.ports")
-
     with Services(site), Server(site.nodes[0], 81), Server(site.nodes[1], 81), firewalls(site):
         for node in site.nodes:
             load_firewall(node, "tcp dport 81 accept")
         address = create(site)
         await_only(site, [address], site.nodes)
-        site.unless_moved(scenario)
+        with site.without_moves():
+            await_findings(site, {(node, address): "warning: The firewall closes TCP port 80"
+                                  for node in site.nodes}, use)
+            await_text("the failed tries", lambda: use() or lbctl(site.node, "status", "--check"),
+                       "exit=0",
+                       "tcp/80 fail: no answer comes. No client is known to use that port")
+            await_check(site.node, address, "exit=0", "Name their ports in traffic.ports")
         site.node.lbctl("address", "set", "lan", address, "traffic.ports=81")
         wait_for("no problem", lambda: "Problems" not in lbctl(site.node, "status"), PAUSE_S)
         await_check(site.node, address, "exit=0", f"ok connection {address} tcp/81")
@@ -360,6 +358,7 @@ def test_leaves_a_dead_daemon(site):
             connections.check()
         return holder
 
+    site.use_default_failover()
     with Services(site):
         addresses = create_pair(site)
         await_served(site, addresses, site.nodes)
@@ -448,6 +447,7 @@ def test_renewals_pause_and_a_frozen_node_falls_silent(site):
         if len(left) != len(addresses):
             watch.fail("the addresses had left")
 
+    site.use_default_failover()
     with Services(site):
         addresses = create_pair(site)
         holder = await_served(site, addresses, site.nodes)
@@ -463,6 +463,7 @@ def test_renewals_pause_and_a_frozen_node_falls_silent(site):
 
 
 def test_follows_the_service_without_a_store(site):
+    site.use_default_failover()
     with Services(site) as services:
         addresses = [create(site)]
         await_served(site, addresses, site.nodes)
@@ -485,6 +486,7 @@ def test_follows_the_service_without_a_store(site):
 
 def test_waits_for_a_service_after_a_shutdown(site):
     """The shutdown of one of two machines ends the majority, so nothing can be assigned later."""
+    site.use_default_failover()
     with Services(site) as services:
         addresses = create_pair(site)
         staying = await_served(site, addresses, site.nodes)

@@ -22,7 +22,7 @@ ANSWERED_S = 2  # A node has asked a new gateway by then.
 
 @pytest.fixture(scope="module")
 def shared_site(keep):
-    site = keep(running_site(2))
+    site = keep(running_site(2, default_failover=True))
     outside = site.lab.add_link("outside")
     site.router = site.lab.add_router("router", 1, site.front, outside)
     site.remote = site.lab.add_host("remote", 102, outside)
@@ -30,7 +30,6 @@ def shared_site(keep):
     for node in site.nodes:
         node.route(site.router.on(site.front))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 

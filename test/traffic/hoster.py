@@ -57,7 +57,7 @@ class Hoster(Site):
 
     def __init__(self, lab, n_nodes):
         require("curl", "jq")
-        super().__init__(lab, n_nodes)
+        super().__init__(lab, n_nodes, default_failover=True)
         outside = lab.add_link("outside")
         self.router = lab.add_router("router", 1, lab.lan, outside)
         self.client = lab.add_host("far", 101, outside)
@@ -97,7 +97,6 @@ class Hoster(Site):
         self.shell(node, adapt(files).replace(" -g lbstate", ""))
         (folder / "route-vips").write_text(adapt(PROGRAM) + "\n")
         (folder / "route-vips").chmod(0o755)
-        await_text("the log", node.traffic.log.read_text, '"Serving"')  # It catches signals now.
         node.traffic.stop()
         node.traffic.command = [*node.traffic.command, adapt(OPTIONS).split("=", 1)[1]]
         node.traffic.start()

@@ -19,7 +19,7 @@ METRICS_PORT = 9181
 @pytest.fixture(scope="module")
 def shared_site(keep):
     site = keep(running_site(1))
-    site.node.traffic.stop(signal.SIGKILL)
+    site.node.traffic.stop()
     site.node.set_forwarding(True)
     site.node.traffic.start("--forwarding=host", "--metrics-address", f"127.0.0.1:{METRICS_PORT}")
     site.add_network()
@@ -295,20 +295,13 @@ def test_inquiries_are_limited(site):
     node.traffic.start("--metrics-address", f"127.0.0.1:{METRICS_PORT}")
 
 
-def grow(site):
-    if len(site.nodes) == 1:
-        site.nodes += site.lab.add_cluster(2)
-        wait_for("three voters", lambda: site.lab.count_voters() == 3)
-    site.lab.await_serving()
-
-
 def others(site, address):
     holder = site.holder(address)
     return holder, *[node for node in site.nodes if node is not holder]
 
 
 def test_other_members_connect_as_clients(site):
-    grow(site)
+    site.grow(3)
     for family in FAMILIES:
         address = site.create(site.backends[:2], family)
         await_check(site.nodes[2], address, 0, r"ok +link \(n.\): It hears the address at 02:",
@@ -335,7 +328,7 @@ def test_other_members_connect_as_clients(site):
 
 
 def test_unanswered_connections_prove_nothing(site):
-    grow(site)
+    site.grow(3)
     b1 = site.backends[0]
     address = site.create([b1], config=CHECKED | {"traffic.source": "client"})
     assert "are served" not in await_check(site.node, address, 0,
@@ -352,35 +345,31 @@ def test_unanswered_connections_prove_nothing(site):
 
 
 def test_one_members_own_fault_is_a_warning(site):
-    grow(site)
+    site.grow(3)
 
-    def scenario():
-        visitor = others(site, address)[1]
-        with dropping(site, f"ip saddr {visitor.ipv4} ip daddr {address} th dport 80"):
-            await_check(site.node, address, 0, rf"warning +connection tcp/80 \({visitor.name}\)")
     address = site.serve(site.backends[:1])
-    site.unless_moved(scenario)
+    visitor = others(site, address)[1]
+    with dropping(site, f"ip saddr {visitor.ipv4} ip daddr {address} th dport 80"):
+        await_check(site.node, address, 0, rf"warning +connection tcp/80 \({visitor.name}\)")
 
 
 def test_members_need_no_route_to_be_clients(site):
-    grow(site)
+    site.grow(3)
 
-    def scenario():
-        visitors = others(site, address)[1:]
-        for node in visitors:
-            node.ip(f"route add throw {address}")
-        try:
-            await_check(site.node, address, 0,
-                        *(rf"ok +connection tcp/80 \({node.name}\)" for node in visitors))
-        finally:
-            for node in visitors:
-                node.ip(f"route delete throw {address}")
     address = site.serve(site.backends[:1])
-    site.unless_moved(scenario)
+    visitors = others(site, address)[1:]
+    for node in visitors:
+        node.ip(f"route add throw {address}")
+    try:
+        await_check(site.node, address, 0,
+                    *(rf"ok +connection tcp/80 \({node.name}\)" for node in visitors))
+    finally:
+        for node in visitors:
+            node.ip(f"route delete throw {address}")
 
 
 def test_no_majority_is_needed(site):
-    grow(site)
+    site.grow(3)
     address = site.serve(site.backends[:1])
 
     def isolate(stalls):

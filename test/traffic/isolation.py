@@ -12,9 +12,8 @@ NODE_SOURCE = {"traffic.source": "node"}
 
 @pytest.fixture(scope="module")
 def shared_site(keep):
-    site = keep(running_site(3, back=True, cluster_link=True))
+    site = keep(running_site(3, back=True, cluster_link=True, default_failover=True))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 

@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from fixture import COMMAND_PAUSE_S, await_text, blocks, dropping, running_site
+from fixture import COMMAND_PAUSE_S, blocks, dropping, running_site
 from holders import await_only, await_recorded, gather, translates
 from lab import CLUSTER_PORT, Failure, wait_for
 from needs import require
@@ -25,14 +25,12 @@ WARNING = ("Warning: n2 hasn't caught up with the open connections of n1, so a m
 @pytest.fixture(scope="module")
 def shared_site(keep):
     require("curl", "jq")
-    site = keep(running_site(3, cluster_link=True))
+    site = keep(running_site(3, cluster_link=True, default_failover=True))
     for node in site.nodes:
-        await_text("the log", node.traffic.log.read_text, '"Serving"')  # It catches signals now.
         node.traffic.stop()
         node.traffic.command = [*node.traffic.command, "--metrics-address", METRICS_AT]
         node.traffic.start()
     site.add_network()
-    site.lab.await_serving()
     return site
 
 

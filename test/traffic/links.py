@@ -20,7 +20,7 @@ STOPPING_S = 5
 
 @pytest.fixture(scope="module")
 def shared_site(keep):
-    site = keep(running_site(3, cluster_link=True))
+    site = keep(running_site(3, cluster_link=True, default_failover=True))
     site.side = site.lab.add_link("side")
     site.side_client = site.lab.add_host("side-client", 100, site.side)
     site.side_backend = site.lab.add_host("side-backend", 4, site.side)
@@ -32,7 +32,6 @@ def shared_site(keep):
     site.write("POST", "networks",
                {"name": "side", "type": "lan", "config": {"ipv4.routes": "10.0.2.128/25"}})
     site.add_network()
-    site.lab.await_serving()
     return site
 
 

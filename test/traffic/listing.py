@@ -22,10 +22,8 @@ VIPS = {"ipv4": "192.0.2.80", "ipv6": "2001:db8::80"}
 @pytest.fixture(scope="module")
 def shared_site(keep):
     site = keep(running_site(2))
-    site.write("POST", "networks", {"name": "lan", "type": "lan", "config": {
-        "ipv4.routes": "192.0.2.80/28,192.0.2.128/25",
-        "ipv6.routes": "2001:db8::80/124,2001:db8::100/120"}})
-    site.lab.await_serving()
+    site.add_network(config={"ipv4.routes": "192.0.2.80/28,192.0.2.128/25",
+                             "ipv6.routes": "2001:db8::80/124,2001:db8::100/120"})
     return site
 
 
@@ -70,34 +68,31 @@ def test_translated_connections(site, family):
     client = getattr(site.client, family)
     hosts = {host.name: getattr(host, family) for host in site.backends}
 
-    def scenario():
-        holder = site.holder(address)
-        asked = other_than(site, holder)
-        with Connections(site.client, [address], 80, 20) as connections:
-            names = {port_of(each): answer.backend
-                     for each, answer in zip(connections.clients, connections.answers)}
-            sources = {peer[1] for server in site.servers for each in list(server.connections)
-                       if (peer := each.getpeername())}
-            await_list(asked, address, "protocol client_address client_port listen_port backend "
-                       "target_address target_port source_address state member",
-                       [("tcp", client, port, 80, name, hosts[name], 8080, getattr(holder, family),
-                         "established", holder.name) for port, name in names.items()])
-            await_list(holder, address, "source_port", [(port,) for port in sources])
-            for wanted in "b2", hosts["b2"]:
-                await_list(asked, address, "client_port",
-                           [(port,) for port, name in names.items() if name == "b2"],
-                           "--backend", wanted, "--client", f"{client}/24")
-            await_list(asked, address, "client_port", [], "--client", hosts["b1"])
-            result = attempt_list(asked, "lan", address, "--limit", "3", "-f", "csv", "-c", "c")
-            assert [int(line.rpartition(":")[2]) for line in result.stdout.split()] == sorted(
-                names)[:3], result
-            assert "17 more connections are left out" in result.stderr, result
-            for node, project in (holder, "default"), (holder, "other"), (asked, "default"):
-                part = node.request("GET", f"{LISTINGS}/lan/{address}?project={project}")
-                assert part["serves"] == ((node, project) == (holder, "default")), part
-        await_list(asked, address, "state", [])
-
-    site.unless_moved(scenario)
+    holder = site.holder(address)
+    asked = other_than(site, holder)
+    with Connections(site.client, [address], 80, 20) as connections:
+        names = {port_of(each): answer.backend
+                 for each, answer in zip(connections.clients, connections.answers)}
+        sources = {peer[1] for server in site.servers for each in list(server.connections)
+                   if (peer := each.getpeername())}
+        await_list(asked, address, "protocol client_address client_port listen_port backend "
+                   "target_address target_port source_address state member",
+                   [("tcp", client, port, 80, name, hosts[name], 8080, getattr(holder, family),
+                     "established", holder.name) for port, name in names.items()])
+        await_list(holder, address, "source_port", [(port,) for port in sources])
+        for wanted in "b2", hosts["b2"]:
+            await_list(asked, address, "client_port",
+                       [(port,) for port, name in names.items() if name == "b2"],
+                       "--backend", wanted, "--client", f"{client}/24")
+        await_list(asked, address, "client_port", [], "--client", hosts["b1"])
+        result = attempt_list(asked, "lan", address, "--limit", "3", "-f", "csv", "-c", "c")
+        assert [int(line.rpartition(":")[2]) for line in result.stdout.split()] == sorted(
+            names)[:3], result
+        assert "17 more connections are left out" in result.stderr, result
+        for node, project in (holder, "default"), (holder, "other"), (asked, "default"):
+            part = node.request("GET", f"{LISTINGS}/lan/{address}?project={project}")
+            assert part["serves"] == ((node, project) == (holder, "default")), part
+    await_list(asked, address, "state", [])
     result = attempt_list(site.node, "lan", address, "--backend", "b9")
     assert result.returncode == 1 and "backend: must be the name" in result.stderr, result
 
@@ -228,24 +223,21 @@ def test_the_log(site, readers):
         site.create([b1], family, address=address, config={"healthcheck": "true"})
         await_answer(site.client, address, 80)
 
-    def scenario():
-        start = int(time.time())
-        with Connections(site.client, list(VIPS.values()), 80, 2) as connections:
-            ports = [port_of(each) for each in connections.clients]
-            for each in connections.clients:
-                download(each, 50000)
-            time.sleep(1)
-        # The flows would stay for a minute, as would those of the health checks.
-        for node in site.nodes:
-            node.run("conntrack", "-F")
-        for (family, address), port in zip(VIPS.items(), ports):
-            line = await_line(readers[site.holder(address)], port)
-            assert line[1:6] == [getattr(site.client, family), str(port), address, "80",
-                                 getattr(b1, family)], line
-            assert 1 <= int(line[6]) <= time.time() - start + 1, line
-            assert 0 < int(line[7]) < 10000 and 50000 < int(line[8]) < 60000, line
-
-    site.unless_moved(scenario)
+    start = int(time.time())
+    with Connections(site.client, list(VIPS.values()), 80, 2) as connections:
+        ports = [port_of(each) for each in connections.clients]
+        for each in connections.clients:
+            download(each, 50000)
+        time.sleep(1)
+    # The flows would stay for a minute, as would those of the health checks.
+    for node in site.nodes:
+        node.run("conntrack", "-F")
+    for (family, address), port in zip(VIPS.items(), ports):
+        line = await_line(readers[site.holder(address)], port)
+        assert line[1:6] == [getattr(site.client, family), str(port), address, "80",
+                             getattr(b1, family)], line
+        assert 1 <= int(line[6]) <= time.time() - start + 1, line
+        assert 0 < int(line[7]) < 10000 and 50000 < int(line[8]) < 60000, line
     assert {line[3] for read in readers.values() for line in read()} == set(VIPS.values())
 
 
@@ -322,6 +314,7 @@ def test_the_log_of_converted_frontends(site):
 
 def test_a_stand_in_lists_without_a_majority(site):
     """It comes last, because it ends a node."""
+    site.use_default_failover()
     address = serve(site, "ipv4")
     holder = site.holder(address)
     other = other_than(site, holder)

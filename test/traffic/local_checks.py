@@ -87,11 +87,10 @@ def shared_site(keep):
     site = keep(running_site(2))
     site.machines = {node: Machine(node) for node in site.nodes}
     for node, machine in site.machines.items():
-        node.traffic.stop(signal.SIGKILL)
+        node.traffic.stop()
         node.traffic.command = [*node.traffic.command, f"--local-checks-socket={machine.socket}"]
         node.traffic.start()
     site.add_network()
-    site.lab.await_serving()
     return site
 
 
@@ -148,7 +147,8 @@ def test_addresses_follow_haproxy(site, machines):
     machines[new].stop("haproxy")
     await_status(new, "exit=1", reason)
     await_check(new, first, "exit=1", reason)
-    site.unless_moved(lambda: await_only(site, addresses, [new]))
+    with site.without_moves():
+        await_only(site, addresses, [new])
 
     print("They move without a quorum, too.")
     new.store.stop()
@@ -206,6 +206,7 @@ def test_restarts_move_nothing(site, machines, kind):
         await_both_pass(site, address, kind)
         assert count_findings() == n_before
 
+    site.use_default_failover()
     gate = site.lab.folder / "gate"
     gate.touch()
     address = (site.serve(site.backends, config=BALANCED) if kind == "lb"
@@ -237,6 +238,7 @@ def declare_failure(machines, kind):
 
 
 def test_a_node_of_lower_rank_replaces_a_dead_one(site, machines):
+    site.use_default_failover()
     declare_failure(machines, "rank")
     address = create(site, config=CHECK)
     old = await_proxy(site, [address], site.nodes)

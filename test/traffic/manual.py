@@ -18,9 +18,8 @@ BACKENDS = "how-to/backends"
 @pytest.fixture(scope="module")
 def shared_site(keep):
     require("incus")
-    site = keep(running_site(3))
+    site = keep(running_site(3, default_failover=True))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 
@@ -194,7 +193,6 @@ def test_the_manual_in_its_order(site):
     site.delete_all()
     site.write("DELETE", "networks/lan")
     site.add_network()
-    site.lab.await_serving()
 
 
 def test_incus_manages_the_records(site):

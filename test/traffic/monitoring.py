@@ -11,7 +11,7 @@ import types
 
 import pytest
 
-from fixture import COMMAND_PAUSE_S, TOP, await_text, blocks, running_site
+from fixture import COMMAND_PAUSE_S, TOP, blocks, running_site
 from lab import Failure, wait_for
 from needs import require
 from peers import Server, connect
@@ -62,9 +62,8 @@ def start_servers(stack, site, ca):
 def site(keep):
     """The tests share the records, too."""
     require("promtool", "curl", "dnsmasq", "openssl", "redis-server", "vsftpd")
-    site = keep(running_site(3, back=True))
+    site = keep(running_site(3, back=True, default_failover=True))
     for node in site.nodes:
-        await_text("the log", node.traffic.log.read_text, '"Serving"')  # It catches signals now.
         node.traffic.stop()
         node.traffic.start("--metrics-address", METRICS_AT)
     apply(site, recipe("Recipes"))

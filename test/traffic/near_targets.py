@@ -24,7 +24,6 @@ def shared_site(keep):
     for node in site.nodes:
         node.set_forwarding(True)  # As a container runtime does.
     site.add_network()
-    site.lab.await_serving()
     return site
 
 
@@ -284,15 +283,6 @@ def test_connections_to_the_nodes_survive_with_conntrackd(site):
                 raise Failure(f"{ends} is missing")
         return True
 
-    def open_connections():
-        for address in addresses:
-            site.await_backends(address, *site.nodes)
-        stack = contextlib.ExitStack()
-        connections = stack.enter_context(Connections(site.client, addresses, 80, 60))
-        flows = [stack.enter_context(connect(site.client, address, 80, UDP))
-                 for address in addresses * 10]
-        return stack, connections, {flow: exchange(flow) for flow in flows}
-
     with contextlib.ExitStack() as cleanup:
         for node in site.nodes:
             cleanup.enter_context(Server(node, 8080))
@@ -304,8 +294,12 @@ def test_connections_to_the_nodes_survive_with_conntrackd(site):
                 await_text("the targets that are set apart", lambda: node.run(
                     "nft", "list", "set", "inet", "lbstate", f"apart_{word}"),
                     f"{getattr(node, family)} . tcp", f"{getattr(node, family)} . udp")
-        stack, connections, flows = site.unless_moved(open_connections)
-        cleanup.enter_context(stack)
+        for address in addresses:
+            site.await_backends(address, *site.nodes)
+        connections = cleanup.enter_context(Connections(site.client, addresses, 80, 60))
+        sockets = [cleanup.enter_context(connect(site.client, address, 80, UDP))
+                   for address in addresses * 10]
+        flows = {flow: exchange(flow) for flow in sockets}
         for node in site.nodes:
             wait_for(f"the flows on {node}",
                      lambda: has_flows(node, [*connections.clients, *flows]))

@@ -22,9 +22,7 @@ KILLED = '"event":"stopping","error":"It took too long, and was killed"'
 @pytest.fixture(scope="module")
 def shared_site(keep):
     site = keep(running_site(2))
-    site.write("POST", "networks", {"name": "lan", "type": "lan", "config": {
-        "ipv4.routes": "192.0.2.80/28,192.0.2.128/25"}})
-    site.lab.await_serving()
+    site.add_network(config={"ipv4.routes": "192.0.2.80/28,192.0.2.128/25"})
     return site
 
 
@@ -39,19 +37,9 @@ def lines(path):
     return path.read_text().splitlines() if path.exists() else []
 
 
-def start(node, *options):
-    """Returns when the daemon catches signals."""
-    def count():
-        return node.traffic.log.read_text().count('"message":"Serving"')
-
-    before = count()
-    node.traffic.start(*options)
-    wait_for("the start", lambda: count() > before)
-
-
 def restart(node, *options):
     node.traffic.stop()
-    start(node, *options)
+    node.traffic.start(*options)
 
 
 class Program:
@@ -112,6 +100,7 @@ def test_is_told_of_each_move(site):
             KILLED in holder.traffic.log.read_text()), calls
         return holder
 
+    site.use_default_failover()
     programs = {node: Program(node, "record") for node in site.nodes}
     site.lab.await_serving()
     balancer, floating = addresses = [site.create(site.backends), site.free_address()]
@@ -158,6 +147,7 @@ def test_broken_program_is_reported(site):
 
 
 def test_is_told_of_an_end_without_memory(site):
+    site.use_default_failover()
     node, build = site.node, site.lab.build
     usual = node.traffic.command
     lack = site.lab.folder / "no-memory"
@@ -171,7 +161,8 @@ def test_is_told_of_an_end_without_memory(site):
     await_told([program], [address], [node])
 
     lack.touch()
-    site.write("POST", "networks/lan/addresses", {"listen_address": site.free_address()})
+    # The daemon ends before it can report the address, so the write must not wait for that.
+    site.request("POST", "networks/lan/addresses", {"listen_address": site.free_address()})
     node.traffic.reap(os.EX_TEMPFAIL)
     log = node.traffic.log.read_text()
     assert '"message":"Can\'t run","error":"out of memory"' in log.splitlines()[-1]
@@ -179,7 +170,7 @@ def test_is_told_of_an_end_without_memory(site):
     assert address in node.run("nft", "list", "table", "inet", "lbstate")
 
     for each in site.nodes:
-        start(each)
+        each.traffic.start()
     site.lab.await_serving()
     site.delete_all()
 
@@ -200,6 +191,7 @@ def test_inherits_nothing(site):
 
 
 def test_delays_nothing_if_it_hangs(site):
+    site.use_default_failover()
     first, second = site.nodes
     address = site.serve(site.backends)
     gather(site, [address], first)
@@ -207,7 +199,7 @@ def test_delays_nothing_if_it_hangs(site):
     site.lab.await_serving()
     first.traffic.stop(signal.SIGKILL)
     await_only(site, [address], [second])
-    start(first)
+    first.traffic.start()
     n = second.traffic.log.read_text().count(KILLED)
     restart(second)
     log = second.traffic.log.read_text()
@@ -321,6 +313,7 @@ def test_a_standby_is_told_backup_after_keepalived_has_stopped(site):
 
 
 def test_stalled_machine_keeps_its_service(site):
+    site.use_default_failover()
     follower = Follower(site.nodes[0], "192.0.2.95", "a.service")
     calls = follower.systemctl.with_suffix(".calls")
     wait_for("the FIFO", follower.fifo.is_fifo)
@@ -344,6 +337,7 @@ def test_service_on_the_holder_alone(site):
             return running[0]
         return wait_for(f"only one of {among} to run the service", attempt)
 
+    site.use_default_failover()
     commands = "\n".join(blocks("doc/how-to/recipes.md", RECIPE)[1])
     address = apply(site, recipe(RECIPE))
     units = re.search(f"UNITS=(.*)' >/etc/lbstate/holder/{address}\n", commands)[1]
@@ -364,6 +358,6 @@ def test_service_on_the_holder_alone(site):
     last = await_running(site.nodes)
     last.traffic.stop(signal.SIGKILL)
     await_running([other(site, last)])
-    start(last)
+    last.traffic.start()
     site.delete_all()
     wait_for("no service", lambda: not any(each.runs() for each in followers.values()))

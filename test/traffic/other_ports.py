@@ -99,24 +99,21 @@ def has_address(node, address):
 
 
 def test_balances_some_ports_and_leaves_the_others_to_the_holder(site):
-    def scenario():
-        for family, address in zip(FAMILIES, addresses):
-            assert has_address(holder, address) and not has_address(standby, address)
-            for host in site.client, b1, standby, holder:
-                source = address if host is holder else getattr(host, family)
-                assert fetch(host, address) == (holder.name, source)
-                host.run("ping", "-c1", f"-W{LIMIT_S}", address)
-                for kind in TCP, UDP:
-                    assert ask(host, address, 80, kind) == ("b1", 8080, address)
-                for port in 53, 5353:
-                    with echoing(holder, address, port):
-                        await_outcomes(host, address, port, {holder.name}, UDP)
-                assert outcome(ask, host, address, 9) == "refused"
-
     b1 = site.backends[0]
     addresses = [site.create([b1], family, config=NODE | CHECKED) for family in FAMILIES]
     holder, standby = prepare(site, addresses)
-    site.unless_moved(scenario)
+    for family, address in zip(FAMILIES, addresses):
+        assert has_address(holder, address) and not has_address(standby, address)
+        for host in site.client, b1, standby, holder:
+            source = address if host is holder else getattr(host, family)
+            assert fetch(host, address) == (holder.name, source)
+            host.run("ping", "-c1", f"-W{LIMIT_S}", address)
+            for kind in TCP, UDP:
+                assert ask(host, address, 80, kind) == ("b1", 8080, address)
+            for port in 53, 5353:
+                with echoing(holder, address, port):
+                    await_outcomes(host, address, port, {holder.name}, UDP)
+            assert outcome(ask, host, address, 9) == "refused"
     for address in addresses:
         check = functools.partial(lbctl, standby, "lb", "check", "lan", address)
         await_text("the check", check, "exit=0", "ok connection tcp/80")
@@ -213,6 +210,7 @@ def test_balanced_connections_survive_moves_restarts_and_the_key(site):
             sessions.check_unless_stalled(
                 stalls, start, [each for each in sessions.all.values() if each.host is not old])
 
+    site.use_default_failover()
     addresses = [create(site, [host], family)
                  for host in (site.backends[0], *site.nodes) for family in FAMILIES]
     site.with_stalls(scenario)
@@ -240,6 +238,7 @@ def test_no_local_service_answers_while_the_rules_are_flushed(site):
 
 
 def test_leaves_a_dead_daemon_whose_successor_finds_the_key_unset(site):
+    site.use_default_failover()
     addresses = [create(site, site.backends[:1], family, NODE) for family in FAMILIES]
     old, new = prepare(site, addresses)
     await_web(site, addresses, old)
@@ -298,6 +297,7 @@ def read_source(node, address):
 
 @pytest.mark.parametrize("family", FAMILIES)
 def test_the_holder_has_a_route_to_the_subnet(site, subnets, family):
+    site.use_default_failover()
     first, second = site.nodes
     subnet, form = SUBNETS[family]
     balanced, forward, floating, neighbour = (form.format(i) for i in (2, 3, 4, 5))

@@ -81,21 +81,17 @@ def test_forwards_only_its_own_connections(site):
     ("flush ruleset", True), ("flush ruleset", False), ("flush table inet lbstate", True)])
 def test_forwarding_ends_with_its_filter(site, flush, is_running):
     """Without lbstated, a new lbtrafficd has no records, and so can't load the rules again."""
-    def start():
-        node.traffic.start()
-        wait_for("the start", lambda: node.traffic.log.read_text().count('"Serving"') == 3)
-
     node = site.node
     node.traffic.start()
     address = site.serve(site.backends[:1])
     node.traffic.stop()
     node.store.stop()
     if is_running:
-        start()
+        node.traffic.start()
     assert settings(site) == "011"
     node.run("nft", flush)
     if not is_running:
-        start()
+        node.traffic.start()
     wait_for("the end of forwarding", lambda: settings(site) == "000")
     assert not routes(site)
 
@@ -277,10 +273,9 @@ def test_ready_without_one_network(site, config):
 
 
 def test_survivor_of_a_pair_is_ready(keep_for_test):
-    site = keep_for_test(running_site(2))
+    site = keep_for_test(running_site(2, default_failover=True))
     site.add_network()
     site.serve(site.backends[:1])
-    site.lab.await_serving()
     site.nodes[1].traffic.stop(signal.SIGKILL)
     site.nodes[1].store.stop(signal.SIGKILL)
     await_text("the reason", lambda: ready(site, "--wait", "--timeout", "1")[1], "No leader")
@@ -298,7 +293,6 @@ def test_empty_server_is_ready_but_no_member(site):
 def pair(keep_for_test):
     site = keep_for_test(running_site(2))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 

@@ -41,7 +41,6 @@ BEYOND_THE_SCREEN = """[...document.querySelectorAll('body :not(thead *, .unseen
 def shared_site(keep):
     site = keep(running_site(3))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 
@@ -158,20 +157,18 @@ def test_shows_health_and_connections_with_problems_first(site, page):
         page.await_text(".members li", node.name, "lbstated online lbtrafficd serving")
     await_equal(lambda: len(page.texts(".members .accent")), 1)
 
-    def count_connections():
-        page.await_text(card(good), f"held by {site.holder(good).name}")
-        with connect(site.client, good, 80) as first, connect(site.client, good, 80) as second:
-            equal({exchange(first).backend, exchange(second).backend}, {"b1"})
-            target = (f"/internal/traffic/members/{site.holder(good).name}/addresses/{good}"
-                      "/backends")
+    page.await_text(card(good), f"held by {site.holder(good).name}")
+    with connect(site.client, good, 80) as first, connect(site.client, good, 80) as second:
+        equal({exchange(first).backend, exchange(second).backend}, {"b1"})
+        target = (f"/internal/traffic/members/{site.holder(good).name}/addresses/{good}"
+                  "/backends")
 
-            def attempt():
-                counts = site.node.request("GET", target).get("backends", {}).get("b1")
-                return counts and counts["open_connections"] >= 2 and page.texts(
-                    f"{card(good)} :is(.open, .total)") == [
-                        str(counts["open_connections"]), str(counts["total_connections"])]
-            wait_for("the holder's counts on the page", attempt, 0.3)
-    site.unless_moved(count_connections)
+        def attempt():
+            counts = site.node.request("GET", target).get("backends", {}).get("b1")
+            return counts and counts["open_connections"] >= 2 and page.texts(
+                f"{card(good)} :is(.open, .total)") == [
+                    str(counts["open_connections"]), str(counts["total_connections"])]
+        wait_for("the holder's counts on the page", attempt, 0.3)
 
     site.servers[2].close()
     page.await_text(f"{card(bad)} tr", "b3", "offline since", "Connection refused")
@@ -799,6 +796,7 @@ def test_offers_what_the_rights_allow(site, page):
 
 
 def test_says_when_it_is_stale_and_catches_up(site, page):
+    site.use_default_failover()
     n1, n2, n3 = site.nodes
     old = site.create(site.backends[:1])
     page.await_text(card(old), "held by")

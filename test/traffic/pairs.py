@@ -15,7 +15,7 @@ from servers import dnsmasq, frozen, running
 @pytest.fixture(scope="module")
 def shared_site(keep):
     require("haproxy", "dnsmasq")
-    site = keep(running_site(2, back=True))
+    site = keep(running_site(2, back=True, default_failover=True))
     apply(site, recipe("Recipes"))
     site.lab.await_serving()
     return site

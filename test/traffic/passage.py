@@ -33,7 +33,6 @@ def cluster(keep_for_test):
     """Its tests come first, so that the shared site doesn't run beside it."""
     site = keep_for_test(running_site(3))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 
@@ -105,15 +104,13 @@ def test_closed_port_moves_nothing(cluster):
     site = cluster
     address = site.create(site.backends[:1], target_port="81")
 
-    def scenario():
+    with site.without_moves():
         with repeating(lambda: knock(site.client, address)):
             wait_for("a finding", lambda: findings(site.node), pause_s=0.2)
         other = site.serve(site.backends[:1])  # Meanwhile the leader has assigned anew.
         site.delete(other)
         found = wait_for("the finding", lambda: findings(site.node))
         assert list(found) == [(site.holder(address).name, address)], found
-    site.holder(address)
-    site.unless_moved(scenario)
 
 
 @pytest.mark.parametrize("damage", [
@@ -141,6 +138,7 @@ def test_a_node_that_keeps_losing_its_rules_is_unfit(cluster, damage):
 
 def test_new_holder_knows_the_open_ports_of_a_default_target(cluster):
     site = cluster
+    site.use_default_failover()
     b1, address = site.backends[0], site.free_address()
     site.write("POST", "networks/lan/forwards", {
         "listen_address": address, "config": {"target_address": b1.ipv4}})

@@ -25,7 +25,6 @@ DROP_PORT = ("table inet wall { chain in { type filter hook input priority 0; "
 def shared_site(keep):
     site = keep(running_site(3, back=True))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 
@@ -96,6 +95,7 @@ def test_unchecked_backend_on_another_link_gets_a_warning(site):
 
 
 def test_address_leaves_a_holder_that_reaches_no_backend(site):
+    site.use_default_failover()
     b1, b2, _ = site.backends
     address = site.serve([b1, b2], config={**BRIEF, **FROM_NODE})
     holder = site.holder(address)
@@ -107,6 +107,7 @@ def test_address_leaves_a_holder_that_reaches_no_backend(site):
 
 
 def test_forward_leaves_a_holder_without_a_carrier(site):
+    site.use_default_failover()
     b1 = site.backends[0]
     address = site.free_address("ipv6")
     site.node.lbctl("forward", "create", "lan", address, f"target_address={b1.ipv6}",
@@ -156,12 +157,11 @@ def test_dead_host_is_offline_for_udp(site):
                 site.await_health(site.node, address, {(getattr(b1, family), "udp"): "online",
                                                        (getattr(b2, family), "udp"): status})
 
-        def outage():
+        expect("online")
+        with site.without_moves():
             with firewall(b2, DROP_PINGS):  # Neighbour discovery works, so no error comes.
                 expect("offline")
             expect("online")
-        expect("online")
-        site.unless_moved(outage)
 
 
 def move_without_revival(site, address, dead):
@@ -243,7 +243,7 @@ def test_disabled_backend_resets_ends_that_only_read(site):
             wait_for("the backend's reset", lambda: not site.servers[0].connections)
     for family in FAMILIES:
         served = site.serve([b1], family, config=FROM_NODE)
-        site.unless_moved(lambda: scenario(served, family))
+        scenario(served, family)
 
 
 @pytest.mark.parametrize("family", FAMILIES)

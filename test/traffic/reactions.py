@@ -32,10 +32,9 @@ CHECKED = {"healthcheck": "true"}
 
 @pytest.fixture(scope="module")
 def shared_site(keep):
-    site = keep(running_site(3, cluster_link=True))
+    site = keep(running_site(3, cluster_link=True, default_failover=True))
     site.clients = [site.lab.add_host(f"client{i}", 40 + i, site.front) for i in range(3)]
     site.add_network()
-    site.lab.await_serving()
     return site
 
 

@@ -275,7 +275,7 @@ def bridge(scene):
     scene.nft("add table inet lbstate; delete table inet lbstate; add table inet lbstate\n"
               "add chain inet lbstate reveal { type filter hook input priority 0; }")
     scene.create()
-    scene.start()
+    scene.node.traffic.start()
     run_sysctl(scene, (yield))
 
 
@@ -446,7 +446,7 @@ def without_capability(scene):
     scene.create()
     assert "CAP_NET_RAW" in (yield)
     traffic.command, scene.check_wrapper = as_root, []
-    scene.start()
+    scene.node.traffic.start()
 
 
 @row("stop it first", read=Scene.read_start)
@@ -458,7 +458,7 @@ def started_twice(scene):
     assert f"as process {stray.pid}:" in (yield)
     stray.terminate()
     assert stray.wait(LIMIT_S) == 0
-    scene.start()
+    scene.node.traffic.start()
 
 
 # -- The kernel --------------------------------------------------------------------------------
@@ -481,7 +481,7 @@ def other_listener(scene, group, balance):
         listener.send(struct.pack("=IHH10x", 28, configure_log, request_with_ack) +
                       struct.pack("!H", group) + struct.pack("=HHB3x", 5, command, bind))
         assert struct.unpack_from("=i", listener.recv(100), 16) == (0,)
-        scene.start()
+        scene.node.traffic.start()
         create_for_two(scene, {"traffic.balance": balance} if balance != "hash" else {})
         remedy = yield
     assert f"group {group}" in remedy and "stop any other listener" in remedy
@@ -505,7 +505,7 @@ def small_kernel(scene, key, value):
     """A set of another type makes lbtrafficd's tests of the kernel fail, as missing modules do."""
     scene.node.traffic.stop()
     scene.nft("add table inet lbstate_test; add set inet lbstate_test test { type ether_addr; }")
-    scene.start()
+    scene.node.traffic.start()
     create_for_two(scene, {key: value, **({"healthcheck": "true"} if "offline" in key else {})})
     scene.await_served()
     assert re.search("Load the modules|Use a kernel", (yield))
@@ -551,7 +551,7 @@ def kernel_without_diag(scene):
 def scene(keep_for_test):
     site = keep_for_test(advertising(keep_for_test(running_site(1, back=True))))
     scene = keep_for_test(Scene(site))
-    scene.start()
+    scene.node.traffic.start()
     return scene
 
 

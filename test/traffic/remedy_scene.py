@@ -70,18 +70,9 @@ class Scene(contextlib.ExitStack):
     def sysctl(self, *settings):
         self.node.run("sysctl", "-w", *settings)
 
-    def start(self, *options):
-        """Waits until lbtrafficd handles its signals."""
-        def count_starts():
-            return self.node.traffic.log.read_text().count('"Serving"')
-
-        n_before = count_starts()
-        self.node.traffic.start(*options)
-        wait_for("the start", lambda: count_starts() > n_before)
-
     def restart(self, *options):
         self.node.traffic.stop()
-        self.start(*options)
+        self.node.traffic.start(*options)
 
     def hide_force_forwarding(self):
         traffic = self.node.traffic

@@ -24,7 +24,7 @@ def names(listing):
 @pytest.fixture(scope="module")
 def shared_site(keep):
     require("haproxy", "curl", "jq")
-    site = keep(running_site(3))
+    site = keep(running_site(3, default_failover=True))
     site.add_network()
     wait_for("the ports", lambda: [site.shell(site.node, scripts("Open the port")[0])],
              COMMAND_PAUSE_S)

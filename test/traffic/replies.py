@@ -45,7 +45,6 @@ def shared_site(keep):
     for host in (*site.nodes, *site.backends):
         host.route(site.router.on(site.front))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 
@@ -203,23 +202,12 @@ def test_lost_replies_fail_the_status(site):
             lost |= created
         working = [address for address in working if address not in lost]
         serve(site.client, (*lost, *working))
-        site.unless_moved(lambda: site.with_stalls(scenario))
+        with site.without_moves():
+            site.with_stalls(scenario)
 
 
 def test_new_clients_show_lost_replies_after_the_first_move(site):
     """The standby has had a wrong route all along. Clients on the link are served."""
-    def scenario():
-        with contextlib.ExitStack() as stack:
-            for address in (*lost, scanned):
-                stack.enter_context(repeating(lambda address=address: outcome(
-                    ask, site.client, address, PORT, timeout_s=0.5)))
-            stack.enter_context(repeating(scan))
-            stack.enter_context(repeating(lambda: [
-                keep_connecting(sockets, host, address) for address in lost for host in routed]))
-            await_errors(site.node, lost)
-            time.sleep(2)
-            await_errors(site.node, lost)
-
     def scan():
         """One scanner never repeats a SYN. The other does each second, but it offers no MSS."""
         for address in (scanned, idle):
@@ -244,7 +232,16 @@ def test_new_clients_show_lost_replies_after_the_first_move(site):
         serve(site.many, lost)
         await_told(site, second, lost, len(routed))
         gather(site, moved, second)
-        site.unless_moved(scenario)
+        with site.without_moves(), contextlib.ExitStack() as stack:
+            for address in (*lost, scanned):
+                stack.enter_context(repeating(lambda address=address: outcome(
+                    ask, site.client, address, PORT, timeout_s=0.5)))
+            stack.enter_context(repeating(scan))
+            stack.enter_context(repeating(lambda: [
+                keep_connecting(sockets, host, address) for address in lost for host in routed]))
+            await_errors(site.node, lost)
+            time.sleep(2)
+            await_errors(site.node, lost)
 
 
 def test_a_udp_hang_is_noticed_on_a_holder_that_has_passed_no_answer(site):
@@ -312,7 +309,17 @@ def test_the_verdict_depends_on_how_many_clients_fail(site):
         for address in (blocked, banned_here):
             outcome(ask, site.client, address, PORT, timeout_s=0.5)
 
-    def scenario():
+    public, private, banned, single, alone = (direct_lab.create(site, [b1]) for _ in range(5))
+    blocked, all_blocked, banned_here, alone_banned_here, scanned, unused = (
+        create_nat(site) for _ in range(6))
+    errors = {public: UNFINISHED, alone: UNFINISHED, blocked: "aren't accepted",
+              all_blocked: "aren't accepted"}
+    serve(site.client, (public, private, banned, single, blocked, all_blocked, banned_here,
+                        alone_banned_here, scanned, unused))
+    serve_each(site, known[:1], [single, alone, alone_banned_here])
+    serve_each(site, known[:3], [private, all_blocked])
+    serve_each(site, known, [public, banned, blocked, banned_here])
+    with site.without_moves():
         subnet = f"{known[0]}/24"
         with filtering([b1], "input", f"ip saddr {subnet} drop"), filtering(
                 site.nodes, "prerouting",
@@ -328,18 +335,6 @@ def test_the_verdict_depends_on_how_many_clients_fail(site):
             await_warnings(site.node, "few_clients_fail", {banned, single, scanned, unused})
             time.sleep(2)
             await_errors(site.node, errors)
-
-    public, private, banned, single, alone = (direct_lab.create(site, [b1]) for _ in range(5))
-    blocked, all_blocked, banned_here, alone_banned_here, scanned, unused = (
-        create_nat(site) for _ in range(6))
-    errors = {public: UNFINISHED, alone: UNFINISHED, blocked: "aren't accepted",
-              all_blocked: "aren't accepted"}
-    serve(site.client, (public, private, banned, single, blocked, all_blocked, banned_here,
-                        alone_banned_here, scanned, unused))
-    serve_each(site, known[:1], [single, alone, alone_banned_here])
-    serve_each(site, known[:3], [private, all_blocked])
-    serve_each(site, known, [public, banned, blocked, banned_here])
-    site.unless_moved(scenario)
 
 
 def test_a_small_share_of_served_clients_is_an_error_and_a_quiet_port_is_not(site):
@@ -357,7 +352,12 @@ def test_a_small_share_of_served_clients_is_an_error_and_a_quiet_port_is_not(sit
         for source in known:
             answers.append(outcome(ask, site.many, limited, PORT, source=source, timeout_s=0.1))
 
-    def scenario():
+    limited = site.create(site.backends[:2], "ipv4", str(PORT), str(PORT))
+    visited, deserted = (create_nat(site) for _ in range(2))
+    errors, answers = {limited: "aren't accepted"}, []
+    serve(site.client, [limited, visited, deserted])
+    serve_each(site, known, [limited, visited, deserted])
+    with site.without_moves():
         with filtering(site.nodes, "forward", f"ct original ip daddr {limited} tcp flags syn "
                        "limit rate over 1/second drop"), \
                 filtering([site.router], "forward", f"ip saddr {{ {visited}, {deserted} }} drop"), \
@@ -367,13 +367,6 @@ def test_a_small_share_of_served_clients_is_an_error_and_a_quiet_port_is_not(sit
             time.sleep(5)
             await_errors(site.node, errors)
         assert answers.count("silent") in range(len(answers) // 2, len(answers))
-
-    limited = site.create(site.backends[:2], "ipv4", str(PORT), str(PORT))
-    visited, deserted = (create_nat(site) for _ in range(2))
-    errors, answers = {limited: "aren't accepted"}, []
-    serve(site.client, [limited, visited, deserted])
-    serve_each(site, known, [limited, visited, deserted])
-    site.unless_moved(scenario)
 
 
 def test_ended_answers_fail_the_status_and_strangers_do_not(site):
@@ -392,25 +385,6 @@ def test_ended_answers_fail_the_status_and_strangers_do_not(site):
             # A known client that only checks the port, and resets the SYN-ACK.
             send_segment(client, (client.ipv4, next(ports)), (address, PORT), 1, 0, SYN)
 
-    def scenario():
-        with contextlib.ExitStack() as stack:
-            for hosts, hook, *rules in (
-                    ([b1], "input", "udp dport 9001 drop"),
-                    ([scanner], "input", f"tcp sport {PORT} drop"),
-                    (site.nodes, "input",
-                     f"ip daddr {{ {dropped}, {unnamed} }} tcp dport {PORT} drop",
-                     f"ip daddr {banned} ip saddr {client.ipv4} drop")):
-                stack.enter_context(filtering(hosts, hook, *rules))
-            stack.enter_context(filtering(site.nodes, "prerouting", f"ip daddr {redirected} "
-                                          f"tcp dport {PORT} redirect to 1", kind="nat"))
-            with repeating(use):
-                await_errors(site.node, errors)
-                time.sleep(2)
-                await_errors(site.node, errors)
-        serve(client, [silent_udp], UDP)
-        serve(client, [redirected, dropped])
-        await_errors(site.node, {})
-
     with Server(site.nodes[0], PORT), Server(site.nodes[1], PORT), Server(b1, 9001):
         silent_udp, mute_udp, denied_udp, scanned_udp = (
             create_nat(site, target_port=9001) for _ in range(4))
@@ -422,7 +396,24 @@ def test_ended_answers_fail_the_status_and_strangers_do_not(site):
         serve(client, [mute_udp, redirected, dropped, banned, unnamed, *scanned])
         site.node.lbctl("lb", "set", "lan", denied_udp, f"traffic.allow={scanner.ipv4}")
         site.node.lbctl("address", "set", "lan", unnamed, "traffic.ports=udp/53")
-        site.unless_moved(scenario)
+        with site.without_moves():
+            with contextlib.ExitStack() as stack:
+                for hosts, hook, *rules in (
+                        ([b1], "input", "udp dport 9001 drop"),
+                        ([scanner], "input", f"tcp sport {PORT} drop"),
+                        (site.nodes, "input",
+                         f"ip daddr {{ {dropped}, {unnamed} }} tcp dport {PORT} drop",
+                         f"ip daddr {banned} ip saddr {client.ipv4} drop")):
+                    stack.enter_context(filtering(hosts, hook, *rules))
+                stack.enter_context(filtering(site.nodes, "prerouting", f"ip daddr {redirected} "
+                                              f"tcp dport {PORT} redirect to 1", kind="nat"))
+                with repeating(use):
+                    await_errors(site.node, errors)
+                    time.sleep(2)
+                    await_errors(site.node, errors)
+            serve(client, [silent_udp], UDP)
+            serve(client, [redirected, dropped])
+            await_errors(site.node, {})
 
 
 def test_one_backend_that_fails_its_clients_is_named(site):
@@ -437,41 +428,36 @@ def test_one_backend_that_fails_its_clients_is_named(site):
                 knock(site.many, address, kind, source, PORT)
         knock(site.client, direct, port=PORT)
 
-    def scenario():
-        with repeating(lambda: use(known)):
-            await_told(site, site.holder(hung), [hung], len(known), 16, "answered_udp")
-        with repeating(lambda: use(known[:1])):
-            with filtering([b1], "input", "udp dport 9001 drop",
-                           f"ip daddr {direct} ip saddr {known[0]}/24 drop",
-                           f"ip daddr {banned} ip saddr {known[0]} drop"):
-                await_errors(site.node, errors)
-                time.sleep(2)
-                await_errors(site.node, errors)
-            await_errors(site.node, {})
-
     with Server(b1, 9001), Server(b2, 9001):
         direct, banned = (direct_lab.serve(site, hosts, config=NO_REACTIONS) for _ in range(2))
         hung = site.create(hosts, "ipv4", str(PORT), "9001")
         errors = {direct: f"backend {b1.ipv4} port {PORT}, while other backends serve. "
                           "That concerns routed",
                   hung: f"no more answers from the backend {b1.ipv4} port 9001,"}
-        site.unless_moved(scenario)
+        with site.without_moves():
+            with repeating(lambda: use(known)):
+                await_told(site, site.holder(hung), [hung], len(known), 16, "answered_udp")
+            with repeating(lambda: use(known[:1])):
+                with filtering([b1], "input", "udp dport 9001 drop",
+                               f"ip daddr {direct} ip saddr {known[0]}/24 drop",
+                               f"ip daddr {banned} ip saddr {known[0]} drop"):
+                    await_errors(site.node, errors)
+                    time.sleep(2)
+                    await_errors(site.node, errors)
+                await_errors(site.node, {})
 
 
 def test_a_client_is_sampled_right_after_it_has_reset_a_handshake(site):
     """A client does that if it has given up before a late SYN-ACK."""
-    def scenario():
-        address = create_nat(site)
-        serve(site.remote, [address])
-        holder = site.holder(address)
-        send_segment(site.client, (site.client.ipv4, 2000), (address, PORT), 1, 0, SYN)
-        time.sleep(0.1)
-        wait_for("the reset", lambda: f" {site.client.ipv4} " not in holder.run(
-            "nft", "list set inet lbstate attempt_arrived_ip"))
-        ask(site.client, address, PORT)
-        await_told(site, holder, [address], 2)
-
-    site.unless_moved(scenario)
+    address = create_nat(site)
+    serve(site.remote, [address])
+    holder = site.holder(address)
+    send_segment(site.client, (site.client.ipv4, 2000), (address, PORT), 1, 0, SYN)
+    time.sleep(0.1)
+    wait_for("the reset", lambda: f" {site.client.ipv4} " not in holder.run(
+        "nft", "list set inet lbstate attempt_arrived_ip"))
+    ask(site.client, address, PORT)
+    await_told(site, holder, [address], 2)
 
 
 def test_backends_that_see_the_clients_may_ban_one(site):
@@ -482,21 +468,19 @@ def test_backends_that_see_the_clients_may_ban_one(site):
         for source in sources:
             knock(site.many, address, source=source, port=PORT)
 
-    def scenario():
-        holder = site.holder(address)
-        b1.ip(*(f"route replace {each} via {holder.on(site.front).ipv4}" for each in known))
-        serve_each(site, known, [address])
-        await_told(site, holder, [address], len(known), 0)
-        with filtering([b1], "input", f"ip saddr {{ {', '.join(known)} }} drop"):
-            with repeating(lambda: knock_from(known[:1])):
-                await_warnings(site.node, "few_clients_fail", {address})
-                assert attempt_lbctl(site.node, "status", "--check").returncode == 0
-            with repeating(lambda: knock_from(known)):
-                await_errors(site.node, {address: "aren't accepted"})
-
     address = create_nat(site, config={**CHECKED, **NO_REACTIONS, "traffic.source": "client"})
     try:
-        site.unless_moved(scenario)
+        with site.without_moves():
+            holder = site.holder(address)
+            b1.ip(*(f"route replace {each} via {holder.on(site.front).ipv4}" for each in known))
+            serve_each(site, known, [address])
+            await_told(site, holder, [address], len(known), 0)
+            with filtering([b1], "input", f"ip saddr {{ {', '.join(known)} }} drop"):
+                with repeating(lambda: knock_from(known[:1])):
+                    await_warnings(site.node, "few_clients_fail", {address})
+                    assert attempt_lbctl(site.node, "status", "--check").returncode == 0
+                with repeating(lambda: knock_from(known)):
+                    await_errors(site.node, {address: "aren't accepted"})
     finally:
         b1.ip(*(f"route flush {each}" for each in known))
 
@@ -518,20 +502,18 @@ def test_a_backend_is_blamed_only_on_evidence(site):
         for source in order.sample(at_b1, len(at_b1)):
             knock(site.many, sticky, source=source, port=PORT)
 
-    def scenario():
+    sticky = site.create(hosts, "ipv4", str(PORT), str(PORT), {"traffic.affinity": "true"})
+    await_reply(site.client, sticky, TCP)
+    at_b1 = [each for each in site.sources if ask_from(each) == b1.name][:8]
+    at_b2 = [each for each in site.sources if ask_from(each) == b2.name]
+    assert len(at_b1) == 8 and at_b2
+    with site.without_moves():
         # The error needs eight known clients. The rules miss some of those that came in a burst.
         serve_each(site, at_b1, [sticky])
         with repeating(use), filtering(
                 [site.router], "forward",
                 f"ip saddr {sticky} ip daddr {{ {', '.join(at_b1)} }} drop"):
             await_errors(site.node, {sticky: UNFINISHED + ", although the node sends the replies"})
-
-    sticky = site.create(hosts, "ipv4", str(PORT), str(PORT), {"traffic.affinity": "true"})
-    await_reply(site.client, sticky, TCP)
-    at_b1 = [each for each in site.sources if ask_from(each) == b1.name][:8]
-    at_b2 = [each for each in site.sources if ask_from(each) == b2.name]
-    assert len(at_b1) == 8 and at_b2
-    site.unless_moved(scenario)
 
 
 def test_unusual_clients_that_are_served_do_not_fail_the_status(site):
@@ -549,19 +531,6 @@ def test_unusual_clients_that_are_served_do_not_fail_the_status(site):
             outcome(ask, served, address, PORT, timeout_s=0.5)
             knock(gone, address, port=PORT)
 
-    def scenario():
-        # Whether a kernel acknowledges the answer before the reset depends on its timing.
-        no_bare_ack = f"ip daddr {{ {', '.join(checked)} }} tcp flags == ack drop"
-        with filtering([b1], "input", "udp dport 9001 drop"), filtering(
-                [site.router], "forward", f"ip daddr {gone.ipv4} drop"), filtering(
-                [client], "output", no_bare_ack), repeating(use):
-            await_errors(site.node, {lost: UNFINISHED})
-            time.sleep(2)
-            await_errors(site.node, {lost: UNFINISHED})
-            site.node.lbctl("lb", "set", "lan", lost, "traffic.self_test=false")
-            await_errors(site.node, {})
-        assert set(checks) > {b1.name}
-
     with Server(site.nodes[0], PORT), Server(site.nodes[1], PORT), Server(b1, 9001):
         lost = create_nat(site)
         switched_off = create_nat(site, config={"traffic.self_test": "false"})
@@ -577,7 +546,18 @@ def test_unusual_clients_that_are_served_do_not_fail_the_status(site):
                 knock(client, mixed_udp, UDP, port=PORT)
                 time.sleep(0.35)
         serve(gone, [*shared, switched_off, lost])
-        site.unless_moved(scenario)
+        with site.without_moves():
+            # Whether a kernel acknowledges the answer before the reset depends on its timing.
+            no_bare_ack = f"ip daddr {{ {', '.join(checked)} }} tcp flags == ack drop"
+            with filtering([b1], "input", "udp dport 9001 drop"), filtering(
+                    [site.router], "forward", f"ip daddr {gone.ipv4} drop"), filtering(
+                    [client], "output", no_bare_ack), repeating(use):
+                await_errors(site.node, {lost: UNFINISHED})
+                time.sleep(2)
+                await_errors(site.node, {lost: UNFINISHED})
+                site.node.lbctl("lb", "set", "lan", lost, "traffic.self_test=false")
+                await_errors(site.node, {})
+            assert set(checks) > {b1.name}
 
 
 def test_a_static_arp_entry_is_noticed_after_a_move(site):
@@ -630,6 +610,7 @@ def test_a_static_arp_entry_is_noticed_after_a_move(site):
             with knocking(site.client, pinned[0], PORT), knocking(site.client, pinned[1], PORT):
                 move(stalls, pinned, filtered)
 
+    site.use_default_failover()
     first, second = site.nodes
     config = CHECKED | {"traffic.prefer": first.name, "traffic.self_test": "false"}
     site.with_stalls(scenario)
@@ -641,14 +622,6 @@ def test_a_filter_that_drops_only_routed_clients_is_named(site):
         knock(site.remote, address, port=PORT)
         outcome(ask, site.client, address, PORT, timeout_s=0.5)
 
-    def scenario():
-        with repeating(lambda: use(unused)):
-            await_text("the warning", lambda: site.node.lbctl("status", "--check"),
-                       "Warning", "The strict rp_filter of eth0 drops the clients' packets")
-        with repeating(lambda: use(used)):
-            await_text("the error", lambda: "".join(re.findall(
-                "Error: .*", attempt_lbctl(site.node, "status").stdout)), "rp_filter of eth0")
-
     unused, used = create_nat(site), create_nat(site)
     serve(site.client, [unused])
     serve(site.remote, [used])
@@ -657,7 +630,13 @@ def test_a_filter_that_drops_only_routed_clients_is_named(site):
         node.ip("link add other up type bridge", "address add 198.18.0.1/24 dev other",
                 f"route add {site.remote.ipv4} via 198.18.0.2")
     try:
-        site.unless_moved(scenario)
+        with site.without_moves():
+            with repeating(lambda: use(unused)):
+                await_text("the warning", lambda: site.node.lbctl("status", "--check"),
+                           "Warning", "The strict rp_filter of eth0 drops the clients' packets")
+            with repeating(lambda: use(used)):
+                await_text("the error", lambda: "".join(re.findall(
+                    "Error: .*", attempt_lbctl(site.node, "status").stdout)), "rp_filter of eth0")
     finally:
         for node in site.nodes:
             node.sysctl("net.ipv4.conf.eth0.rp_filter", 0)

@@ -18,9 +18,8 @@ HAND_OVER_S = 5  # For so long a node that leaves waits for the leader.
 
 @pytest.fixture(scope="module")
 def shared_site(keep):
-    site = keep(running_site(3))
+    site = keep(running_site(3, default_failover=True))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 

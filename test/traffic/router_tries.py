@@ -27,7 +27,6 @@ def shared_site(keep):
     for node in site.nodes:
         node.route(site.router.on(site.front))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 
@@ -134,6 +133,7 @@ def test_a_router_that_has_never_passed_the_new_holder_is_an_error(site):
 
 
 def test_the_error_names_the_stand_in_of_a_dead_holder(site):
+    site.use_default_failover()
     first, second = site.nodes
     address = site.free_address()
     with dropping(site, *between(site, second, "ether type ip")):
@@ -181,7 +181,7 @@ def test_a_warning_hides_no_error_of_another_address(site):
     create(site, routed, listen_port="80,443")
     holder, _ = gather(site, addresses)
 
-    def scenario():
+    with site.without_moves():
         await_answer(site.remote, routed, 443)
         await_frames(site, 1, *(ended_try(site, holder, each) for each in addresses))
         with knocking(site.client, local), knocking(site.client, routed):
@@ -189,7 +189,6 @@ def test_a_warning_hides_no_error_of_another_address(site):
                 await_problem(holder, "warning", [local])
             with dropping(site, *between(site, holder, "ether type ip")):
                 await_problem(holder, "error", [routed])
-    site.unless_moved(scenario)
 
 
 def test_a_new_first_port_may_be_closed_on_the_router(site):
@@ -197,13 +196,12 @@ def test_a_new_first_port_may_be_closed_on_the_router(site):
     create(site, address, CHECKED)
     holder, _ = gather(site, [address])
 
-    def scenario():
+    with site.without_moves():
         await_frames(site, 1, ended_try(site, holder, address))
         with dropping(site, *between(site, holder, "tcp dport 22")):
             site.write("PATCH", f"networks/lan/load-balancers/{address}", targets(site, "22,80"))
             await_frames(site, 3, f"{ended_try(site, holder, address)} tcp dport 22")
         assert not had_finding(holder, address)
-    site.unless_moved(scenario)
 
 
 def test_an_address_without_checks_gets_few_tries(site):

@@ -23,7 +23,6 @@ def shared_site(keep):
     site.saved = site.lab.folder / "nftables.conf"
     site.saved.touch()
     traffic = site.node.traffic
-    await_text("the log", traffic.log.read_text, '"Serving"')  # It catches signals now.
     traffic.stop()
     traffic.command = ("unshare", "--mount", "sh", "-c", f'mount --bind "$0" {SAVED} && exec "$@"',
                        site.saved, *traffic.command)

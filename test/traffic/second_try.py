@@ -32,7 +32,7 @@ TOTAL_RETRANS = 100  # Its offset in struct tcp_info.
 @pytest.fixture(scope="module")
 def shared_site(keep):
     site = keep(running_site(1))
-    site.node.traffic.stop(signal.SIGKILL)
+    site.node.traffic.stop()
     site.node.traffic.start("--metrics-address", f"127.0.0.1:{METRICS_PORT}")
     site.add_network()
     return site

@@ -29,7 +29,6 @@ LAST_ANSWER_S = 30  # For so long the last answer of the holder counts.
 def shared_site(keep):
     site = keep(running_site(2))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 
@@ -131,29 +130,27 @@ def all_kinds(site):
 
 
 def test_an_unknown_fault_fails_the_status_unless_clients_are_served(site):
-    def scenario():
-        causes = {address: f"Its connections to tcp/{port} fail: no answer comes"
-                  for address, port in ports.items()}
-        with clients(site, ports):
-            with dropping(site, *(f"{to(address)} {OF_TRIES}" for address in ports)):
-                await_problems(site.node, dict.fromkeys(ports, "Real clients were served"),
-                               "warning")
-                await_check(site.node, nat, 0,
-                            r"warning +connection tcp/80.*\n +Next: Real clients are served")
-        # The holder sees the SYNs of this client, which it never served, and that answers leave.
-        with dropping(site, "tcp dport 61000-61063", *(
-                f"{to(own)} tcp flags == (syn | ack)" for own in (stranger.ipv4, stranger.ipv6))
-                      ), clients(site, ports, host=stranger):
-            found = await_problems(site.node, causes)
-            await_check(site.node, nat, 1, r"failed +connection tcp/80")
-        assert found[nat]["member"] == site.holder(nat).name
-        assert found[nat]["remedy"].startswith("Run `lbctl lb check`")
-        await_problems(site.node, {})
-
     stranger = site.lab.add_host("stranger", 101)
     with all_kinds(site) as ports:
         nat = next(iter(ports))
-        site.unless_moved(scenario)
+        with site.without_moves():
+            causes = {address: f"Its connections to tcp/{port} fail: no answer comes"
+                      for address, port in ports.items()}
+            with clients(site, ports):
+                with dropping(site, *(f"{to(address)} {OF_TRIES}" for address in ports)):
+                    await_problems(site.node, dict.fromkeys(ports, "Real clients were served"),
+                                   "warning")
+                    await_check(site.node, nat, 0,
+                                r"warning +connection tcp/80.*\n +Next: Real clients are served")
+            # The holder sees the SYNs of this client, which it never served. Answers leave.
+            with dropping(site, "tcp dport 61000-61063", *(
+                    f"{to(own)} tcp flags == (syn | ack)" for own in (stranger.ipv4, stranger.ipv6))
+                          ), clients(site, ports, host=stranger):
+                found = await_problems(site.node, causes)
+                await_check(site.node, nat, 1, r"failed +connection tcp/80")
+            assert found[nat]["member"] == site.holder(nat).name
+            assert found[nat]["remedy"].startswith("Run `lbctl lb check`")
+            await_problems(site.node, {})
 
 
 def list_neighbours(site, addresses):
@@ -174,17 +171,13 @@ def test_tries_reach_no_server_and_are_not_counted(site):
         resets = {f"reset{i}": f"{to(address)} {OF_TRIES} tcp flags == rst"
                   for i, address in enumerate(addresses)}
 
-        def scenario():
-            """A node that has stood in during a stall rightly routes late packets on."""
-            for node in site.nodes:
-                node.ip(*(f"neighbour flush to {address} nud all" for address in addresses))
+        with site.without_moves():
             with counting(site, **resets, answers=f"{origin(addresses[2])} udp dport 61000-61063",
                           empty=f"{to(addresses[0])} udp dport 9000") as read:
                 wait_for("two tries of each", lambda: min(
                     n for name, n in read().items() if name != "empty") >= 2, COMMAND_PAUSE_S)
                 assert read()["empty"] == 0
             assert not list_neighbours(site, addresses)
-        site.unless_moved(scenario)
         with pytest.raises(BlockingIOError):
             listener.accept()
         for address in addresses:
@@ -226,17 +219,15 @@ def test_a_member_that_never_gets_through_stays_excused(site):
         end = count() + n
         wait_for(f"{n} tries", lambda: count() >= end, COMMAND_PAUSE_S)
 
-    def scenario():
-        with clients(site, {address: 80}):
-            await_problems(site.node, {address: "they are refused"}, "warning")
-            await_tries(12)
-        await_tries(12)
-        await_problems(site.node, {address: "they are refused"}, "warning")
-        await_check(site.node, address, 0, "warning +connection")
-
     address = create(site, [b1])
     try:
-        site.unless_moved(scenario)
+        with site.without_moves():
+            with clients(site, {address: 80}):
+                await_problems(site.node, {address: "they are refused"}, "warning")
+                await_tries(12)
+            await_tries(12)
+            await_problems(site.node, {address: "they are refused"}, "warning")
+            await_check(site.node, address, 0, "warning +connection")
     finally:
         b1.run("nft", "delete table inet wall")
 
@@ -251,29 +242,27 @@ def test_a_firewall_that_admits_only_clients_fails_no_idle_status(site):
                     ct state established accept; ip saddr {{ {clients} }} {port} accept;
                     {further_rule} }}; }}""")
 
-    def scenario():
-        admit([site.client])
-        await_problems(site.node, {address: "admits only other clients"}, "warning")
-        await_check(site.node, address, 0, "warning +connection")
-        print("The rules admit only an administrator, and a real client comes.")
-        admit(site.backends[1:])
-        with clients(site, {address: 80}):
-            await_problems(site.node, {address: "no answer comes"})
-            await_check(site.node, address, 1, "failed +connection")
-            print("A rule for the port makes that client a stranger.")
-            admit(site.backends[1:2], "tcp dport 8080",
-                  f"ip saddr {site.backends[-1].ipv4} accept;")
-            await_problems(site.node, {address: "admits only other clients"}, "warning")
-            await_text("the loss", lambda: site.node.lbctl("status"), "has lost all")
-            await_check(site.node, address, 0, "warning +connection")
-        admit([site.client, *site.nodes])
-        await_problems(site.node, {})
-        with dropping(site, to(address)):
-            await_problems(site.node, {address: "no answer comes"})
-
     address = create(site, site.backends[:1])
     try:
-        site.unless_moved(scenario)
+        with site.without_moves():
+            admit([site.client])
+            await_problems(site.node, {address: "admits only other clients"}, "warning")
+            await_check(site.node, address, 0, "warning +connection")
+            print("The rules admit only an administrator, and a real client comes.")
+            admit(site.backends[1:])
+            with clients(site, {address: 80}):
+                await_problems(site.node, {address: "no answer comes"})
+                await_check(site.node, address, 1, "failed +connection")
+                print("A rule for the port makes that client a stranger.")
+                admit(site.backends[1:2], "tcp dport 8080",
+                      f"ip saddr {site.backends[-1].ipv4} accept;")
+                await_problems(site.node, {address: "admits only other clients"}, "warning")
+                await_text("the loss", lambda: site.node.lbctl("status"), "has lost all")
+                await_check(site.node, address, 0, "warning +connection")
+            admit([site.client, *site.nodes])
+            await_problems(site.node, {})
+            with dropping(site, to(address)):
+                await_problems(site.node, {address: "no answer comes"})
     finally:
         for node in site.nodes:
             node.run("nft", "delete table inet wall")
@@ -287,7 +276,7 @@ def test_a_stopped_lbstated_turns_no_warning_into_an_error(site, whose):
         goal = read()["tries"] + n
         wait_for(f"{n} further tries", lambda: read()["tries"] >= goal, COMMAND_PAUSE_S)
 
-    def scenario():
+    with site.without_moves():
         holder = site.holder(address)
         tester, = set(site.nodes) - {holder}
         stopped = tester if whose == "tester" else holder
@@ -303,13 +292,12 @@ def test_a_stopped_lbstated_turns_no_warning_into_an_error(site, whose):
             site.lab.await_serving()
             await_problems(site.node, {address: "Real clients were served"}, "warning")
             assert '"unserved"' not in tester.traffic.log.read_text()[logged:]
-    site.unless_moved(scenario)
 
 
 def test_an_old_answer_of_the_holder_excuses_no_outage(site):
     address = create(site, site.backends[:1])
 
-    def scenario():
+    with site.without_moves():
         holder = site.holder(address)
         tester, = set(site.nodes) - {holder}
         with dropping(site, f"{to(address)} {OF_TRIES}"), clients(site, {address: 80}):
@@ -322,7 +310,6 @@ def test_an_old_answer_of_the_holder_excuses_no_outage(site):
         finally:
             holder.store.start()
         site.lab.await_serving()
-    site.unless_moved(scenario)
 
 
 def test_a_stateful_router_that_sees_only_the_answers(site):
@@ -335,7 +322,7 @@ def test_a_stateful_router_that_sees_only_the_answers(site):
     b1.sysctl("net.ipv4.conf.eth0.accept_redirects", 0)
     address = direct_lab.serve(site, [b1], config=PATIENT)
 
-    def scenario():
+    with site.without_moves():
         tester, = set(site.nodes) - {site.holder(address)}
         with contextlib.ExitStack() as stack:
             for host, route in ((tester, "default"), (b1, tester.ipv4)):
@@ -350,7 +337,6 @@ def test_a_stateful_router_that_sees_only_the_answers(site):
                 await_problems(site.node, {address: words})
                 await_check(site.node, address, 1, f"failed +connection .*{words}")
         await_problems(site.node, {})
-    site.unless_moved(scenario)
 
 
 def test_tries_have_no_affinity(site):
@@ -361,11 +347,10 @@ def test_tries_have_no_affinity(site):
     matches = [match for host in hosts for match in (
         to(host.ipv4), to(host.ipv6), *(f"ether daddr {host.mac} {to(each)}" for each in direct))]
 
-    def scenario():
+    with site.without_moves():
         with counting(site, **{f"way{i}": f"{match} {OF_TRIES} {SYN}"
                                for i, match in enumerate(matches)}) as read:
             wait_for("tries of each backend", lambda: min(read().values()) > 0, COMMAND_PAUSE_S)
-    site.unless_moved(scenario)
 
 
 def test_a_drain_ends_while_tries_come(site):
@@ -384,15 +369,15 @@ def test_a_try_lets_no_client_skip_the_traces(site):
     address = create(site, site.backends[:1])
     ports = itertools.cycle(range(61000, 61064))
 
-    def scenario():
-        def has_own_proof():
-            for _ in range(5):
-                send_segment(site.client, (site.client.ipv4, next(ports)), (address, 80), 1, 0, 2)
-            assert address not in holder.run("nft", "list set inet lbstate proven_ip")
-            return address in holder.run("nft", "list set inet lbstate proven_own_ip")
-        holder = wait_for("a holder", lambda: site.holder(address))
+    def has_own_proof():
+        for _ in range(5):
+            send_segment(site.client, (site.client.ipv4, next(ports)), (address, 80), 1, 0, 2)
+        assert address not in holder.run("nft", "list set inet lbstate proven_ip")
+        return address in holder.run("nft", "list set inet lbstate proven_own_ip")
+
+    holder = site.holder(address)
+    with site.without_moves():
         wait_for("a proof", has_own_proof)
-    site.unless_moved(scenario)
 
 
 def test_answers_of_udp_that_leave_excuse_only_if_no_try_arrives(site):
@@ -444,14 +429,13 @@ def test_clients_that_fail_beside_served_ones_excuse_nothing(site):
     """The answers of b1 reach only the holder, whose probes therefore pass."""
     address = direct_lab.serve(site, site.backends[:2], config=PATIENT)
 
-    def scenario():
+    with site.without_moves():
         lost = (f"ether saddr {site.backends[0].mac} {origin(address)}"
                 f" ip daddr != {site.holder(address).ipv4}")
         with clients(site, {address: direct_lab.PORT}), dropping(site, lost):
             await_problems(site.node, {address: "Some of its connections"})
             await_check(site.node, address, 1, "failed +connection")
         await_problems(site.node, {})
-    site.unless_moved(scenario)
 
 
 def test_a_known_cause_explains_the_failure(site):
@@ -515,7 +499,7 @@ def test_the_interval_bounds_the_tries(site):
     refused, _ = (create(site, [host], config={"healthcheck.interval": str(interval_s)})
                   for host in (b1, b2))
 
-    def scenario():
+    with site.without_moves():
         with refusing(b1, OF_TRIES):
             await_problems(site.node, {refused: "they are refused"})
             counts, counted_s = count_for(site, 15, refused=f"{to(b1.ipv4)} {OF_TRIES} {SYN}",
@@ -523,7 +507,6 @@ def test_the_interval_bounds_the_tries(site):
         assert 1 <= counts["passed"] <= counted_s / (2 * interval_s) + 1
         assert 1 <= counts["refused"] <= counted_s / (2 * interval_s) + 2
         await_problems(site.node, {})
-    site.unless_moved(scenario)
 
 
 def test_probes_back_off_from_a_backend_that_bans_the_address(site):
@@ -535,7 +518,7 @@ def test_probes_back_off_from_a_backend_that_bans_the_address(site):
     nodes = ", ".join(node.ipv4 for node in site.nodes)
     to_b1 = f"{to(b1.ipv4)} {SYN}"
 
-    def scenario():
+    with site.without_moves():
         with refusing(b1, origin(address)):
             with clients(site, {address: 80}):
                 await_text("the warning", lambda: site.node.lbctl("status"), b1.ipv4)
@@ -544,14 +527,13 @@ def test_probes_back_off_from_a_backend_that_bans_the_address(site):
         assert counts["own"] <= 4
         assert 1 <= counts["address"] <= 12
         site.await_backends(address, b1, b2)
-    site.unless_moved(scenario)
 
 
 @pytest.mark.parametrize("source, rate", [("node", 25), ("listen", 1)])
 def test_the_rate_is_limited(site, source, rate):
     """One node tests 260 addresses. Without a limit, it would try each in every round of 2 s."""
-    site.write("POST", "networks", {"name": source, "type": "lan", "config": {
-        "parent": "eth0", "ipv4.routes": "198.18.0.0/22", "traffic.source": source}})
+    site.add_network(source, {"parent": "eth0", "ipv4.routes": "198.18.0.0/22",
+                              "traffic.source": source})
     addresses = [f"198.18.{i // 200}.{i % 200 + 1}" for i in range(260)]
     site.backends[0].ip("route replace 198.18.0.0/22 dev eth0")
 
@@ -654,13 +636,12 @@ def test_silence_fails_once_a_backend_has_answered_the_tester_directly(site):
     b1 = site.backends[0]
     address = create(site, [b1], config={"traffic.source": "client"})
 
-    def scenario():
+    with site.without_moves():
         with counting(site, answers=f"{origin(b1.ipv4)} tcp dport 61000-61063") as read:
             wait_for("two answers", lambda: read()["answers"] >= 2, COMMAND_PAUSE_S)
         with dropping(site, f"{to(address)} {OF_TRIES}"):
             await_problems(site.node, {address: "no answer comes"})
         await_problems(site.node, {})
-    site.unless_moved(scenario)
 
 
 def test_testers_on_a_bridge_with_br_netfilter(site):
@@ -671,12 +652,9 @@ def test_testers_on_a_bridge_with_br_netfilter(site):
     addresses = [site.create(site.backends[:1], family, config=EXPECTING) for family in FAMILIES]
     addresses.append(direct_lab.create(site, site.backends[:1], config=PATIENT))
 
-    def scenario():
-        for node in site.nodes:
-            node.ip(*(f"neighbour flush to {address} nud all" for address in addresses))
+    with site.without_moves():
         for address in addresses:
             await_check(site.node, address, 0, r"ok +connection tcp/")
         await_check(site.node, addresses[0], 0, r"ok +connection udp/")
         assert not list_neighbours(site, addresses)
-    site.unless_moved(scenario)
     await_problems(site.node, {})

@@ -316,9 +316,8 @@ def judge(check):
 def test_sessions_outlive_a_rolling_reboot_and_a_power_cut():
     with running_lab() as lab:
         isolate_files(lab)
-        site = Site(lab, 2)
+        site = Site(lab, 2, default_failover=True)
         site.add_network()
-        lab.await_serving()
         # The TCP sessions come last, so that they are only just old enough at the power cut.
         services = [kind(site, host) for kind, host in zip(
             (WireGuard, Ssh, Postgres, Redis), itertools.cycle(site.backends))]

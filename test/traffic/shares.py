@@ -26,7 +26,6 @@ NETLINK_NETFILTER, NFNLGRP_NFTABLES = 12, 7
 def shared_site(keep):
     site = keep(running_site(2))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 
@@ -85,44 +84,38 @@ def set_config(site, address, config):
 
 @pytest.mark.parametrize("family, protocol, kind", [("ipv4", "tcp", TCP), ("ipv6", "udp", UDP)])
 def test_a_new_backend_catches_up(site, family, protocol, kind):
-    def scenario():
-        site.set_backends(address, *(backend(host, family) for host in (b1, b2)))
-        set_config(site, address, {key: "random"})
-        await_share(site, address, b3, (0, 0), protocol)
-        with Pool(site, address) as pool:
-            pool.grow(200, kind)
-            site.set_backends(address, *(backend(host, family) for host in site.backends))
-            set_config(site, address, {key: "least-connections"})
-            await_share(site, address, b3, ALL, protocol)
-            pool.grow(40, kind)
-            assert len(pool.clients["b3"]) >= 28
-            await_share(site, address, b3, THIRD, "udp" if kind == TCP else "tcp")
-
     b1, b2, b3 = site.backends
     key = f"{protocol}.80.traffic.balance"
     address = site.serve([b1, b2], family)
-    site.unless_moved(scenario)
+    site.set_backends(address, *(backend(host, family) for host in (b1, b2)))
+    set_config(site, address, {key: "random"})
+    await_share(site, address, b3, (0, 0), protocol)
+    with Pool(site, address) as pool:
+        pool.grow(200, kind)
+        site.set_backends(address, *(backend(host, family) for host in site.backends))
+        set_config(site, address, {key: "least-connections"})
+        await_share(site, address, b3, ALL, protocol)
+        pool.grow(40, kind)
+        assert len(pool.clients["b3"]) >= 28
+        await_share(site, address, b3, THIRD, "udp" if kind == TCP else "tcp")
 
 
 def test_connections_that_the_server_has_closed_do_not_count(site):
-    def scenario():
-        set_config(site, address, {"traffic.balance": "random"})
-        await_share(site, address, b3, THIRD)
-        with Server(b1, 9000), Server(b2, 9000), Server(b3, 9000) as server:
-            with Pool(site, address) as pool:
-                pool.grow(150)
-                for connection in list(server.connections):
-                    connection.shutdown(socket.SHUT_RDWR)
-                pool.lose("b2")
-                set_config(site, address, LEAST)
-                await_share(site, address, b3, (0.45, 0.55))
-                flows = site.holder(address).run("conntrack", "-L", "-d", address, "-r", b3.ipv4)
-                assert flows.count("CLOSE_WAIT") >= len(pool.clients["b3"]), "they have expired"
-
     b1, b2, b3 = site.backends
     with Server(b1, 9000), Server(b2, 9000), Server(b3, 9000):
         address = site.serve(site.backends, target_port="9000")
-    site.unless_moved(scenario)
+    set_config(site, address, {"traffic.balance": "random"})
+    await_share(site, address, b3, THIRD)
+    with Server(b1, 9000), Server(b2, 9000), Server(b3, 9000) as server:
+        with Pool(site, address) as pool:
+            pool.grow(150)
+            for connection in list(server.connections):
+                connection.shutdown(socket.SHUT_RDWR)
+            pool.lose("b2")
+            set_config(site, address, LEAST)
+            await_share(site, address, b3, (0.45, 0.55))
+            flows = site.holder(address).run("conntrack", "-L", "-d", address, "-r", b3.ipv4)
+            assert flows.count("CLOSE_WAIT") >= len(pool.clients["b3"]), "they have expired"
 
 
 @pytest.mark.parametrize("family", FAMILIES)
@@ -148,7 +141,9 @@ def test_a_pools_loss_is_counted_at_once(site, family):
 
 
 def test_a_restart_keeps_the_counts(site):
-    def scenario():
+    b3 = site.backends[2]
+    address = site.serve(site.backends)
+    with site.without_moves():
         set_config(site, address, {"traffic.balance": "random"})
         await_share(site, address, b3, THIRD)
         with Pool(site, address) as pool:
@@ -160,10 +155,6 @@ def test_a_restart_keeps_the_counts(site):
             pool.lose("b3")
             await_share(site, address, b3, ALL)
         await_share(site, address, b3, (0.25, 0.42))
-
-    b3 = site.backends[2]
-    address = site.serve(site.backends)
-    site.unless_moved(scenario)
 
 
 def test_shares_change_without_a_sweep_a_log_line_or_a_write(site):
@@ -180,29 +171,26 @@ def test_shares_change_without_a_sweep_a_log_line_or_a_write(site):
                 [line for line in holder.traffic.log.read_text().splitlines()
                  if address in line or '"forwarding"' in line])
 
-    def scenario():
-        holder = site.holder(address)
-        set_config(site, address, {"traffic.balance": "random"})
-        await_share(site, address, b3, THIRD)
-        with Pool(site, address) as pool:
-            pool.grow(300)
-            pool.lose("b3")
-            plant(holder)
-            set_config(site, address, LEAST)
-            wait_for("the sweep", lambda: not is_planted(holder), COMMAND_PAUSE_S)
-            await_share(site, address, b3, ALL)
-            plant(holder)
-            before = read_traces(holder)
-            pool.lose("b2")
-            await_share(site, address, b3, (0.4, 0.6))
-        await_share(site, address, b3, (0.25, 0.39))
-        holder.run("conntrack", "-D", *flow)  # It fails without the flow.
-        assert read_traces(holder) == before
-
     b3 = site.backends[2]
     address = site.serve(site.backends)
     flow = ("-p", "udp", "-s", site.client.ipv4, "-d", address, "--sport", "9", "--dport", "9")
-    site.unless_moved(scenario)
+    holder = site.holder(address)
+    set_config(site, address, {"traffic.balance": "random"})
+    await_share(site, address, b3, THIRD)
+    with Pool(site, address) as pool:
+        pool.grow(300)
+        pool.lose("b3")
+        plant(holder)
+        set_config(site, address, LEAST)
+        wait_for("the sweep", lambda: not is_planted(holder), COMMAND_PAUSE_S)
+        await_share(site, address, b3, ALL)
+        plant(holder)
+        before = read_traces(holder)
+        pool.lose("b2")
+        await_share(site, address, b3, (0.4, 0.6))
+    await_share(site, address, b3, (0.25, 0.39))
+    holder.run("conntrack", "-D", *flow)  # It fails without the flow.
+    assert read_traces(holder) == before
 
 
 def test_added_and_enabled_backends_start_slowly(site):
@@ -210,7 +198,7 @@ def test_added_and_enabled_backends_start_slowly(site):
     address = site.serve([b1, b2], config=SLOW)
     site.set_backends(address, *map(backend, site.backends))
     await_share(site, address, b3, LITTLE)
-    answers = site.unless_moved(lambda: [ask(site.client, address, 80).backend for _ in range(200)])
+    answers = [ask(site.client, address, 80).backend for _ in range(200)]
     assert answers.count("b3") < 30
 
     set_config(site, address, {"traffic.slow_start": "4"})

@@ -21,7 +21,7 @@ SPARE_S = 0.15  # A move that is held up for so long may come after a client's s
 
 @pytest.fixture(scope="module")
 def shared_site(keep):
-    site = keep(running_site(2))
+    site = keep(running_site(2, default_failover=True))
     site.add_network()
     for node in site.nodes:
         keep(Server(node, 80))

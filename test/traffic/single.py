@@ -25,12 +25,11 @@ def shared_site(keep):
     site = keep(running_site(2))
     for node in site.nodes:
         file_of(node).parent.mkdir()
-        node.traffic.kill()
+        node.traffic.stop()
         node.traffic.command = ("env", f"STATE_DIRECTORY={file_of(node).parent}",
                                 *node.traffic.command)
         node.traffic.start()
     site.add_network()
-    site.lab.await_serving()
     return site
 
 
@@ -171,41 +170,39 @@ def test_switch_ends_connections_of_a_removed_listen_port(site, checks):
         site.write("PATCH", f"networks/lan/load-balancers/{address}",
                    site.targets(backends, listen_port))
 
-    def scenario():
-        edit("80", backend(b1))
-        await_target(site.client, address, b1, former=b2)
-        with connect(site.client, address, 80) as client:
-            edit("81", backend(b1), backend(b2))
-            await_target(site.client, address, b1, port=81)
-            assert exchange(client).backend == "b1"
-            edit("81", backend(b2))
-            await_target(site.client, address, b2, former=b1, port=81)
-            assert outcome(exchange, client) == "reset"
-
     b1, b2, _ = site.backends
     address = site.create([b1], config=SINGLE)
     await_target(site.client, address, b1)
-    site.unless_moved(scenario)
+    edit("80", backend(b1))
+    await_target(site.client, address, b1, former=b2)
+    with connect(site.client, address, 80) as client:
+        edit("81", backend(b1), backend(b2))
+        await_target(site.client, address, b1, port=81)
+        assert exchange(client).backend == "b1"
+        edit("81", backend(b2))
+        await_target(site.client, address, b2, former=b1, port=81)
+        assert outcome(exchange, client) == "reset"
 
 
 def test_key_is_set_and_unset_with_default_checks(site):
-    def scenario():
-        site.node.lbctl("lb", "set", "lan", address, "traffic.balance=random")
-        site.await_backends(address, *site.backends)
-        with Connections(site.client, [address], 80, 30) as connections:
-            site.node.lbctl("lb", "set", "lan", address, "traffic.balance=single")
-            site.await_backends(address, site.backends[0])
-            assert [outcome(exchange, client) for client in connections.clients] == [
-                "b1" if answer.backend == "b1" else "reset" for answer in connections.answers]
-
     address = site.create(site.backends,
                           config={"healthcheck": "true", "traffic.balance": "single"})
     await_target(site.client, address, site.backends[0])
-    site.unless_moved(scenario)
+    site.node.lbctl("lb", "set", "lan", address, "traffic.balance=random")
+    site.await_backends(address, *site.backends)
+    with Connections(site.client, [address], 80, 30) as connections:
+        site.node.lbctl("lb", "set", "lan", address, "traffic.balance=single")
+        site.await_backends(address, site.backends[0])
+        assert [outcome(exchange, client) for client in connections.clients] == [
+            "b1" if answer.backend == "b1" else "reset" for answer in connections.answers]
 
 
 def test_connections_stay_without_a_successor(site, checks):
-    def scenario():
+    b1, b2, _ = site.backends
+    checks.fail(b2)
+    address = site.create([b1, b2], config=SINGLE)
+    await_target(site.client, address, b1)
+    with site.without_moves():
         await_target(site.client, address, b1)
         with connect(site.client, address, 80) as client:
             checks.fail(b1)
@@ -213,12 +210,6 @@ def test_connections_stay_without_a_successor(site, checks):
             checks.repair(b1)
             await_target(site.client, address, b1)
             assert exchange(client).backend == "b1"
-
-    b1, b2, _ = site.backends
-    checks.fail(b2)
-    address = site.create([b1, b2], config=SINGLE)
-    await_target(site.client, address, b1)
-    site.unless_moved(scenario)
 
 
 def test_successor_must_pass_a_new_probe(site, checks):
@@ -273,9 +264,6 @@ def test_no_second_try_goes_elsewhere(site):
             address = site.create([b1, b2], target_port="9000", config={
                 "traffic.balance": "single", "healthcheck": "true",
                 "healthcheck.failure_count": "100"})
-            # A stand-in may serve first. The holder's first probe alone would then set the status.
-            wait_for("the holder's probes of both protocols", lambda: [
-                each["status"] for each in stored_targets(site, address)] == ["online"] * 4)
             await_target(site.client, address, b1)
         for _ in range(15):
             assert outcome(ask, site.client, address, 80) == "refused"
@@ -400,7 +388,8 @@ def test_ports_with_roles_keep_their_own_hosts(site):
 
 
 def test_restarts_keep_connections(site, checks):
-    def scenario():
+    address = serve_second(site, checks)
+    with site.without_moves():
         holder = await_recorded(site, [address])
         with connect(site.client, address, 80) as client:
             for daemon in (holder.traffic, holder.store, holder.traffic):
@@ -410,11 +399,9 @@ def test_restarts_keep_connections(site, checks):
                 await_target(site.client, address, site.backends[1])
                 assert exchange(client).backend == "b2"
 
-    address = serve_second(site, checks)
-    site.unless_moved(scenario)
-
 
 def test_store_alone_keeps_the_choice(site, checks):
+    site.use_default_failover()
     with dropping(site, CHOICE_FRAMES):
         address = serve_second(site, checks)
         cut_power(*site.nodes)
@@ -429,6 +416,7 @@ def test_store_alone_keeps_the_choice(site, checks):
 
 @pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGUSR1], ids=["crash", "shutdown"])
 def test_store_keeps_the_choice_while_no_node_serves(site, checks, number):
+    site.use_default_failover()
     address = serve_second(site, checks)
     for node in site.nodes:
         node.traffic.send(number)
@@ -456,6 +444,7 @@ def test_failed_save_is_repeated(site, checks):
 
 
 def test_choice_without_a_quorum_survives(site, checks):
+    site.use_default_failover()
     b1, b2, _ = site.backends
     checks.fail(b2)
     address = site.create([b1, b2], config=SINGLE)
@@ -492,6 +481,7 @@ def test_holder_without_backends_chooses_no_other_target(site, checks):
 
 
 def test_split_link_ends_with_the_target_of_the_winner(site, checks):
+    site.use_default_failover()
     b1, b2, _ = site.backends
     address = site.create([b1, b2], config={
         **SINGLE, "healthcheck.timeout": "2", "traffic.source": "node"})

@@ -10,7 +10,6 @@ import pytest
 
 from bgp_lab import RoutedSite, read_status
 from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, ROUTES, Site, await_text, backend
-from holders import translates
 from lab import Failure, running_lab, wait_for
 from peers import (ATTEMPT_S, TCP, UDP, Connections, Server, ask, exchange, outcome, read_answer,
                    read_udp_halves)
@@ -31,7 +30,7 @@ def shared_site(keep):
     """The network `lan` has BGP, `whole` has whole routes, and `near` has ARP."""
     site = RoutedSite(keep(running_lab()), 3, [Bird] * 3)
     for name, config in NETWORKS.items():
-        site.write("POST", "networks", {"name": name, "type": "lan", "config": config})
+        site.add_network(name, config)
     return site
 
 
@@ -42,6 +41,7 @@ def site(shared_site):
         path = f"networks/{name}/load-balancers"
         for record in shared_site.write("GET", path)["items"]:
             shared_site.write("DELETE", f"{path}/{record['listen_address']}")
+    shared_site.reset()
 
 
 def near(site, n, family="ipv4"):
@@ -230,7 +230,6 @@ def test_the_clients_of_a_banned_address_get_a_second_try(site, family, verdict)
         create(site, address, [banned, other], hosts=[b1, b2])
         # The time of the check's only probe sets the timeouts of the second try. So the check
         # begins only after the backends have learnt the MAC address of the stored holder.
-        wait_for("the holder's rules", lambda: translates(site.holder(address), address))
         await_sources(site, address, [address, banned, other])
         site.write("PATCH", f"networks/near/load-balancers/{address}",
                    {"config": {"healthcheck": "true", "healthcheck.interval": "3600"}})
@@ -290,6 +289,7 @@ def test_the_pool_of_a_tenant_is_served(site):
 
 
 def test_the_addresses_move_with_their_vip_and_its_connections(site):
+    site.use_default_failover()
     b1 = site.backends[0]
     pools = {address: pool for address, *pool in (near(site, 3, family) for family in FAMILIES)}
     first = next(iter(pools))
@@ -339,6 +339,7 @@ def test_only_the_holder_offers_the_addresses_behind_bgp(site, network, prefixes
 
 def test_a_restart_without_the_store_keeps_the_addresses(site):
     """The other nodes are stopped, so that none can stand in."""
+    site.use_default_failover()
     b1, holder = site.backends[0], site.node
     address, *pool = near(site, 3)
     routed, offered = site.free_address(), site.free_address()

@@ -28,13 +28,11 @@ def shared_site(keep):
     notify = site.lab.folder / "notify"
     notify.write_text(f'#!/bin/sh\necho "$@" >>{notify}.log\n')
     notify.chmod(0o755)
-    site.add_network()
-    site.lab.await_serving()  # SIGTERM kills a daemon that has only just begun to start.
     for node in site.nodes:
         node.traffic.stop()
         node.traffic.start("--notify", notify)
     site.own_servers = {node: keep(Server(node, 80)) for node in site.nodes}
-    site.lab.await_serving()
+    site.add_network()
     return site
 
 
@@ -443,6 +441,7 @@ def test_direct_return_forwards_and_source_pools_are_staged(site):
 
 
 def test_a_served_address_fails_over_while_it_yields(site):
+    site.use_default_failover()
     n1, n2 = site.nodes
     pairs = Pairs(site, FAMILIES[:1])
     with Keepalived(pairs.all) as old:

@@ -20,7 +20,6 @@ def shared_site(keep):
     for node in site.nodes:
         keep(Server(node, 80))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 

@@ -15,9 +15,8 @@ from stalls import PAUSED_ENOUGH_S
 
 @pytest.fixture(scope="module")
 def shared_site(keep):
-    site = keep(running_site(2))
+    site = keep(running_site(2, default_failover=True))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 

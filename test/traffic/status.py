@@ -14,7 +14,6 @@ from peers import Server, await_outcomes
 def shared_site(keep):
     site = keep(running_site(3))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 
@@ -142,6 +141,7 @@ def restore(site):
 
 
 def test_verdict_needs_no_majority(site):
+    site.use_default_failover()
     b1 = site.backends[0]
     with Server(b1, 9001):
         address = site.serve([b1], target_port="9001", config=CHECKED)

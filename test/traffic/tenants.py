@@ -52,7 +52,6 @@ def shared_site(keep):
     site.size = site.lab.folder / "size"
     site.size.write_text("1000000")
     traffic = site.node.traffic
-    await_text("the log", traffic.log.read_text, '"Serving"')  # It catches signals now.
     traffic.stop()
     traffic.command = ("unshare", "--mount", "sh", "-c", SMALL, site.size, *traffic.command)
     traffic.start()

@@ -47,8 +47,7 @@ def test_a_gateway_moves_with_its_addresses(site):
     """The backend sees the client, and answers through an address on its own link."""
     b1 = site.backends[0]
     gateway = str(site.back.ipv4[200])
-    site.write("POST", "networks", {"name": "back", "type": "lan",
-                                    "config": {"ipv4.routes": f"{gateway}/32"}})
+    site.add_network("back", {"ipv4.routes": f"{gateway}/32"})
     first = site.create([b1], config={"traffic.source": "client", "traffic.with": gateway})
     await_status(site, f"traffic.with names {gateway}, which no served record has")
     second = site.create([b1], config={"traffic.source": "client", "traffic.with": first})
@@ -62,7 +61,8 @@ def test_a_gateway_moves_with_its_addresses(site):
         return holder
 
     holder = await_served(site.nodes)
-    assert site.unless_moved(lambda: ask(site.client, second, 80)).source == site.client.ipv4
+    assert ask(site.client, second, 80).source == site.client.ipv4
+    site.use_default_failover()
     holder.on(site.back).pull_cable()
     await_served(others(site, holder))
     holder.on(site.back).plug_in()
@@ -71,6 +71,7 @@ def test_a_gateway_moves_with_its_addresses(site):
 
 
 def test_an_address_returns_to_its_member(site):
+    site.use_default_failover()
     n1, n2, n3 = site.nodes
     b1 = site.backends[0]
     site.lab.await_serving()

@@ -44,7 +44,6 @@ def shared_site(keep):
     for host in (*site.nodes, *site.backends):
         host.route(site.router.on(site.front))
     site.add_network()
-    site.lab.await_serving()
     return site
 
 
@@ -223,7 +222,8 @@ def test_clients_that_get_no_more_data_fail_the_status(site):
 
     with traffic(site, cases, has_changed) as await_rounds:
         cases += make_cases(site)  # DSR checks its backends at once, so they must listen.
-        site.unless_moved(lambda: site.with_stalls(scenario))
+        with site.without_moves():
+            site.with_stalls(scenario)
 
 
 def test_long_polls_cause_only_a_warning(site):

@@ -26,7 +26,6 @@ class Machines:
         self.site = site
         self.n1, self.n2 = site.nodes
         site.add_network()
-        site.lab.await_serving()
         self.third = site.lab.add_node() if has_third else None
         site.lab.cluster.await_voters(len(site.lab.nodes))
         self.addresses = []
@@ -84,7 +83,7 @@ class Machines:
 
 @pytest.fixture
 def machines(request, keep_for_test):
-    return Machines(keep_for_test(running_site(2)), request.param == 3)
+    return Machines(keep_for_test(running_site(2, default_failover=True)), request.param == 3)
 
 
 def systemctl(node, words):
@@ -158,7 +157,7 @@ def test_the_guide_for_a_pair(keep_for_test):
         return site.shell(site.node, "\n".join(
             line for block in blocks("doc/getting-started/pair.md", heading) for line in block))
 
-    site = keep_for_test(running_site(2))
+    site = keep_for_test(running_site(2, default_failover=True))
     for node in site.nodes:
         keep_for_test(Server(node, 80))
     follow("Create the pool of VIPs")
