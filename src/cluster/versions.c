@@ -67,10 +67,9 @@ static struct verdict judge_answer(const struct peer_request *question)
                     "upgrade_age_s", &age_s) == 0) {
         verdict = (struct verdict){
             .obstacle = name_obstacle(program),
-            .is_too_old =
-                program<SCHEMA_OF_PREVIOUS_RELEASE, .database = database, .age_s = age_s> 0
-                    ? (uint64_t)age_s
-                    : 0,
+            .is_too_old = (program < SCHEMA_OF_PREVIOUS_RELEASE),
+            .database = database,
+            .age_s = age_s > 0 ? (uint64_t)age_s : 0,
         };
     }
     json_decref(root);
