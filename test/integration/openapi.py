@@ -14,7 +14,6 @@ import pytest
 from cluster import CURRENT, running_cluster, wait_for
 from leases import Node
 from listing_mock import answering, row, serves
-from other_programs import HAS_NEW_SCHEMA
 from records import NETWORK, UPLINK, expect
 
 SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
@@ -306,7 +305,7 @@ def test_plans(api):
 def test_schema(api):
     state = api.call(200, "get", "/2.0/schema")
     expect(state, {"version": state["newest_version"], "newest_version": state["version"],
-                   "can_downgrade": not HAS_NEW_SCHEMA, "message": ""})
+                   "can_downgrade": False, "message": ""})
     expect(api.call(200, "post", "/2.0/schema"), state)
 
 

@@ -203,7 +203,7 @@ def update_schema(member):
     state = member.get(SCHEMA)
     assert printed == f"The database has schema version {state['version']}\n", printed
     assert state["version"] == state["newest_version"], state
-    assert state["can_downgrade"] == (state["version"] == PREVIOUS_SCHEMA), state
+    assert not state["can_downgrade"], state
     # The update takes no revision, so SQL on a follower doesn't wait for it.
     wait_for("the table of the schema", lambda: member.schema() == state["version"])
 
@@ -219,7 +219,7 @@ def await_way_back(member):
     if HAS_NEW_SCHEMA:
         await_day(member)
     state = wait_for("the state of the schema", lambda: member.get(SCHEMA))
-    assert (state["version"], state["can_downgrade"]) == (PREVIOUS_SCHEMA, True), state
+    assert (state["version"], state["can_downgrade"]) == (PREVIOUS_SCHEMA, HAS_NEW_SCHEMA), state
     assert ("can still return" in state["message"]) if HAS_NEW_SCHEMA else not state["message"]
 
 

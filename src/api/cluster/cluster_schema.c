@@ -52,11 +52,11 @@ static int read_update_time(struct store_request *request, struct store_tx *tx, 
 
 static void finish_updated(struct api_call *call, struct store_request *done)
 {
-    struct store_upgrade_state state = {.version = schema_of_program.version,
-                                        .can_downgrade = schema_of_program.version ==
-                                                         SCHEMA_OF_PREVIOUS_RELEASE};
+    struct store_upgrade_state state = {.version = schema_of_program.version};
 
-    if (done->result != NULL && !state.can_downgrade) {
+    /* Scripts wait for can_downgrade to end, so it is false even if the previous release has this
+     * schema. Only the message would be wrong then. */
+    if (done->result != NULL && state.version > SCHEMA_OF_PREVIOUS_RELEASE) {
         snprintf(state.text, sizeof state.text,
                  "No node can return to the previous release: the schema was updated to version "
                  "%" PRId64 " at %s",
