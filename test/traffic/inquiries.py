@@ -349,7 +349,8 @@ def test_one_members_own_fault_is_a_warning(site):
 
     address = site.serve(site.backends[:1])
     visitor = others(site, address)[1]
-    with dropping(site, f"ip saddr {visitor.ipv4} ip daddr {address} th dport 80"):
+    with site.without_moves(), dropping(
+            site, f"ip saddr {visitor.ipv4} ip daddr {address} th dport 80"):
         await_check(site.node, address, 0, rf"warning +connection tcp/80 \({visitor.name}\)")
 
 
@@ -361,8 +362,9 @@ def test_members_need_no_route_to_be_clients(site):
     for node in visitors:
         node.ip(f"route add throw {address}")
     try:
-        await_check(site.node, address, 0,
-                    *(rf"ok +connection tcp/80 \({node.name}\)" for node in visitors))
+        with site.without_moves():
+            await_check(site.node, address, 0,
+                        *(rf"ok +connection tcp/80 \({node.name}\)" for node in visitors))
     finally:
         for node in visitors:
             node.ip(f"route delete throw {address}")

@@ -151,6 +151,7 @@ def test_addresses_follow_haproxy(site, machines):
         await_only(site, addresses, [new])
 
     print("They move without a quorum, too.")
+    site.use_default_failover()
     new.store.stop()
     try:
         machines[old].start("haproxy")

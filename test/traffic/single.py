@@ -388,8 +388,7 @@ def test_ports_with_roles_keep_their_own_hosts(site):
 
 
 def test_restarts_keep_connections(site, checks):
-    address = serve_second(site, checks)
-    with site.without_moves():
+    def scenario():
         holder = await_recorded(site, [address])
         with connect(site.client, address, 80) as client:
             for daemon in (holder.traffic, holder.store, holder.traffic):
@@ -398,6 +397,10 @@ def test_restarts_keep_connections(site, checks):
                 await_cluster(site)
                 await_target(site.client, address, site.backends[1])
                 assert exchange(client).backend == "b2"
+
+    site.use_default_failover()
+    address = serve_second(site, checks)
+    site.unless_moved(scenario)
 
 
 def test_store_alone_keeps_the_choice(site, checks):
