@@ -1,7 +1,7 @@
 ---
 namespace: lbstate
 name: cluster
-version: 1.1.0
+version: 1.2.0
 description: Installs, configures and upgrades a cluster of the load balancer lbstate
 readme: README.md
 authors: [The lbstate authors]

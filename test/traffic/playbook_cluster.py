@@ -67,6 +67,21 @@ def test_an_upgrade_needs_its_backup(control):
     assert [machine.run("cat /etc/version").strip() for machine in control.machines] == ["1", "1"]
 
 
+def test_an_upgrade_stops_while_the_schema_is_older_than_the_program(control):
+    n1, _ = control.machines
+    program = control.folder / "bin/lbstated"
+    program.symlink_to(control.lab.build / "test/upgrade/lbstated-next")
+    n1.run("systemctl restart lbstated; lbctl status --ready --check --wait")
+    output = control.play("upgrade", code=2)
+    assert "The upgrade to 1 isn't complete, and 2 serves no VIP" in output
+    assert [machine.run("cat /etc/version").strip() for machine in control.machines] == ["1", "1"]
+    print("A downgrade is possible just then.")
+    n1.run("echo 3 >/etc/version")
+    control.play("upgrade", "--check", "--limit", "n1")
+    program.unlink()
+    n1.run("echo 1 >/etc/version; systemctl restart lbstated; lbctl status --ready --check --wait")
+
+
 def test_upgrade_beside_a_dead_vip(control):
     n1, _ = control.machines
     dead = {**control.records[1], "listen_address": "192.0.2.89", "backends": [

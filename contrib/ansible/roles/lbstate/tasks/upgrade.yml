@@ -33,6 +33,26 @@
         - lbstate_is_paused
         - lbstate_plan.members[lbstate_own_answer.name | default(lbstate_name)].is_evacuated | default(false)
 
+    # A node that doesn't answer may need the packages as its repair.
+    - name: Read the node's schema
+      ansible.builtin.command: lbctl query /internal/cluster/version
+      register: lbstate_schema
+      failed_when: false
+      changed_when: false
+      check_mode: false
+      when: lbstate_releases | length == 2 and lbstate_releases[1] is version(lbstate_releases[0], '>')
+
+    - name: Stop while the last upgrade isn't complete
+      vars:
+        lbstate_versions: "{{ lbstate_schema.stdout | from_json }}"
+      ansible.builtin.fail:
+        msg: >-
+          The upgrade to {{ lbstate_releases[0] }} isn't complete, and {{ lbstate_releases[1] }} serves no VIP with the older schema.
+          When all nodes run {{ lbstate_releases[0] }}, run `lbctl cluster update-schema`.
+      when:
+        - lbstate_schema.rc | default(1) == 0
+        - 0 < lbstate_versions.database_schema < lbstate_versions.schema
+
     - name: Read the node's name
       ansible.builtin.command: lbctl query /1.0/cluster
       register: lbstate_identity

@@ -13,6 +13,10 @@ lbstate_file_suffix: "{{ ('_*_%s.deb' if lbstate_node.format == 'deb' else '-[0-
 lbstate_patterns: "{{ [lbstate_folder ~ '/'] | product(lbstate_names, [lbstate_file_suffix]) | map('join') | list }}"
 lbstate_files: "{{ query('ansible.builtin.fileglob', *lbstate_patterns) }}"
 lbstate_new_files: "{{ lbstate_files | map('basename') | difference(lbstate_installed | map(attribute='file') | list) }}"
+# The file of the package lbstate as it is installed, and then the new one, each as its release.
+lbstate_releases: >-
+  {{ (lbstate_installed | map(attribute='file') | list + lbstate_new_files)
+     | map('regex_search', '(?<=^lbstate[-_])[0-9][0-9.]*') | select | list }}
 lbstate_installers:
   # An interrupted run leaves packages unconfigured. A fresh machine has no lists, or old ones.
   deb: |
