@@ -23,9 +23,11 @@ TORTURE = ("test/torture/torture", "contrib/cluster", "contrib/kill")
 # The cases of test/traffic/kernels that try the rules. They need the oldest kernel.
 RULES_CASES = ("plain", "hardened", "timeouts", "ipv6", "sessions")
 # Debugging information and its compression would take a third of a package's time.
-QUICK_PACKAGES = ("DEB_CFLAGS_STRIP=-g", "DPKG_DEB_COMPRESSOR_LEVEL=0")
+QUICK_PACKAGES = ("DEB_BUILD_OPTIONS=noautodbgsym", "DEB_CFLAGS_STRIP=-g",
+                  "DPKG_DEB_COMPRESSOR_LEVEL=0")
 # What Ubuntu's dpkg-buildflags adds to Debian's on each architecture.
-UBUNTU_FLAGS = ("DEB_BUILD_OPTIONS=optimize=+lto", "DEB_LDFLAGS_APPEND=-Wl,-Bsymbolic-functions",
+UBUNTU_FLAGS = ("DEB_BUILD_OPTIONS=noautodbgsym optimize=+lto",
+                "DEB_LDFLAGS_APPEND=-Wl,-Bsymbolic-functions",
                 "DEB_CPPFLAGS_APPEND=-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3",
                 "DEB_CFLAGS_APPEND=-fno-omit-frame-pointer")
 
