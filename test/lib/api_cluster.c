@@ -163,6 +163,10 @@ static void member_start(struct member *member, struct api_cluster *cluster, uin
         watchers_open(&member->api, &(struct watch_limits)WATCH_LIMITS_DEFAULT, &error), 0);
     store_options.observer = member->api.observer;
     assert_int_equal(store_open(&store_options, on_ready, member, &member->api.store, &error), 0);
+    /* A store assumes at its start that it leads. That attempt must end before a test sets faults. */
+    while (!member->api.ready) {
+        api_cluster_turn(cluster);
+    }
     store_set_leads(member->api.store, id == 1);
     assert_int_equal(peers_open(&peers_options, &member->api.peers, &error), 0);
     assert_int_equal(http_server_start(&http_options, &member->api.http, &error), 0);
@@ -190,11 +194,6 @@ int api_cluster_set_up_spare(void **state, uint64_t spare)
         member_start(&cluster->members[id], cluster, id, id == spare);
     }
     api_cluster_lead(cluster, 1);
-    for (uint64_t id = 1; id <= CLUSTER_SIZE; id++) {
-        while (!cluster->members[id].api.ready) {
-            api_cluster_turn(cluster);
-        }
-    }
     *state = cluster;
     return 0;
 }

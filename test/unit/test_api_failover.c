@@ -285,7 +285,6 @@ static void a_late_refusal_leaves_the_outcome_unknown(void **state)
     struct api_cluster *cluster = *state;
     struct client_call call;
 
-    /* Each time: a store assumes at its start that it leads, and that attempt may still be under way. */
     proxy_set_faults(cluster->members[3].proxy, PROXY_HOLD, "BEGIN IMMEDIATE", 0, UINT_MAX);
     begin_in_doubt_near_the_end(cluster, &call);
     api_cluster_lead(cluster, 3);
