@@ -16,7 +16,9 @@ from stalls import Stopwatch
 
 CONNECTION_S = 0.05
 N_FLOODED = 30000  # The daemon keeps 16,384 SYNs.
-SPARE_S = 0.15  # A move that is held up for so long may come after a client's second SYN.
+# Without a leader, the next holder begins up to 0.9 s after the first paused SYN: the failover time,
+# and the gap between two pings. A client repeats its SYN after 1 s.
+SPARE_S = 0.1
 
 
 @pytest.fixture(scope="module")
