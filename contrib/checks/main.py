@@ -40,8 +40,8 @@ def parse() -> argparse.Namespace:
     group.add_argument("--ci", action="store_true", help="also the linters, an upgrade, sanitizers "
                        "and dqlite, and what fits in 20 minutes: first tests of the newest "
                        "changes, then others; needs root and git's history")
-    group.add_argument("--all", nargs="*", metavar="PART", help="all tests, and more; takes up to "
-                       "90 minutes, and goes on where it stopped; needs root and git's history. "
+    group.add_argument("--all", nargs="*", metavar="PART", help="all tests, and more; takes over "
+                       "an hour, and goes on where it stopped; needs root and git's history. "
                        f"Parts: {', '.join(ALL_PARTS)}")
     group.add_argument("--release", nargs="*", metavar="PART", help="what a release needs besides "
                        "--all: the tests with packages, and on other systems and kernels; works as "
@@ -121,7 +121,7 @@ def run_ci(run: Run, checks: Checks, sources: Sources, since: str, extra: list[J
     run.wait()
     if left_out := [job for job in changed if job not in chosen] + run.dropped:
         run.summary.say(f"No time was left for {name_some(left_out, 20)}.")
-    return "The next level takes up to 90 minutes: contrib/check --all"
+    return "The next level takes over an hour: contrib/check --all"
 
 
 def describe_state(parts: dict[str, list[Job]], kept: Kept) -> str:
