@@ -16,8 +16,8 @@ from stalls import Stopwatch
 
 CONNECTION_S = 0.05
 N_FLOODED = 30000  # The daemon keeps 16,384 SYNs.
-# Without a leader, the next holder begins up to 0.9 s after the first paused SYN: the failover time,
-# and the gap between two pings. A client repeats its SYN after 1 s.
+# Without a leader, the next holder begins up to 0.9 s after the first paused SYN: the failover
+# time, and the gap between two pings. A client repeats its SYN after 1 s.
 SPARE_S = 0.1
 
 
