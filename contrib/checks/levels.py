@@ -162,9 +162,11 @@ class Checks:
     @functools.cached_property
     def package_builds(self) -> list[Job]:
         work = self.archive.work
+        # dpkg-buildpackage always begins with a clean tree.
+        cache = {"CC": "ccache gcc", "CCACHE_DIR": f"{work}/ccache"}
         new = Job("package", Kind.COMPILING,
                   ["contrib/package", work / "package", self.archive.file], self.top,
-                  [self.archive.job], is_check=False)
+                  [self.archive.job], cache, is_check=False)
         # No edit of a C file changes these packages, so they stay as long as the builds.
         old = Job("package-previous", Kind.COMPILING, [
             "sh", "-ec", '[ -e "$0.done" ] || contrib/package --previous "$0"; touch "$0.done"',
@@ -206,11 +208,11 @@ class Checks:
 
     def systems(self) -> list[Job]:
         """Each has its own compilers, and its own tests with timers. The system without an engine
-        falls back to a new Debian 13. Debian 12 gets only the demo, because CI runs its tests."""
+        falls back to a new Debian 13, and gets both commands. CI runs the tests of Debian 12."""
         return [Job(f"source-test-{codename}", Kind.ALONE, [
-            "contrib/source-test", *options, codename, self.archive.file,
-            self.archive.work / "source-test"], self.top, [self.archive.job])
-            for codename, *options in (["bookworm", "--demo"], ["no-engine"], ["forky"])]
+            "contrib/source-test", codename, self.archive.file, self.archive.work / "source-test",
+            *command], self.top, [self.archive.job]) for codename, *command in (
+                ["bookworm", "contrib/demo"], ["no-engine"], ["forky", "contrib/check"])]
 
     def kernels(self) -> list[Job]:
         """A sanitizer would make the emulated daemons too slow for their timers."""
@@ -229,7 +231,7 @@ class Checks:
                     self.top / "contrib/cross", "trixie", "armhf", "sh", "-ec",
                     'mkdir -p armhf; cd armhf; "$0" --host="$DEB_HOST_GNU_TYPE" "$@"; '
                     f"make -j{N_CORES}", self.archive.source / "configure", ONCE, "--enable-werror",
-                    "CFLAGS=-O2"], self.archive.work, [self.archive.job])]
+                    "CFLAGS=-O0"], self.archive.work, [self.archive.job])]
 
     def arm64(self, codename: str, *flags: str) -> list[Job]:
         """Of the unit tests only those of the engine run, with the objects of the packages."""
