@@ -22,6 +22,8 @@ PROGRAMS = ("lbctl", "lbstated", "lbtrafficd", "lbtrafficd-check")
 TORTURE = ("test/torture/torture", "contrib/cluster", "contrib/kill")
 # The cases of test/traffic/kernels that try the rules. They need the oldest kernel.
 RULES_CASES = ("plain", "hardened", "timeouts", "ipv6", "sessions")
+# The two that run whole nodes would take three quarters of the time. The cluster runs nodes, too.
+ARM_UNITS = "$(filter-out %_log %_node,$(filter test/unit/test_engine_%,$(test_programs)))"
 # Debugging information and its compression would take a third of a package's time.
 QUICK_PACKAGES = ("DEB_BUILD_OPTIONS=noautodbgsym", "DEB_CFLAGS_STRIP=-g",
                   "DPKG_DEB_COMPRESSOR_LEVEL=0")
@@ -242,7 +244,7 @@ class Checks:
             self.top, [self.archive.job], is_check=False)
         programs = Job(f"arm64-{codename}-test-programs", Kind.COMPILING, [
             *cross, "make", f"-j{N_CORES}", "-C", folder / self.archive.source.name, "check",
-            "TESTS=", "check_PROGRAMS=$(filter test/unit/test_engine_%,$(test_programs))",
+            "TESTS=", f"check_PROGRAMS={ARM_UNITS}",
             "check_LTLIBRARIES=", "CPPFLAGS=", "CFLAGS=-O0",
             "LDFLAGS=-s -fno-lto -B/usr/libexec/mold"], self.top, [packages], is_check=False)
         return [self.gcc.job(f"arm64-{codename}-{case}", Kind.UNTIMED,

@@ -313,6 +313,13 @@ check_takeover() {
     check_connection "$backend"
 }
 
+# A returning node keeps each address that is confirmed before it hears of the stand-in. It reports
+# its isolation only when the store has a leader again, and that may move its addresses once more.
+has_settled() {
+    moves=$(list_moves)
+    lbctl status --check && sleep 2 && has_all 'n[12]' && [ "$(list_moves)" = "$moves" ]
+}
+
 # fail_over HOLDER OTHER: in the case bridged-vlan, the guest keeps the carrier of br0 up. HOLDER
 # then can't tell its own fault from that of the others, and keeps its addresses until it returns.
 fail_over() {
@@ -324,9 +331,7 @@ fail_over() {
     say "$1 returns"
     set_cables "$1" up
     isolated=
-    await lbctl status --check
-    # The returning node keeps each address that is confirmed before it hears of the stand-in.
-    await has_all 'n[12]'
+    await has_settled
     check_takeover 'n[12]'
 }
 
