@@ -40,6 +40,8 @@ libcorrections_a_SOURCES += \
 	src/engine/extensions/flushed.h \
 	src/engine/extensions/log_size.c \
 	src/engine/extensions/log_writes.c \
+	src/engine/extensions/log_zeros.c \
+	src/engine/extensions/log_zeros.h \
 	src/engine/extensions/memory_check.c \
 	src/engine/extensions/misfit.c \
 	src/engine/extensions/progress.c \

@@ -5,12 +5,15 @@ import shutil
 
 import segments
 from cluster import CURRENT, wait_for
+from disk import read_journal
 from other_programs import LAST_0_3_0, build_release
 from recording import Recording
 from segments import BARRIER, Entry
 
 TEMPFAIL = 75  # The exit code after a rewrite.
 SUM_SIZE = 16  # Of the checksum at the end of a snapshot.
+SMALL_RUN = 16  # The last of so many writes has ZEROS (src/engine/extensions/log_zeros.h).
+ZEROS = bytes(128 * 1024)
 SNAPSHOT_BEGINS = "create .*snapshot|create-unnamed"  # With dqlite, and with cowsql.
 
 
@@ -97,6 +100,18 @@ class Restart(Procedure):
         segments.closed_segments(self.n1.engine)[-1][-1].rename(self.n1.engine / "open-0")
         self.record()
         self.serve(self.n1)
+
+
+class SmallWrites(Procedure):
+    def run(self):
+        self.serve(self.n1)
+        self.n1.daemon.stop()
+        self.record("write .*/open-")
+        self.serve(self.n1)
+        for _ in range(SMALL_RUN + 2):
+            self.write(self.n1)
+        assert any(operation.data.endswith(ZEROS) and "/open-" in operation.path
+                   for operation in read_journal(self.recording.journal)), "no write had zeros"
 
 
 class Enable(Procedure):
@@ -351,6 +366,7 @@ class NewCopy(Follower):
 PROCEDURES = {
     "first-start": FirstStart,
     "restart": Restart,
+    "small-writes": SmallWrites,
     "enable": Enable,
     "join": Join,
     "snapshot": Snapshot,

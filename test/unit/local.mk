@@ -9,7 +9,8 @@ if ENGINE_CORRECTED
 engine_tests = test/unit/test_engine_committed test/unit/test_engine_corrections \
 	test/unit/test_engine_disk test/unit/test_engine_node test/unit/test_engine_statements \
 	test/unit/test_engine_deletion test/unit/test_engine_writes test/unit/test_engine_errors \
-	test/unit/test_engine_raft test/unit/test_engine_delta test/unit/test_engine_damage
+	test/unit/test_engine_raft test/unit/test_engine_delta test/unit/test_engine_damage \
+	test/unit/test_engine_zeros
 test_programs += $(engine_tests)
 bare_engine = libengine-open.a $(ENGINE_LIBS) $(UV_LIBS) $(SQLITE_LIBS) $(base_libraries) \
 	$(CMOCKA_LIBS)
@@ -33,6 +34,9 @@ test_unit_test_engine_raft_SOURCES = test/unit/test_engine_raft.c $(raft_rig)
 test_unit_test_engine_raft_LDADD = $(bare_engine)
 test_unit_test_engine_statements_LDADD = $(open_engine)
 test_unit_test_engine_writes_LDADD = $(bare_engine)
+test_unit_test_engine_zeros_SOURCES = test/unit/test_engine_zeros.c $(raft_rig)
+test_unit_test_engine_zeros_LDADD = $(bare_engine)
+test_unit_test_engine_zeros_LINK = $(LINK) -Wl,--wrap=pwritev2,--wrap=fstatfs
 test_unit_test_engine_node_LINK = $(LINK) -Wl,--wrap=sqlite3_open_v2 \
 	-Wl,--wrap=sqlite3_wal_checkpoint_v2,--wrap=uv_timer_start,--wrap=syscall,--wrap=uv_fs_open
 

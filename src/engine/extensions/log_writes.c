@@ -7,12 +7,14 @@
  * The engine tests at its start whether writes can be submitted without blocking. If not, a thread
  * of libuv's pool submits each write and waits for it. This file lets that test fail, and carries
  * out the thread's write directly, with the same flags. They include the flush. */
+#include "engine/extensions/log_zeros.h"
 #include "engine/raft_types.h"
 #include "engine/state.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 
@@ -46,16 +48,23 @@ static void count_flush(uint64_t elapsed_us)
     pthread_mutex_unlock(&flushes_mutex);
 }
 
+/* The engine makes a context for each new segment, and submits one write to it at a time. So the
+ * context can be the address of the segment's state. */
 int __wrap_UvOsIoSetup(unsigned n_events, aio_context_t *ret_context)
 {
-    (void)n_events;
-    *ret_context = 1; /* The engine only asserts that it isn't 0. */
+    struct log_zeros *zeros = calloc(1, sizeof *zeros);
+
+    assert(n_events == 1);
+    if (zeros == NULL) {
+        engine_fail("allocating memory", "out of memory");
+    }
+    *ret_context = (uintptr_t)zeros;
     return 0;
 }
 
 int __wrap_UvOsIoDestroy(aio_context_t context)
 {
-    (void)context;
+    free((struct log_zeros *)(uintptr_t)context);
     return 0;
 }
 
@@ -65,28 +74,28 @@ int __wrap_UvOsIoSubmit(aio_context_t context, long n_requests, struct iocb **re
     const struct iovec *data = (const struct iovec *)(uintptr_t)request->aio_buf;
     const int fd = (int)request->aio_fildes;
     struct statx status = {0};
+    struct segment_write segment_write;
     uint64_t begun_ns;
 
-    (void)context;
     if ((request->aio_rw_flags & RWF_NOWAIT) != 0) {
         errno = EOPNOTSUPP;
         return -EOPNOTSUPP;
     }
-    assert(n_requests == 1 && request->aio_lio_opcode == IOCB_CMD_PWRITEV);
+    assert(n_requests == 1 && request->aio_lio_opcode == IOCB_CMD_PWRITEV &&
+           request->aio_nbytes == 1);
     /* After fstat() has read the file's times, Linux gives the write a new one, and flushes that, too. */
-    if (statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_NLINK, &status) == 0 &&
+    if (statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_NLINK | STATX_SIZE, &status) == 0 &&
         status.stx_nlink == 0) {
         engine_note_lost_write();
     }
-    if (request->aio_nbytes == 1) {
-        engine_check_log_write(status.stx_ino, (uint64_t)request->aio_offset, data);
-    }
+    segment_write = (struct segment_write){.fd = fd,
+                                           .file_size = status.stx_size,
+                                           .offset = (uint64_t)request->aio_offset,
+                                           .data = *data,
+                                           .flags = request->aio_rw_flags};
+    engine_check_log_write(status.stx_ino, segment_write.offset, data);
     begun_ns = uv_hrtime();
-    do {
-        result = pwritev2(fd, data, (int)request->aio_nbytes, request->aio_offset,
-                          request->aio_rw_flags);
-    } while (result < 0 && errno == EINTR);
-    result = result < 0 ? -errno : result;
+    result = log_zeros_write((struct log_zeros *)(uintptr_t)context, &segment_write);
     count_flush((uv_hrtime() - begun_ns) / 1000);
     return 0;
 }
