@@ -34,6 +34,7 @@ libcorrections_a_SOURCES += \
 	src/engine/extensions/committed.c \
 	src/engine/extensions/deletion.c \
 	src/engine/extensions/disk_pauses.c \
+	src/engine/extensions/early_apply.c \
 	src/engine/extensions/failover.c \
 	src/engine/extensions/floor.c \
 	src/engine/extensions/flushed.c \

@@ -126,6 +126,10 @@ struct log_lag engine_entries_lacking(struct raft *raft);
 /* catch_up.c, for dqlite only. To be called before the leader sends MESSAGE to member ID. */
 void engine_shorten_probe(struct raft *raft, uint64_t id, struct raft_append_entries *message);
 
+/* early_apply.c, for dqlite only. To be called when a follower has begun to store new entries of
+ * MESSAGE. */
+void engine_apply_early(struct raft *raft, const struct raft_append_entries *message);
+
 /* Returns the state of the node that the calling thread runs; NULL: it has none. */
 struct engine_control *engine_state(void);
 

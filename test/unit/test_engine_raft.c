@@ -212,6 +212,119 @@ static void entries_of_a_former_leader_arent_committed_or_acknowledged(void)
     assert_int_equal(rig.raft->last_stored, 3);
 }
 
+/* The node has stored the entries 2 and 3 of term 2, and knows of no commit. VOTERS is that of entry
+ * 2. The next flush doesn't end before finish_flush(). */
+static void pause_after_two_entries(const char *voters)
+{
+    rig_start("123");
+    RIG_APPEND(.term = 2, .previous = 1, .previous_term = 1, .commit = 1,
+               .entries = {{2, voters}, {2, NULL}});
+    rig.is_paused = true;
+}
+
+static void finish_flush(void)
+{
+    rig.is_paused = false;
+    rig_tick(0);
+}
+
+static void committed_entries_are_applied_during_a_flush(void)
+{
+    pause_after_two_entries(NULL);
+    RIG_APPEND(.term = 2, .previous = 3, .previous_term = 2, .commit = 2, .entries = {{2, NULL}});
+    assert_int_equal(rig.raft->last_applied, 2);
+    assert_int_equal(rig.sent[2].acknowledged, 3);
+    finish_flush();
+    assert_int_equal(rig.raft->last_applied, 2);
+    assert_int_equal(rig.sent[2].acknowledged, 4);
+}
+
+static void rejected_entries_commit_nothing(void)
+{
+    pause_after_two_entries(NULL);
+    RIG_APPEND(.term = 3, .previous = 3, .previous_term = 3, .commit = 3, .entries = {{3, NULL}});
+    assert_int_equal(rig.raft->commit_index, 1);
+    finish_flush();
+}
+
+static void entries_with_an_older_commit_index_dont_lower_it(void)
+{
+    pause_after_two_entries(NULL);
+    RIG_APPEND(.term = 2, .previous = 3, .previous_term = 2, .commit = 3);
+    RIG_APPEND(.term = 3, .previous = 3, .previous_term = 2, .commit = 2, .entries = {{3, NULL}});
+    assert_int_equal(rig.raft->commit_index, 3);
+    finish_flush();
+}
+
+static void configuration_is_committed_while_the_next_is_flushed(void)
+{
+    pause_after_two_entries("1234");
+    RIG_APPEND(.term = 2, .previous = 3, .previous_term = 2, .commit = 3, .entries = {{2, "124"}});
+    assert_int_equal(rig.raft->configuration_committed_index, 2);
+    finish_flush();
+    assert_string_equal(rig_voters(), "124");
+    assert_int_equal(rig.raft->configuration_uncommitted_index, 4);
+    RIG_APPEND(.term = 3, .previous = 3, .previous_term = 2, .commit = 3, .entries = {{3, NULL}});
+    assert_string_equal(rig_voters(), "1234");
+}
+
+#if !defined(LBSTATE_ENGINE_COWSQL)
+
+static void configuration_isnt_applied_before_it_is_stored(void)
+{
+    pause_after_two_entries(NULL);
+    RIG_APPEND(.term = 2, .previous = 3, .previous_term = 2, .commit = 1, .entries = {{2, "1234"}});
+    RIG_APPEND(.term = 2, .previous = 4, .previous_term = 2, .commit = 4, .entries = {{2, NULL}});
+    assert_int_equal(rig.raft->last_applied, 1);
+    finish_flush();
+    assert_string_equal(rig_voters(), "1234");
+    assert_int_equal(rig.raft->configuration_committed_index, 4);
+    assert_int_equal(rig.raft->configuration_uncommitted_index, 0);
+}
+
+/* The disk then has a truncation, a write and a snapshot to do. */
+static void snapshot_begins_while_entries_are_replaced(void)
+{
+    pause_after_two_entries(NULL);
+    rig_take_snapshots();
+    RIG_APPEND(.term = 3, .previous = 2, .previous_term = 2, .commit = 9, .entries = {{3, NULL}});
+    assert_int_equal(rig.raft->last_applied, 2);
+    finish_flush();
+    assert_int_equal(rig.raft->last_applied, 3);
+    assert_int_equal(rig.sent[2].acknowledged, 3);
+    rig_stop();
+    rig_start(NULL);
+    assert_int_equal(logSnapshotIndex(rig.raft->log), 2);
+    assert_int_equal(rig.raft->last_stored, 3);
+    assert_int_equal(engine_term_of(rig.raft, 3), 3);
+}
+
+static void entries_are_applied_during_a_flush_and_a_snapshot(void)
+{
+    pause_after_two_entries(NULL);
+    rig_take_snapshots();
+    RIG_APPEND(.term = 2, .previous = 3, .previous_term = 2, .commit = 2);
+    RIG_APPEND(.term = 2, .previous = 3, .previous_term = 2, .commit = 3, .entries = {{2, NULL}});
+    assert_int_equal(rig.raft->last_applied, 3);
+    finish_flush();
+    rig_stop();
+    rig_start(NULL);
+    assert_int_equal(logSnapshotIndex(rig.raft->log), 2);
+    assert_int_equal(rig.raft->last_stored, 4);
+}
+
+static void nothing_is_applied_while_the_leaders_snapshot_is_stored(void)
+{
+    pause_after_two_entries(NULL);
+    rig_install_snapshot(2, 20);
+    RIG_APPEND(.term = 2, .previous = 20, .previous_term = 2, .commit = 21, .entries = {{2, NULL}});
+    assert_int_equal(rig.raft->commit_index, 1);
+    finish_flush();
+    assert_int_equal(rig.raft->last_applied, 20);
+}
+
+#endif
+
 static void demoted_member_elects_the_voter_that_lost_the_entry(void)
 {
     rig_start("12");
@@ -507,6 +620,16 @@ int main(void)
         RIG_TEST(snapshot_between_two_configurations_has_the_first, 0, ""),
         RIG_TEST(commit_index_never_falls, 0, ""),
         RIG_TEST(entries_of_a_former_leader_arent_committed_or_acknowledged, 0, ""),
+        RIG_TEST(committed_entries_are_applied_during_a_flush, 0, ""),
+        RIG_TEST(rejected_entries_commit_nothing, 0, ""),
+        RIG_TEST(entries_with_an_older_commit_index_dont_lower_it, 0, ""),
+        RIG_TEST(configuration_is_committed_while_the_next_is_flushed, 0, ""),
+#if !defined(LBSTATE_ENGINE_COWSQL)
+        RIG_TEST(configuration_isnt_applied_before_it_is_stored, 0, ""),
+        RIG_TEST(snapshot_begins_while_entries_are_replaced, 0, ""),
+        RIG_TEST(entries_are_applied_during_a_flush_and_a_snapshot, 0, ""),
+        RIG_TEST(nothing_is_applied_while_the_leaders_snapshot_is_stored, 0, ""),
+#endif
         RIG_TEST(demoted_member_elects_the_voter_that_lost_the_entry, 0, ""),
         RIG_TEST(messages_of_an_earlier_term_arent_acknowledged, 0, ""),
         RIG_TEST(first_entries_arent_appended_behind_a_snapshot, 0, ""),

@@ -55,6 +55,9 @@ int __wrap_replicationAppend(struct raft *raft, const struct raft_append_entries
 #if defined(LBSTATE_ENGINE_COWSQL)
     engine_index_configurations(raft);
 #else
+    if (*ret_async) {
+        engine_apply_early(raft, message);
+    }
     if (*ret_rejected == 0 && raft->last_stored > matched) {
         n_uncompared = raft->last_stored - matched;
         raft->last_stored = matched;
