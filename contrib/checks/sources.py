@@ -34,7 +34,7 @@ SCRIPTS = ("*.py", "*.sh", "*.bash", "*.patch")  # The head of a patch names its
 TOOLS = ("autogen.sh", "bench/run", "contrib/check", "contrib/checks/*", "contrib/demo",
          "contrib/lint", "contrib/package", "contrib/package-steps/*", "contrib/setup",
          "contrib/tarball/make", "src/engine/check.sh", "src/engine/link.sh",
-         "test/integration/conftest.py",
+         "src/engine/names.sh", "test/integration/conftest.py",
          "test/promises/patches.py", "test/promises/runner.py", "test/upgrade/build-release")
 # Comments and docstrings name files that aren't read, and a compiler's -I reads only code.
 UNREAD = re.compile(r'^ *(#[^\n]*|""".*?""")$| -I\S+', re.M | re.S)

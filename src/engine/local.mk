@@ -25,6 +25,7 @@ libcorrections_a_SOURCES = \
 	src/engine/state.h
 if ENGINE_CORRECTED
 engine_wrapped = $(srcdir)/src/engine/wrapped-$(ENGINE_PREFIX)
+engine_private = $(srcdir)/src/engine/private-$(ENGINE_PREFIX)
 libcorrections_a_SOURCES += \
 	src/engine/control.c \
 	src/engine/extensions/apply.c \
@@ -70,6 +71,7 @@ libcorrections_a_SOURCES += \
 	src/engine/fixes/truncation.h
 else
 engine_wrapped = $(srcdir)/src/engine/wrapped-uncorrected
+engine_private = $(srcdir)/src/engine/private-uncorrected
 libcorrections_a_SOURCES += src/engine/uncorrected.c
 endif
 # link.sh renames and hides symbols, which it can't do in the intermediate code of link-time
@@ -80,7 +82,9 @@ engine_link = $(AM_V_GEN)LD='$(LD)' NM='$(NM)' OBJCOPY='$(OBJCOPY)' AR='$(AR)' \
 engine_parts = $(engine_wrapped) libcorrections.a $(ENGINE_ARCHIVES) \
 	$(srcdir)/src/engine/link.sh
 
-libengine.a: $(engine_parts)
+libengine.a: $(engine_parts) $(engine_private) $(srcdir)/src/engine/names.sh
+	$(AM_V_at)NM='$(NM)' $(SHELL) $(srcdir)/src/engine/names.sh $(engine_private) \
+		libcorrections.a $(ENGINE_ARCHIVES)
 	$(engine_link) $@ $(engine_wrapped) $(ENGINE_PREFIX) libcorrections.a $(ENGINE_ARCHIVES)
 
 # The same with all names, for tests of the corrections.
@@ -90,6 +94,10 @@ CLEANFILES += libengine.a libengine-open.a
 EXTRA_DIST += \
 	src/engine/check.sh \
 	src/engine/link.sh \
+	src/engine/names.sh \
+	src/engine/private-cowsql \
+	src/engine/private-dqlite \
+	src/engine/private-uncorrected \
 	src/engine/versions \
 	src/engine/wrapped-cowsql \
 	src/engine/wrapped-dqlite \

@@ -1,10 +1,12 @@
 #!/bin/sh
 # The build fails, and says why, when the engine no longer calls a function that src/engine corrects,
-# and when a test of the corrections fails. It works with link-time optimization.
+# when a list of private names is wrong, and when a test of the corrections fails. It works with
+# link-time optimization.
 set -eu
 
 engine=$(cd "${srcdir:-.}" && pwd)/src/engine
 link=$engine/link.sh
+first_names=$(cd "${srcdir:-.}" && pwd)/test/unit/first_private_names.txt
 build=$PWD
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
@@ -46,6 +48,39 @@ sh "$link" libengine.a wrapped engine libcorrections.a libpackage.a 2>message ||
 check build_fails "$code" 1
 check build_says_why "$(grep -c "doesn't call forgotten() any more" message)" 1
 check nothing_is_left "$(ls -d libengine.a* 2>/dev/null)" ""
+
+# These corrections replace called(), and call a private function, a public one and one of libc.
+echo 'int package_open(void) { return 0; } int package__init(void) { return 0; }' >more.c
+cat >user.c <<'END'
+int package_open(void), package__init(void), getpid(void);
+int use(void) { return package_open() + package__init() + getpid(); }
+END
+cc -c more.c user.c
+ar r libpackage.a more.o
+ar r libcorrections.a user.o
+
+# Prints the messages and the exit code of names.sh for a list of the names $@.
+try_names() {
+    printf '%s\n' "$@" >private
+    sh "$engine/names.sh" private libcorrections.a libpackage.a 2>&1 && echo 0 || echo $?
+}
+
+unlisted="a private name of the engine that private lacks. That list may only shrink, so do without the name."
+check listed_names_pass "$(try_names called package__init)" 0
+check unlisted_call_fails "$(try_names called)" "Error: src/engine uses package__init, $unlisted
+1"
+check unlisted_replacement_fails "$(try_names package__init)" "Error: src/engine uses called, $unlisted
+1"
+check unused_name_fails "$(try_names called forgotten package__init)" \
+    "Error: src/engine no longer uses the private name forgotten. Remove it from private.
+1"
+check build_checks_the_names "$(MAKEFLAGS='' make -C "$build" --dry-run --old-file=Makefile \
+    --what-if=libcorrections.a libengine.a | grep -c 'names\.sh .*/private-')" 1
+
+for list in "$engine"/private-*; do
+    check "${list##*/}_has_no_new_name" \
+        "$(sed "s/^/${list##*-} /" "$list" | grep -vxFf "$first_names" 2>&1)" ""
+done
 
 # Ubuntu's packages have these flags. The last one of a command counts.
 flag=$(MAKEFLAGS='' make -C "$build" --dry-run --old-file=Makefile \
