@@ -87,6 +87,7 @@ nobase_dist_doc_DATA = \
 	doc/reference/rights.md \
 	doc/reference/self-test.md \
 	doc/reference/single-target.md \
+	doc/reference/source-ports.md \
 	doc/reference/staging.md \
 	doc/reference/status.md \
 	doc/reference/timeouts.md \

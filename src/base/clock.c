@@ -26,6 +26,11 @@ int64_t clock_wall_s(void)
     return (int64_t)time(NULL);
 }
 
+uint64_t clock_wall_ms(void)
+{
+    return read_us(CLOCK_REALTIME) / 1000;
+}
+
 void clock_wall_text(char out[CLOCK_TEXT_SIZE])
 {
     struct timespec now;

@@ -14,8 +14,9 @@ uint64_t clock_monotonic_us(void);
 /* The CPU time that the calling thread has used. */
 uint64_t clock_thread_cpu_us(void);
 
-/* Seconds since 1970, UTC. */
+/* Seconds and milliseconds since 1970, UTC. The seconds may lag by one tick of the kernel. */
 int64_t clock_wall_s(void);
+uint64_t clock_wall_ms(void);
 
 /* Writes the current time, such as "2026-11-22T18:54:29.734850Z": 27 bytes and a NUL. */
 #define CLOCK_TEXT_SIZE 28

@@ -36,7 +36,7 @@
 /* traffic_problems. Every leader reads all fields of a lease, and keeps no behaviour switched off. */
 #define SCHEMA_WITH_LEASES 8
 
-/* That of release 0.6.0. It is also this program's, until src/schema has a further update. */
+/* That of release 0.6.0. */
 #define SCHEMA_OF_PREVIOUS_RELEASE 8
 
 /* Returns the oldest version that a program with schema VERSION serves in full: that of the release

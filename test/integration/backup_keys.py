@@ -126,7 +126,7 @@ TIES = keys(("traffic.with", ("192.0.2.9", "2001:DB8::9")), ("traffic.prefer", (
 LOCAL_CHECKS = keys(("traffic.local_checks", ("haproxy", "db-1.primary, chk_web")))
 FRONTEND = SOURCE | TIES | keys(("traffic.allow", ("10.0.0.0/8, 2001:db8::1", "0.0.0.0/0,::/0")),
                                 ("traffic.idle_timeout traffic.udp_timeout", ("1", "300")),
-                                ("traffic.keep_connections", BOOL))
+                                ("traffic.keep_connections", BOOL), ("traffic.port_reuse", BOOL))
 
 CHECK = keys(
     ("healthcheck healthcheck.role healthcheck.second_try", BOOL),

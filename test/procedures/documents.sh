@@ -104,6 +104,7 @@ upgrade() {
     [[ /proc/$(pid_of n1)/exe -ef $LBSTATED ]] || die "the old release still runs"
     write n1 b
     has n1 a b
+    must block n1 'Complete the upgrade' 1
     use_release "$old" n1
     must block n1 'Restore the state directory of a single server' 1
     has n1 a

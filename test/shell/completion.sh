@@ -162,9 +162,9 @@ expect "target_backend= target_port=" lbctl lb port set ovn0 192.0.2.1 tcp:80 t
 expect "weight=" lbctl lb backend set ovn0 192.0.2.1 b1 w
 expect "b1 10.0.0.1:80" lbctl lb port add ovn0 192.0.2.1 tcp:80 ""
 expect "b1 10.0.0.1:80" lbctl lb port add ovn0 192.0.2.1 tcp 80 ""
-expect "traffic.mode= traffic.balance= traffic.slow_start= traffic.affinity= traffic.affinity_timeout= traffic.allow= traffic.other_ports= traffic.prefix_length= traffic.local_checks= traffic.withdraw= traffic.react= traffic.self_test= traffic.watch_clients= traffic.close_offline= traffic.keep_connections= traffic.idle_timeout= traffic.udp_timeout= traffic.source= traffic.source_pool= traffic.preserve_source= traffic.staged= traffic.with= traffic.prefer=" lbctl lb set ovn0 192.0.2.1 user.a=b t
+expect "traffic.mode= traffic.balance= traffic.slow_start= traffic.affinity= traffic.affinity_timeout= traffic.allow= traffic.other_ports= traffic.prefix_length= traffic.port_reuse= traffic.local_checks= traffic.withdraw= traffic.react= traffic.self_test= traffic.watch_clients= traffic.close_offline= traffic.keep_connections= traffic.idle_timeout= traffic.udp_timeout= traffic.source= traffic.source_pool= traffic.preserve_source= traffic.staged= traffic.with= traffic.prefer=" lbctl lb set ovn0 192.0.2.1 user.a=b t
 expect "healthcheck.interval=" lbctl lb create ovn0 192.0.2.9 --port tcp:80 healthcheck.int
-expect "target_address= traffic.allow= traffic.prefix_length= traffic.keep_connections= traffic.idle_timeout= traffic.udp_timeout= traffic.source= traffic.preserve_source= traffic.staged= traffic.with= traffic.prefer=" lbctl forward set ovn0 198.18.0.7 ""
+expect "target_address= traffic.allow= traffic.prefix_length= traffic.port_reuse= traffic.keep_connections= traffic.idle_timeout= traffic.udp_timeout= traffic.source= traffic.preserve_source= traffic.staged= traffic.with= traffic.prefer=" lbctl forward set ovn0 198.18.0.7 ""
 expect "ipv6.routes=" lbctl network create lan --type lan ipv6.r
 expect "cluster.max_voters= cluster.max_standby=" lbctl config set cluster.m
 expect "limits.networks=" lbctl project set web l

@@ -203,6 +203,22 @@ def test_names_the_end_of_a_late_handshake(site, reader, stack, client_name):
     assert half_open == reader.follow(0) == {key_of(client)}
 
 
+def test_names_the_end_of_a_handshake_that_began_without_the_daemon(site, reader, stack):
+    """Only the next daemon's dump finds the flow, which still has the label of young ones."""
+    way = Way(site, stack, site.client, site.backends[0], "ipv4")
+    client = stack.enter_context(site.client.make_socket(way.address))
+    client.setblocking(False)
+    with dropping(site, f"tcp sport {PORT}"):
+        site.node.traffic.stop()
+        client.connect_ex((way.address, PORT))
+        reader.settle()
+        site.node.traffic.start()
+        site.lab.await_serving()
+        reader.await_complete()
+        reader.settle()
+    reader.await_keys((socket.IPPROTO_TCP, *client.getsockname(), way.address, PORT))
+
+
 def test_names_the_end_of_an_inserted_connection(site, reader, stack):
     way = Way(site, stack, site.client, site.backends[0], "ipv4")
     key, client, server = way.open()

@@ -21,10 +21,10 @@ from peers import TCP, UDP, Connections, ask
 
 # Those of the node "plain". Whoever raises one owes the users a reason.
 COSTS = {
-    "sets": 70,
+    "sets": 84,
     "maps": 19,
-    "rules that the first connection meets": 214,
-    "rules that a later connection meets": 106,
+    "rules that the first connection meets": 237,
+    "rules that a later connection meets": 120,
     "threads": 12,
     "timers in the source": 36,
 }
@@ -104,7 +104,8 @@ NODES = {"plain": set_up_plain, "nat": set_up_nat, "bridge": set_up_bridge, "bgp
 
 def normalize_block(block):
     """Sorts the elements of a set, one on a line. Drops those that packets add, or that expire."""
-    is_changing = re.search(r"(?m)^\t\t(flags .*(dynamic|timeout)|timeout )", block)
+    is_changing = re.search(r"(?m)^\t\t(flags .*(dynamic|timeout)|timeout )|^\tset port_order ",
+                            block)
 
     def list_elements(match):
         elements = sorted(re.split(r",\s+", match[1].strip()),

@@ -1,5 +1,6 @@
 """The lbtrafficd of the previous release and this one take over from each other."""
 import pathlib
+import time
 
 import pytest
 
@@ -7,9 +8,9 @@ import takeovers
 from cluster import Release, step
 from fixture import CHECKED, FAMILIES, Site, await_text, backend, running_site
 from holders import translates
-from lab import Failure, running_lab, wait_for
+from lab import LIMIT_S, Failure, running_lab, wait_for
 from leases import LEVEL
-from peers import Connections, LateServer
+from peers import Connections, LateServer, connect
 from releases import build_release, restart
 
 
@@ -27,7 +28,7 @@ def shared_site(released, keep):
 
 def test_a_node_returns_with_both_daemons(keep_for_test, released):
     """The previous release reads what this lbtrafficd has reported. This test and the next
-    three come first, so that the shared site doesn't run beside theirs."""
+    four come first, so that the shared site doesn't run beside theirs."""
     def install(folder):
         restart(node, folder, lambda: node.member.restart(Release.in_folder(folder)))
 
@@ -145,6 +146,35 @@ def test_connections_move_between_the_releases(keep_for_test, released):
                 assert all(translates(taker, address) for address in addresses)
                 connections.check()
                 giver.lbctl("cluster", "restore", giver.name)
+
+
+def test_upgrade_at_2000_connections_a_second(keep_for_test, released):
+    """No client fails. The reuse of ports begins with the new schema."""
+    site, current = Site(keep_for_test(running_lab(released)), 2), pathlib.Path.cwd()
+    site.add_network()
+    for host in site.backends:
+        host.spawn("backend", current / "bench/backend", 9080)
+        wait_for("the backend", lambda: ":9080" in host.run("ss", "-Hltn"))
+    address = site.create(site.backends, target_port="9080")
+    connect(site.client, address, 80).close()
+    site.client.ip(*(f"address add 192.0.2.{i} dev eth0" for i in range(101, 120)))
+    clients = site.client.spawn("arrivals", current / "bench/arrivals", "tcp", address, 80,
+                                site.client.ipv4, 20, 2000, int(time.monotonic() * 1e6), LIMIT_S)
+    for node in site.nodes:
+        restart(node, current, lambda: node.member.restart(Release.in_folder(current)))
+        site.lab.await_serving()
+        time.sleep(2)
+    holder = site.holder(address)
+    assert "reusing_ip" not in holder.run("nft", "--terse", "list table inet lbstate")
+    holder.lbctl("cluster", "update-schema")
+    await_text("the set", lambda: holder.attempt("nft", "list set inet lbstate reusing_ip").stdout,
+               address)
+    time.sleep(2)
+    clients.terminate()
+    assert clients.wait() == 0
+    seconds = [line.split() for line in site.client.log("arrivals").read_text().splitlines()]
+    assert sum(int(each[1]) for each in seconds) > 10000
+    assert [each for each in seconds if each[3] != "0"] == []
 
 
 def test_takes_over_table_and_flows(site, released):

@@ -2,6 +2,9 @@
  * test/upgrade/next_additions.c has a row of each sort, and takes the place of this file in tests. */
 #include "rules/keys/additions.h"
 
+#include "rules/keys/port_reuse.h"
+
 const struct addition additions[] = {
+    {PORT_REUSE_KEY, .off = "false"},
     {0},
 };

@@ -10,6 +10,7 @@
 #include "rules/keys/local_checks.h"
 #include "rules/keys/keys.h"
 #include "rules/keys/mode.h"
+#include "rules/keys/port_reuse.h"
 #include "rules/keys/react.h"
 #include "rules/keys/self_test.h"
 #include "rules/keys/source.h"
@@ -57,6 +58,10 @@ const struct config_rule keys_of_traffic[] = {
          SOURCE_POOL_MAX) " addresses from its lan network's address pool, with commas",
      .meaning =
          "Additional source addresses for SNAT (a SNAT pool), which provide more source ports."},
+    {PORT_REUSE_KEY, OF_TRANSLATED, KEY_BOOL, .fallback = "true",
+     .meaning = "Above 500 TCP connections a second, reuses the source ports of closed connections "
+                "after 5 s instead of 63 s; for that, lbstate chooses the ports and removes the "
+                "clients' TCP timestamps."},
     {BALANCE_KEY, OF_LOAD_BALANCER, .words = BALANCE_WORDS, .hints = balance_hints,
      .fallback = "random",
      .meaning =

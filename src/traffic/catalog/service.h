@@ -94,6 +94,7 @@ struct service {
     /* The NAT flows are copied to the other nodes, whatever SOURCE is. False with direct return, for
      * a floating address, and while the cluster has the previous schema (switches.h). */
     bool keeps_connections;
+    bool keeps_ports; /* traffic.port_reuse is false, or the cluster has the previous schema. */
     struct ip default_target;
     uint32_t slow_start_s;       /* 0: there is no slow start. */
     uint32_t affinity_timeout_s; /* 0: there is none. A timeout implies HAS_AFFINITY. */

@@ -9,6 +9,7 @@
 #include "rules/keys/idle_timeout.h"
 #include "rules/keys/keep_connections.h"
 #include "rules/keys/mode.h"
+#include "rules/keys/port_reuse.h"
 #include "rules/keys/udp_timeout.h"
 #include "rules/port.h"
 #include "rules/text.h"
@@ -382,6 +383,7 @@ static int builder_init(struct builder *b, const char *address, const struct lbs
     b->service.udp_timeout_s = b->udp_timeouts.general_s;
     b->service.keeps_connections =
         !config_is_false(service_config_get(config, n_config, KEEP_CONNECTIONS_KEY));
+    b->service.keeps_ports = config_is_false(service_config_get(config, n_config, PORT_REUSE_KEY));
     if (!ip_parse(address, &b->service.address)) {
         return error_set(error, ERROR_INVALID, "Invalid listen address %s", TEXT_QUOTED(address));
     }

@@ -1,5 +1,6 @@
 #include "traffic/flows/flow_batch.h"
 
+#include "traffic/flows/flow_hints.h"
 #include "traffic/flows/flow_message.h"
 
 #include <arpa/inet.h>
@@ -71,6 +72,8 @@ static struct nlmsghdr *write_request(void *out, const struct flow_operation *op
         put_new_flow(message, flow);
     } else if (operation->action == FLOW_LOOSEN) {
         flow_message_put_loose(message, 0);
+    } else if (operation->action == FLOW_UNLABEL) {
+        flow_message_put_unlabel(message, FLOW_HINTS_YOUNG_LABEL);
     }
     return message;
 }

@@ -13,6 +13,7 @@ enum flow_action {
     FLOW_LOOK_UP, /* Replaces the operation's flow by the kernel's, if that exists. */
     FLOW_DELETE,
     FLOW_SET_TIMEOUT, /* Gives the flow LEFT_S, until its next packet. */
+    FLOW_UNLABEL,     /* Removes FLOW_HINTS_YOUNG_LABEL. */
     FLOW_LOOSEN,      /* Stops the check of a TCP flow's sequence numbers. */
 
     /* These two make a translated flow that lasts LEFT_S, and has loose sequence numbers. If the

@@ -6,15 +6,18 @@
  *
  *   - when the flow is FLOW_HINTS_AGE_MS old, unless both ends have sent a FIN, or one a reset;
  *   - again when it is closed or FLOW_HINTS_KEPT_MS old, whichever comes first;
- *   - from then on at each FIN and reset, at the end of a late handshake, and when a UDP flow
- *     becomes assured. That includes flows that were inserted, or are older than the rules.
+ *   - at each FIN and reset, and at the end of a late handshake, once the flow lacks
+ *     FLOW_HINTS_YOUNG_LABEL. Whoever finds an open flow with that label must remove it. Flows that
+ *     were inserted, or are older than the rules, never had it;
+ *   - with the reuse of ports, at each segment after both FINs, except a young flow's plain ACK;
+ *   - when a UDP flow becomes assured.
  *
  * A hint may be repeated, and its flow may be gone. A connection that closes before its first hint
  * gets none. So whoever finds a flow in another way must look it up again FLOW_HINTS_AGE_MS later.
  * An inserted flow also gets a hint at its first packet, unless it has the label of open
  * connections (tables.nft).
  *
- * Beyond FLOW_HINTS_UDP_RATE, a UDP flow gets a hint only if it goes on sending. */
+ * Beyond FLOW_HINTS_UDP_RATE or FLOW_HINTS_DNS_RATE, a UDP flow gets a hint only if it goes on sending. */
 #ifndef LBSTATE_TRAFFIC_FLOW_HINTS_H
 #define LBSTATE_TRAFFIC_FLOW_HINTS_H
 
@@ -25,6 +28,10 @@
 #define FLOW_HINTS_KEPT_MS  1500  /* The timeout of an element in the rules' sets. */
 #define FLOW_HINTS_SET_SIZE 65536 /* The most elements in each set. A family has two sets. */
 #define FLOW_HINTS_UDP_RATE 1000  /* New UDP flows a second, for each family. */
+#define FLOW_HINTS_DNS_RATE 50    /* Those of them to port 53. */
+
+/* The conntrack label of a TCP flow whose changes the rules don't list yet. */
+#define FLOW_HINTS_YOUNG_LABEL 120
 
 /* A call gives up reading a large set after this much processor time. */
 #define FLOW_HINTS_CPU_MAX_US 250000

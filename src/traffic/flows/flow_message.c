@@ -1,5 +1,6 @@
 #include "traffic/flows/flow_message.h"
 
+#include "traffic/flows/flow_hints.h"
 #include "traffic/net/trial_mark.h"
 
 #include <arpa/inet.h>
@@ -8,6 +9,8 @@
 /* The window scale for a flow whose handshake the kernel hasn't seen. With too small a window, the
  * kernel would lose track of the acknowledgements, and then end an idle flow after 300 s. */
 #define WIDEST_WINDOW_SCALE 14
+
+#define N_LABELS 128
 
 static struct ip get_address(const struct nf_conntrack *entry, enum nf_conntrack_attr ipv4,
                              enum nf_conntrack_attr ipv6)
@@ -27,6 +30,9 @@ static struct flow get_flow(const struct nf_conntrack *entry)
     uint16_t client_port = ntohs(nfct_get_attr_u16(entry, ATTR_ORIG_PORT_SRC));
     bool is_trial = trial_has_port(client_port) && state < TCP_CONNTRACK_ESTABLISHED;
     bool is_loose = (nfct_get_attr_u8(entry, ATTR_TCP_FLAGS_ORIG) & IP_CT_TCP_FLAG_BE_LIBERAL) != 0;
+    const int flags =
+        nfct_get_attr_u8(entry, ATTR_TCP_FLAGS_ORIG) | nfct_get_attr_u8(entry, ATTR_TCP_FLAGS_REPL);
+    const struct nfct_bitmask *labels = nfct_get_attr(entry, ATTR_CONNLABELS);
 
     return (struct flow){
         .protocol = nfct_get_attr_u8(entry, ATTR_L4PROTO),
@@ -52,6 +58,8 @@ static struct flow get_flow(const struct nf_conntrack *entry)
         .zone = nfct_get_attr_u16(entry, ATTR_ZONE) | nfct_get_attr_u16(entry, ATTR_ORIG_ZONE),
         .tcp_state = state,
         .is_loose = is_loose,
+        .is_young = labels != NULL && nfct_bitmask_test_bit(labels, FLOW_HINTS_YOUNG_LABEL),
+        .has_unacknowledged = (flags & IP_CT_TCP_FLAG_DATA_UNACKNOWLEDGED) != 0,
         .is_inserted = is_loose &&
                        nfct_get_attr_u8(entry, ATTR_TCP_WSCALE_ORIG) == WIDEST_WINDOW_SCALE &&
                        nfct_get_attr_u8(entry, ATTR_TCP_WSCALE_REPL) == WIDEST_WINDOW_SCALE,
@@ -128,4 +136,14 @@ void flow_message_put_loose(struct nlmsghdr *request, uint8_t tcp_state)
     mnl_attr_put(request, CTA_PROTOINFO_TCP_FLAGS_REPLY, sizeof flags, flags);
     mnl_attr_nest_end(request, tcp);
     mnl_attr_nest_end(request, info);
+}
+
+void flow_message_put_unlabel(struct nlmsghdr *request, unsigned label)
+{
+    const uint32_t none[N_LABELS / 32] = {0};
+    uint32_t mask[N_LABELS / 32] = {0};
+
+    mask[label / 32] = 1U << label % 32;
+    mnl_attr_put(request, CTA_LABELS, sizeof none, none);
+    mnl_attr_put(request, CTA_LABELS_MASK, sizeof mask, mask);
 }

@@ -23,4 +23,7 @@ void flow_message_put_nat(struct nlmsghdr *request, uint16_t type, const struct 
  * flow, or 0 for a flow that exists. */
 void flow_message_put_loose(struct nlmsghdr *request, uint8_t tcp_state);
 
+/* Appends the removal of the conntrack LABEL. The other labels stay. */
+void flow_message_put_unlabel(struct nlmsghdr *request, unsigned label);
+
 #endif

@@ -3,6 +3,7 @@
 #include "base/random.h"
 #include "base/xalloc.h"
 #include "traffic/flows/lasting_round.h"
+#include "traffic/sources/port_reuse.h"
 
 #include <assert.h>
 #include <linux/netfilter/nf_conntrack_tcp.h>
@@ -44,7 +45,9 @@ struct dump {
     uint64_t flush;       /* The latest flush at its start. */
     uint64_t n_gaps;      /* The member of that name at its start. */
     uint64_t ends_queued; /* It is over when so many operations are done. NEVER: not known yet. */
-    struct buffer keys;   /* Of struct flow_key. The worker thread fills it. */
+    /* Of struct flow_key. The worker thread fills them. */
+    struct buffer keys;
+    struct buffer young_half_open;
 };
 
 struct queued {
@@ -173,11 +176,12 @@ static bool can_follow(const struct flow *flow)
 static enum flow_verdict visit_dumped(void *data, const struct flow *flow)
 {
     struct dump *dump = data;
+    const struct flow_key key = flow_key_of(flow);
 
     if (can_follow(flow) && (dump->includes_young || !is_half_open(flow))) {
-        const struct flow_key key = flow_key_of(flow);
-
         buffer_append(&dump->keys, &key, sizeof key);
+    } else if (can_follow(flow) && flow->is_young) {
+        buffer_append(&dump->young_half_open, &key, sizeof key);
     }
     return FLOWS_KEEP;
 }
@@ -207,13 +211,27 @@ static void compare_dump(struct lasting_flows *flows, const struct dump *dump)
     }
 }
 
+/* Their hints may have been missed, and with the label the end of their handshakes would get none. A
+ * dump during a flood leaves that to the next one. */
+static void unlabel_half_open(struct lasting_flows *flows, const struct dump *dump)
+{
+    const struct flow_key *keys = (const void *)dump->young_half_open.data;
+    const size_t n = dump->n_gaps == flows->n_gaps ? dump->young_half_open.size / sizeof *keys : 0;
+
+    for (size_t i = 0; i < n; i++) {
+        enqueue(flows, (struct queued){.record.key = keys[i], .action = FLOW_UNLABEL});
+        look_up(flows, &keys[i]);
+    }
+}
+
 static void on_dumped(void *data, const struct error *error)
 {
     struct dump *dump = data;
     struct lasting_flows *flows = dump->flows;
 
-    if (error == NULL && !buffer_failed(&dump->keys)) {
+    if (error == NULL && !buffer_failed(&dump->keys) && !buffer_failed(&dump->young_half_open)) {
         compare_dump(flows, dump);
+        unlabel_half_open(flows, dump);
         dump->ends_queued = flows->n_queued;
         schedule_round(flows);
     } else if (dump->includes_young) {
@@ -222,6 +240,7 @@ static void on_dumped(void *data, const struct error *error)
         dump->is_wanted = true;
     }
     buffer_close(&dump->keys);
+    buffer_close(&dump->young_half_open);
 }
 
 /* Ends DUMP once the flows that it has found are looked up, and starts the next one. */
@@ -331,6 +350,9 @@ static void take_open_flow(struct lasting_flows *flows, const struct flow *flow,
     if (lasting == NULL) {
         return;
     }
+    if (is_new) {
+        lasting->found_s = get_now_s(flows);
+    }
     /* An earlier run of the daemon may have inserted the flow. Only TCP shows that. */
     lasting->is_carried |= is_new && (flow->protocol == IPPROTO_TCP
                                           ? flow->is_inserted
@@ -343,6 +365,20 @@ static void take_open_flow(struct lasting_flows *flows, const struct flow *flow,
         lasting_table_schedule(&flows->table, lasting, get_now_s(flows),
                                MIN(flow->left_s + 1, limit_s));
     }
+}
+
+/* Gives a closed FLOW the usual timeout if its port must not be reused yet. Its next packet undoes
+ * that, but causes another lookup. True: the timeout is changed. */
+static bool keep_port(struct lasting_flows *flows, const struct flow *flow,
+                      const struct service *service, const struct lasting *known)
+{
+    if (!port_reuse_is_too_early(flow, known == NULL ? 0 : get_now_s(flows) - known->found_s)) {
+        return false;
+    }
+    enqueue(flows, (struct queued){flow_record_of(flow), FLOW_SET_TIMEOUT,
+                                   timeouts_of_port(flows->options.timeouts, service, flow->port,
+                                                    TIMEOUT_TIME_WAIT)});
+    return true;
 }
 
 static void take_lookup(struct lasting_flows *flows, const struct flow_operation *lookup)
@@ -359,7 +395,14 @@ static void take_lookup(struct lasting_flows *flows, const struct flow_operation
         if (known != NULL && !following.is_leaving) {
             end_and_reset(flows, known);
         }
-    } else if (can_follow(flow) && (!is_half_open(flow) || following.is_leaving)) {
+        return;
+    }
+    /* A leaving address has all its young flows looked up, and its move waits for the queue. */
+    if ((keep_port(flows, flow, following.service, known) || can_follow(flow)) && flow->is_young &&
+        !following.is_leaving) {
+        enqueue(flows, (struct queued){.record.key = key, .action = FLOW_UNLABEL});
+    }
+    if (can_follow(flow) && (!is_half_open(flow) || following.is_leaving)) {
         take_open_flow(flows, flow, following, known);
     } else if (known != NULL) {
         lasting_table_end(&flows->table, known, get_now_s(flows));

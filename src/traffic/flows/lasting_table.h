@@ -23,6 +23,7 @@ struct lasting {
 
     /* For the owner of the table; zero in a new entry. */
     struct carried_timeout timeout;
+    uint32_t found_s; /* When a lookup first found the flow. */
     uint32_t
         probe_s; /* When to test whether an end has closed the flow during its move. 0: never. */
     bool is_carried; /* The flow has the host's timeouts, so the daemon applies the record's. */

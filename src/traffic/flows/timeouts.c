@@ -3,16 +3,13 @@
 #include "base/crc32.h"
 #include "traffic/kernel/rule_text.h"
 #include "traffic/net/sysctl.h"
+#include "traffic/sources/port_reuse.h"
 
 #include <inttypes.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
-
-/* A Linux backend keeps a connection in TIME_WAIT for 60 s, and its timer may be late. Until then
- * it refuses most SYNs from that source port, so the flow must keep the port from other clients. */
-#define TIME_WAIT_S 63
 
 /* The timeout of DNS flows: just over the 5 s that resolvers wait for an answer. The state
  * `unreplied` gets it too, as the kernel uses that timeout for any flow in its first 2 s. */
@@ -39,10 +36,11 @@ static const struct {
     [TIMEOUT_REPLIED] = {"replied", "udp_timeout_stream", 120},
 };
 
-/* KIND_UDP is for an idle timeout, and KIND_SESSION for traffic.udp_timeout. */
-enum kind { KIND_TCP, KIND_DNS, KIND_UDP, KIND_SESSION };
+/* KIND_SHORT is for TCP whose port is reused, KIND_UDP for an idle timeout, and KIND_SESSION for
+ * traffic.udp_timeout. */
+enum kind { KIND_TCP, KIND_SHORT, KIND_DNS, KIND_UDP, KIND_SESSION };
 
-static const char *const kind_names[] = {"tcp", "dns", "udp", "session"};
+static const char *const kind_names[] = {"tcp", "short", "dns", "udp", "session"};
 
 /* One `ct timeout` object. Only the states from FIRST to LAST apply to its protocol. */
 struct policy {
@@ -149,13 +147,18 @@ static void apply_idle(struct policy *policy)
 
 static struct policy make_policy(const struct timeouts *timeouts, enum kind kind, uint32_t idle_s)
 {
+    const bool is_tcp = kind == KIND_TCP || kind == KIND_SHORT;
     struct policy policy = {.kind = kind,
                             .idle_s = idle_s,
-                            .first = kind == KIND_TCP ? TIMEOUT_SYN_SENT : TIMEOUT_UNREPLIED,
-                            .last = kind == KIND_TCP ? TIMEOUT_UNACK : TIMEOUT_REPLIED};
+                            .first = is_tcp ? TIMEOUT_SYN_SENT : TIMEOUT_UNREPLIED,
+                            .last = is_tcp ? TIMEOUT_UNACK : TIMEOUT_REPLIED};
 
     memcpy(policy.times_s, timeouts->host_s, sizeof policy.times_s);
-    shorten(&policy, TIMEOUT_TIME_WAIT, TIME_WAIT_S);
+    shorten(&policy, TIMEOUT_TIME_WAIT, TIMEOUTS_TIME_WAIT_S);
+    if (kind == KIND_SHORT) {
+        shorten(&policy, TIMEOUT_TIME_WAIT, PORT_REUSE_WAIT_S);
+        shorten(&policy, TIMEOUT_CLOSE, PORT_REUSE_WAIT_S);
+    }
     if (kind == KIND_DNS) {
         shorten(&policy, TIMEOUT_UNREPLIED, DNS_S);
         shorten(&policy, TIMEOUT_REPLIED, DNS_S);
@@ -214,7 +217,7 @@ struct timeout_list timeouts_list_possible(const struct timeouts *timeouts,
         list.times_s[list.n++] = timeouts->host_s[TIMEOUT_UNACK];
     }
     if (state == TIMEOUT_TIME_WAIT) {
-        list.times_s[list.n++] = TIME_WAIT_S;
+        list.times_s[list.n++] = TIMEOUTS_TIME_WAIT_S;
     }
     return list;
 }
@@ -246,7 +249,7 @@ static void append_if_new(struct buffer *values, const char *existing, struct po
     if (is_listed(existing, name.text)) {
         return;
     }
-    buffer_printf(values, "%s %s ", name.text, policy.kind == KIND_TCP ? "tcp" : "udp");
+    buffer_printf(values, "%s %s ", name.text, policy.first == TIMEOUT_SYN_SENT ? "tcp" : "udp");
     for (enum timeout_state state = policy.first; state <= policy.last; state++) {
         buffer_printf(values, "%s:%" PRIu32 "%c", states[state].name, policy.times_s[state],
                       state == policy.last ? ' ' : ',');
@@ -256,15 +259,18 @@ static void append_if_new(struct buffer *values, const char *existing, struct po
 void timeouts_define(const struct timeouts *timeouts, const char *existing, struct buffer *values)
 {
     const struct policy tcp = make_policy(timeouts, KIND_TCP, 0);
+    const struct policy short_tcp = make_policy(timeouts, KIND_SHORT, 0);
     const struct policy dns = make_policy(timeouts, KIND_DNS, 0);
     bool has_keys = false;
 
     rule_text_define(values, "new_timeout_objects", "");
     append_if_new(values, existing, tcp);
+    append_if_new(values, existing, short_tcp);
     append_if_new(values, existing, dns);
     for (size_t i = 0; i < N_IDLE_TIMEOUTS; i++) {
         if (timeouts->has_idle[i]) {
             append_if_new(values, existing, make_policy(timeouts, KIND_TCP, idle_timeouts_s[i]));
+            append_if_new(values, existing, make_policy(timeouts, KIND_SHORT, idle_timeouts_s[i]));
             append_if_new(values, existing, make_idle_udp(timeouts, idle_timeouts_s[i]));
         }
         if (timeouts->has_session[i]) {
@@ -275,13 +281,15 @@ void timeouts_define(const struct timeouts *timeouts, const char *existing, stru
     }
     rule_text_define(values, "has_timeout_keys", has_keys ? "true" : "");
     rule_text_define(values, "tcp_object", get_name(tcp).text);
+    rule_text_define(values, "short_object", get_name(short_tcp).text);
     rule_text_define(values, "dns_object", get_name(dns).text);
     rule_text_define(values, "idle_objects", "");
     for (size_t i = 0; i < N_IDLE_TIMEOUTS; i++) {
         if (timeouts->has_idle[i]) {
-            buffer_printf(values, "%" PRIu32 " %s %s ", idle_timeouts_s[i],
+            buffer_printf(values, "%" PRIu32 " %s %s %s ", idle_timeouts_s[i],
                           get_name(make_policy(timeouts, KIND_TCP, idle_timeouts_s[i])).text,
-                          get_name(make_idle_udp(timeouts, idle_timeouts_s[i])).text);
+                          get_name(make_idle_udp(timeouts, idle_timeouts_s[i])).text,
+                          get_name(make_policy(timeouts, KIND_SHORT, idle_timeouts_s[i])).text);
         }
     }
     rule_text_define(values, "session_objects", "");

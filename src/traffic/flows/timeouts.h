@@ -19,6 +19,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* A Linux backend keeps a connection in TIME_WAIT for 60 s, and its timer may be late. Until then
+ * it refuses most SYNs from that source port, so the flow keeps the port from other clients.
+ * port_reuse.h has the exception. */
+#define TIMEOUTS_TIME_WAIT_S 63
+
 /* The kernel's states of a flow that have a timeout, in the order in which a flow passes them. */
 enum timeout_state {
     TIMEOUT_SYN_SENT,

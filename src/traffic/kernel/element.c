@@ -33,6 +33,7 @@ const struct set_layout set_layouts[SET_ID_MAX] = {
     [SET_SOURCE_SLOTS] = {"source_slots", {FIELD_ADDRESS, FIELD_SLOT}, {FIELD_TARGET}},
     [SET_SOURCE_ADDRESSES] = {"source_addresses", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_KEEPS_SOURCE] = {"keeps_source", {FIELD_ADDRESS}, {FIELD_NONE}},
+    [SET_KEPT_PORTS] = {"kept_ports", {FIELD_ADDRESS}, {FIELD_NONE}},
     [SET_HAIRPINS] = {"hairpins", {FIELD_ADDRESS, FIELD_TARGET, FIELD_TARGET}, {FIELD_NONE}},
     [SET_SENT_PORTS] = {"sent_ports",
                         {FIELD_ADDRESS, FIELD_PROTOCOL, FIELD_TARGET, FIELD_PORT},

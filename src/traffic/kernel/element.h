@@ -30,6 +30,7 @@ enum set_id {
     SET_SOURCE_SLOTS,     /* A slot of a source pool -> a source address. */
     SET_SOURCE_ADDRESSES, /* The source pools' addresses that this node holds. */
     SET_KEEPS_SOURCE,
+    SET_KEPT_PORTS, /* The addresses with traffic.port_reuse=false. */
     SET_HAIRPINS,   /* Clients that are their own target, and so can't keep their source address. */
     SET_SENT_PORTS, /* Counts the connections to each target address and port (nat_counter()). */
     SET_SENT_HOSTS,

@@ -1,5 +1,6 @@
 #include "traffic/kernel/forwarding.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/queue.h"
 #include "base/xalloc.h"
@@ -17,6 +18,7 @@
 #include "traffic/kernel/ruleset_job.h"
 #include "traffic/kernel/ruleset_queue.h"
 #include "traffic/net/sysctl.h"
+#include "traffic/sources/port_reuse.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -24,8 +26,12 @@
 
 #define TICK_MS 1000
 
-/* The ticks between renewals of RULESET_ALIVE_SET, and between retries of refused services. */
-#define ALIVE_TICKS (RULESET_ALIVE_S / 3)
+/* A tick comes this long after a second of the wall clock has begun. The coarse clock lags less. */
+#define TICK_DELAY_MS 20
+
+#define RETRY_TICKS 5 /* Between retries of refused services. */
+
+static_assert(3 * PORT_TICK_S < RULESET_ALIVE_S, "the elements outlast a jump of the clock");
 
 /* How many rebuilds may run in a second besides the regular one. A firewall's restart deletes the
  * rules twice, and the second rebuild shouldn't have to wait. */
@@ -40,6 +46,7 @@ struct forwarding {
     uv_timer_t timer;
     uv_poll_t events;
     unsigned n_ticks;
+    uint64_t port_tick; /* Of the last renewal of the expiring elements. */
 
     struct ruleset_queue queue;
     uint64_t last_number;     /* The number of the last commit. */
@@ -125,17 +132,28 @@ static void follow_br_netfilter(struct forwarding *forwarding)
     }
 }
 
+/* The ticks follow the wall clock, so that all nodes change the order of ports at the same time. */
+static uint64_t get_tick_pause_ms(void)
+{
+    const uint64_t late_ms = (clock_wall_ms() + TICK_MS / 2 - TICK_DELAY_MS) % TICK_MS;
+
+    return TICK_MS + TICK_MS / 2 - late_ms;
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     struct forwarding *forwarding = timer->data;
+    const uint64_t port_tick = port_reuse_get_tick((uint64_t)clock_wall_s());
 
+    uv_timer_start(timer, on_tick, get_tick_pause_ms(), 0);
+    forwarding->needs_keep_alive |= port_tick != forwarding->port_tick;
+    forwarding->port_tick = port_tick;
     foreign_changes_tick(&forwarding->foreign_changes);
     forwarding->n_spare_rebuilds = SPARE_REBUILDS;
     forwarding->may_rebuild = true;
     forwarding->needs_rebuild |= timeouts_read_host(&forwarding->timeouts);
     follow_br_netfilter(forwarding);
-    if (++forwarding->n_ticks % ALIVE_TICKS == 0) {
-        forwarding->needs_keep_alive = true;
+    if (++forwarding->n_ticks % RETRY_TICKS == 0) {
         /* Set the interfaces' forwarding sysctls again from time to time. If another program
          * reverts them just after this daemon has set them, the daemon sees no change. */
         forwarding->must_configure_interfaces |= forwarding->own_forwarding.n > 0;
@@ -284,7 +302,7 @@ static int open_handles(struct forwarding *forwarding, struct error *error)
     forwarding->timer.data = forwarding;
     forwarding->n_open++;
     uv_poll_start(&forwarding->events, UV_READABLE, on_events);
-    uv_timer_start(&forwarding->timer, on_tick, TICK_MS, TICK_MS);
+    uv_timer_start(&forwarding->timer, on_tick, TICK_MS, 0);
     return ERROR_NONE;
 }
 

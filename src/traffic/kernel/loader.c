@@ -1,5 +1,6 @@
 #include "traffic/kernel/loader.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "traffic/direct/direct.h"
 #include "traffic/kernel/service_elements.h"
@@ -7,7 +8,10 @@
 #include "traffic/kernel/sets.h"
 #include "traffic/direct/too_big.h"
 #include "traffic/plan/diversion.h"
+#include "traffic/sources/port_reuse.h"
 
+#include <arpa/inet.h>
+#include <assert.h>
 #include <linux/netfilter.h>
 #include <net/if.h>
 #include <stdlib.h>
@@ -123,9 +127,50 @@ static int keep_alive(struct loader *loader, bool has_direct, struct error *erro
                                   sets_keep_alive(loader->socket, has_direct, error));
 }
 
+static struct buffer make_port_order(uint64_t tick)
+{
+    enum { N_BITS = 6 };
+    uint32_t keys[PORT_BLOCKS * N_BITS];
+    struct raw_element elements[PORT_BLOCKS * N_BITS];
+    size_t n = 0;
+
+    static_assert(PORT_BLOCKS == 1 << N_BITS, "the rules test so many bits");
+    for (uint32_t i = 0; i < PORT_BLOCKS; i++) {
+        const uint32_t sequence = i * PORT_BLOCK_SEQUENCES;
+
+        for (uint32_t bit = 1; bit < PORT_BLOCKS; bit *= 2) {
+            if ((port_reuse_get_block(sequence, tick) & bit) != 0) {
+                keys[n] = htonl(sequence | bit);
+                elements[n] = (struct raw_element){.key = (const uint8_t *)&keys[n],
+                                                   .key_size = sizeof keys[n]};
+                n++;
+            }
+        }
+    }
+    return sets_make_refill(PORT_ORDER_SET, elements, n);
+}
+
+/* Asks the kernel for the set, because the rules may still be those of the previous daemon. */
+static int renew_port_order(struct loader *loader, struct error *error)
+{
+    int code = sets_look_up(loader->socket, (struct set_name){.name = PORT_ORDER_SET}, NULL, 0,
+                            NULL, NULL, error);
+    struct buffer batch;
+
+    if (code != ERROR_NONE) {
+        return sets_allow_missing(code, error);
+    }
+    batch = make_port_order(port_reuse_get_tick((uint64_t)clock_wall_s()));
+    code = loader_send(loader, loader->socket, &batch, error);
+    buffer_close(&batch);
+    return code;
+}
+
 int loader_keep_alive(struct loader *loader, struct error *error)
 {
-    return keep_alive(loader, sets_have_direct_table(loader->socket), error);
+    const int code = keep_alive(loader, sets_have_direct_table(loader->socket), error);
+
+    return code != ERROR_NONE ? code : renew_port_order(loader, error);
 }
 
 int loader_clamp(struct loader *loader, bool clamps, struct error *error)
@@ -559,6 +604,7 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
     loader->has_direct_rules = false;
     code = ruleset_fallback_load(&rules, bridges, error);
     code = code != ERROR_NONE ? code : keep_alive(loader, false, error);
+    code = code != ERROR_NONE ? code : renew_port_order(loader, error);
     ruleset_fallback_load_arp(&rules);
     code = code != ERROR_NONE ? code : prepare_direct(loader, changes, n_changes, true, error);
     for (enum set_id set = 0; code == ERROR_NONE && !set_is_former(set); set++) {

@@ -61,7 +61,7 @@ void loader_keep_former(struct loader *loader, struct mnl_socket *socket,
 /* Returns why the last rebuild has left out optional rules. LOADER owns the result. */
 const struct left_out_rules *loader_get_left_out(const struct loader *loader);
 
-/* Renews the elements of RULESET_ALIVE_SET. A rebuild does so, too. */
+/* Renews the elements of RULESET_ALIVE_SET and PORT_ORDER_SET. A rebuild does so, too. */
 MUST_CHECK int loader_keep_alive(struct loader *loader, struct error *error);
 
 /* Switches the MSS clamp (TOO_BIG_CLAMP_SET) on or off. The table must have the rules for BGP. */

@@ -403,6 +403,9 @@ void nat_add_elements(const struct plan *plan, bool is_held, struct elements *ou
     } else if (nat_get_source(service) == SOURCE_NODE) {
         add_address(service, SET_NODE_SOURCE, NULL, out);
     }
+    if (service->keeps_ports) {
+        add_address(service, SET_KEPT_PORTS, NULL, out);
+    }
     source_slots_add_elements(plan, out);
     if (plan->node.lent_source.family != 0) {
         add_address(service, SET_LENT_SOURCES, &plan->node.lent_source, out);

@@ -81,7 +81,10 @@ struct flow {
     uint8_t tcp_state; /* One of the kernel's TCP_CONNTRACK_*; 0 for other protocols. */
     bool is_loose;     /* The kernel doesn't check the sequence numbers of this TCP flow. */
     bool is_inserted;  /* This TCP flow has the marks of one that flow_batch.h has inserted. */
-    uint16_t zone;     /* The conntrack zone of the client's packets. */
+    bool is_young;     /* The flow has FLOW_HINTS_YOUNG_LABEL. */
+    bool
+        has_unacknowledged; /* An end of this TCP flow has sent more than the other has confirmed. */
+    uint16_t zone;          /* The conntrack zone of the client's packets. */
 };
 
 bool nat_flow_goes_to(const struct flow *flow, const struct target *target);

@@ -37,6 +37,7 @@ static bool add_for_nat(struct ruleset_extras *needed, const struct service *ser
 
     is_new |= add(&needed->has_node_source, source == SOURCE_NODE);
     is_new |= add(&needed->has_source_pools, service->source_pool.n > 0);
+    is_new |= add(service->keeps_ports ? &needed->has_kept_ports : &needed->has_port_reuse, true);
     is_new |= add(&needed->has_allow, service->allowed.n_subnets > 0);
     is_new |= add(&needed->has_other_ports, service->has_other_ports);
     is_new |= add(&needed->has_hashing, service->has_affinity);

@@ -24,6 +24,7 @@ struct ruleset {
     bool has_log; /* The kernel accepts the statements `log group` and `limit`. */
     bool has_labels;
     bool has_mangling;
+    bool has_option_reset;
 };
 
 /* libnftables reads the sets of all tables before a load, and version 1.0.6 crashes on sets that
@@ -201,6 +202,7 @@ int ruleset_open(struct ruleset **ret_ruleset, struct error *error)
     ruleset->has_log = kernel_accepts((struct table_variant){.has_log = true});
     ruleset->has_labels = kernel_accepts((struct table_variant){.has_labels = true});
     ruleset->has_mangling = kernel_accepts((struct table_variant){.has_mangling = true});
+    ruleset->has_option_reset = kernel_accepts((struct table_variant){.has_option_reset = true});
     if (is_library_too_old(ruleset)) {
         ruleset_close(ruleset);
         return error_set(error, ERROR_CONFLICT,
@@ -238,7 +240,8 @@ static int load_inet(struct ruleset *ruleset, const char *removal, const struct 
                                           .bridges = bridges,
                                           .has_log = ruleset->has_log,
                                           .has_labels = ruleset->has_labels,
-                                          .has_mangling = ruleset->has_mangling};
+                                          .has_mangling = ruleset->has_mangling,
+                                          .has_option_reset = ruleset->has_option_reset};
 
     return load(ruleset, TABLE_INET, removal, &variant, error);
 }
@@ -290,6 +293,8 @@ static int check(bool is_direct, const struct timeouts *timeouts, struct error *
                                           .has_mute = true,
                                           .has_barriers = true,
                                           .has_source_pools = true,
+                                          .has_port_reuse = true,
+                                          .has_kept_ports = true,
                                           .has_affinity = true,
                                           .has_connection_events = true,
                                           .timeouts = timeouts};

@@ -52,6 +52,8 @@ struct ruleset_extras {
     bool has_mute;          /* The rules that drop floating addresses' ARP if the daemon dies. */
     bool has_barriers;      /* The rules that let packets pass the IPsec policies (barriers.h). */
     bool has_source_pools;  /* The rules that take SNAT addresses from a pool. */
+    bool has_port_reuse;    /* The rules of port_reuse.nft. */
+    bool has_kept_ports;    /* Those rules spare the addresses in SET_KEPT_PORTS. */
     bool has_affinity;      /* The rules of affinity.nft. */
     bool has_connection_events; /* The rules that log opened and closed connections. */
 

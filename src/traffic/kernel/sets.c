@@ -628,6 +628,20 @@ struct buffer sets_make_raw_batch(bool is_direct, const char *name, enum raw_cha
     return batch.buffer;
 }
 
+struct buffer sets_make_refill(const char *name, const struct raw_element *elements, size_t n)
+{
+    const struct set_name set = {false, name, 0};
+    struct batch batch = {0};
+
+    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
+    batch_put_flush(&batch, set);
+    for (size_t i = 0; i < n; i++) {
+        batch_put_element(&batch, NFT_MSG_NEWSETELEM, set, &elements[i]);
+    }
+    batch_put_mark(&batch, NFNL_MSG_BATCH_END);
+    return batch.buffer;
+}
+
 struct buffer sets_make_flush(struct set_name set)
 {
     struct batch batch = {0};

@@ -111,6 +111,9 @@ enum raw_change {
 struct buffer sets_make_raw_batch(bool is_direct, const char *name, enum raw_change change,
                                   const struct raw_element *elements, size_t n);
 
+/* As that with RAW_REFILL, for a set of the inet table that serves both families. */
+struct buffer sets_make_refill(const char *name, const struct raw_element *elements, size_t n);
+
 /* Returns a transaction for loader_send() that empties SET. The caller closes the buffer. */
 struct buffer sets_make_flush(struct set_name set);
 

@@ -7,6 +7,7 @@
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/rule_text.h"
 #include "traffic/net/export_routes.h"
+#include "traffic/sources/port_reuse.h"
 
 static void define_flag(struct buffer *values, const char *name, bool is_set)
 {
@@ -161,6 +162,7 @@ int tables_write(enum table table, const struct table_variant *variant, struct b
     define_flag(&values, "has_labels", variant->has_labels);
     define_flag(&values, "has_mangling", variant->has_mangling);
     define_flag(&values, "has_hints", variant->has_labels && variant->has_log);
+    define_flag(&values, "has_option_reset", variant->has_option_reset);
     define_flag(&values, "has_plain_key", variant->has_plain_key);
     define_flag(&values, "has_udp", extras->has_udp);
     define_flag(&values, "has_direct", extras->has_direct);
@@ -182,6 +184,11 @@ int tables_write(enum table table, const struct table_variant *variant, struct b
     define_flag(&values, "has_connection_events",
                 extras->has_connection_events && variant->has_log);
     define_flag(&values, "has_timeouts", extras->timeouts != NULL);
+    define_flag(&values, "has_port_reuse",
+                extras->has_port_reuse && extras->timeouts != NULL && variant->has_labels &&
+                    variant->has_log && variant->has_option_reset);
+    define_flag(&values, "has_kept_ports", extras->has_kept_ports);
+    port_reuse_define(&values);
     timeouts_define(extras->timeouts != NULL ? extras->timeouts : &(struct timeouts){0},
                     extras->timeout_objects, &values);
     define_interfaces(&values, variant->bridges, variant->entrances);

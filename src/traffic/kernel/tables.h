@@ -14,6 +14,7 @@ struct table_variant {
     bool has_log;      /* The kernel accepts the statements `log group` and `limit`. */
     bool has_labels;   /* The kernel has conntrack labels. */
     bool has_mangling; /* Rules may set an address. Newer kernels forbid that in user namespaces. */
+    bool has_option_reset; /* Rules may remove a TCP option, as from Linux 5.18 on. */
     bool has_plain_key; /* The test set of features.nft gets a key that any libnftables accepts. */
 };
 

@@ -88,6 +88,8 @@ static void a_lan_has_the_declared_defaults(void **state)
                      config_is_true(default_of(OF_LOAD_BALANCER, "traffic.close_offline")));
     assert_int_equal(service->keeps_connections,
                      config_is_true(default_of(OF_LOAD_BALANCER, "traffic.keep_connections")));
+    assert_int_equal(!service->keeps_ports,
+                     config_is_true(default_of(OF_LOAD_BALANCER, "traffic.port_reuse")));
     catalog_close(&catalog);
 }
 

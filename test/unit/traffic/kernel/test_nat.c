@@ -577,10 +577,10 @@ static void each_timeout_object_is_declared_once(void **state)
 
     (void)state;
     (void)timeouts_read_host(&timeouts);
-    assert_int_equal(declare_objects(&timeouts, &names), 2);
+    assert_int_equal(declare_objects(&timeouts, &names), 3);
     assert_int_equal(declare_objects(&timeouts, &names), 0);
     assert_true(timeouts_add_service(&timeouts, &(struct service){.idle_timeout_s = 60}));
-    assert_int_equal(declare_objects(&timeouts, &names), 2);
+    assert_int_equal(declare_objects(&timeouts, &names), 3);
     assert_true(timeouts_add_service(&timeouts, &(struct service){.udp_timeout_s = 60}));
     assert_false(timeouts_add_service(&timeouts, &(struct service){.udp_timeout_s = 55}));
     assert_int_equal(declare_objects(&timeouts, &names), 1);

@@ -13,6 +13,7 @@
 /* What the kernel seems to lack. */
 static bool lacks_log;
 static bool lacks_labels;
+static bool lacks_option_reset;
 
 int __real_nft_run_cmd_from_buffer(struct nft_ctx *context, const char *text);
 int __wrap_nft_run_cmd_from_buffer(struct nft_ctx *context, const char *text);
@@ -21,7 +22,8 @@ int __wrap_nft_run_cmd_from_buffer(struct nft_ctx *context, const char *text)
 {
     const bool has_log = strstr(text, "limit rate") != NULL || strstr(text, "log ") != NULL;
 
-    if ((lacks_log && has_log) || (lacks_labels && strstr(text, "ct label") != NULL)) {
+    if ((lacks_log && has_log) || (lacks_labels && strstr(text, "ct label") != NULL) ||
+        (lacks_option_reset && strstr(text, "reset tcp option") != NULL)) {
         return -1;
     }
     return __real_nft_run_cmd_from_buffer(context, text);
@@ -29,7 +31,7 @@ int __wrap_nft_run_cmd_from_buffer(struct nft_ctx *context, const char *text)
 
 static int tear_down(void **state)
 {
-    lacks_log = lacks_labels = false;
+    lacks_log = lacks_labels = lacks_option_reset = false;
     return fixture_tear_down(state);
 }
 
@@ -66,11 +68,21 @@ static void each_flag_loads_alone(void **state)
                                                      {.has_connection_events = true}};
     struct error error = ERROR_INIT;
     struct ruleset *ruleset = NULL;
+    struct timeouts timeouts = {0};
 
     (void)state;
     assert_int_equal(ruleset_open(&ruleset, &error), ERROR_NONE);
     for (size_t i = 0; i < sizeof variants / sizeof *variants; i++) {
         load(ruleset, variants[i], i);
+    }
+    (void)timeouts_read_host(&timeouts);
+    for (size_t i = 0; i < sizeof variants / sizeof *variants; i++) {
+        struct ruleset_extras extras = variants[i];
+
+        extras.has_port_reuse = true;
+        extras.has_kept_ports = i % 2 == 0;
+        extras.timeouts = &timeouts;
+        load(ruleset, extras, i);
     }
     ruleset_close(ruleset);
 }
@@ -148,6 +160,16 @@ static void a_kernel_without_both_serves(void **state)
     check_reduced_kernel();
 }
 
+/* Linux before 5.18. The flows keep their own timeouts. */
+static void a_kernel_that_removes_no_option_serves(void **state)
+{
+    (void)state;
+    lacks_option_reset = true;
+    check_reduced_kernel();
+    assert_true(lan_run(NODE, "nft list chain inet lbstate source_ip | grep -q timeouts_ip"));
+    assert_false(lan_run(NODE, "nft list chain inet lbstate source_ip | grep -q ordered_ip"));
+}
+
 #define TEST(NAME)                                                                                 \
     cmocka_unit_test_prestate_setup_teardown(NAME, fixture_set_up, tear_down, &family)
 
@@ -160,6 +182,7 @@ int main(void)
         TEST(a_kernel_without_nflog_or_limit_serves),
         TEST(a_kernel_without_labels_serves),
         TEST(a_kernel_without_both_serves),
+        TEST(a_kernel_that_removes_no_option_serves),
     };
 
     if (!lan_start()) {

@@ -1,0 +1,1 @@
+-- The version tells that all members know what src/rules/keys/additions_table.c lists.
