@@ -15,11 +15,11 @@ from lab import Host, Process
 from lasting_lans import ADDRESS, Held, LastingCluster, LastingLan, LastingProxies
 from open_loop import CONNTRACK, N_CLIENTS, Clients, table_size
 from report import markdown, median_with_spread, number
-from sustained import LARGE_TABLE
 from systems import BenchError
 from traffic_baseline import TOLERANCE, as_build
 
 ROWS = ("planned", "power", "many", "rate")
+LARGE_TABLE = 1048576
 SIDES = OURS, BASELINE, PROXIES = "lbstate", "baseline", "keepalived, HAProxy"
 
 # The sizes that a percentage turns down.

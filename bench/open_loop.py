@@ -22,7 +22,8 @@ LISTEN = 70  # The source pool follows it.
 FIRST_CLIENT = 100
 N_CLIENTS = 100
 DNS_PORT = 53
-GENERATORS = min(PROCESSORS, 4)  # The kernel forwards a packet in the thread that has sent it.
+# The kernel forwards a packet in the thread that has sent it. Each host of clients has half.
+GENERATORS = 2 if PROCESSORS < 4 else 4
 WINDOW_MAX_S = 60
 POLL_S = 0.5
 START_S = 0.5  # For the generators' processes.
@@ -35,6 +36,7 @@ class Load:
     rate: int
     backends: int = 1
     pool: int = 0  # Addresses of traffic.source_pool.
+    reuses_ports: bool = True  # traffic.port_reuse.
     is_dns: bool = False
     silent: int = 0  # Backends that drop all packets from the beginning of the window on.
 
@@ -75,6 +77,7 @@ class Outcome:
     whole: Clients = dataclasses.field(default_factory=Clients)
     window: Clients = dataclasses.field(default_factory=Clients)
     findings: dict[str, float] = dataclasses.field(default_factory=dict)  # When each first showed.
+    repeated: int = 0  # The SYNs that clients have sent again, in the whole run.
     flows_before: int = 0  # At the beginning of the window.
     flows_peak: int = 0
     busy: float = 0  # Processors of the machine.
@@ -106,14 +109,20 @@ class Site:
         self.address = str(lab.ipv4[LISTEN])
         self.protocol = "udp" if load.is_dns else "tcp"
         self.port, self.target_port = (DNS_PORT, DNS_PORT) if load.is_dns else (PORT, TARGET_PORT)
-        self.client = lab.add_host("client", FIRST_CLIENT)
-        self.client.ip(*(f"address add {lab.ipv4[FIRST_CLIENT + i]} dev eth0"
-                         for i in range(1, N_CLIENTS)))
+        self.clients = [self.add_clients("client", FIRST_CLIENT),
+                        self.add_clients("plain", FIRST_CLIENT + N_CLIENTS // 2)]
+        self.clients[1].sysctl("net.ipv4.tcp_timestamps", 0)  # As Windows has it.
         self.backends = [lab.add_host(f"b{i + 1}", FIRST_BACKEND + i) for i in range(load.backends)]
         self.servers = [self.start_server(host) for host in self.backends]
         self.node: Node | None = None
         self.daemons = self.start_lbstate() if side == OURS else self.start_haproxy()
         wait_for("a second without a waiting client", self.is_serving)
+
+    def add_clients(self, name: str, first: int) -> Host:
+        host = self.lab.add_host(name, first)
+        host.ip(*(f"address add {self.lab.ipv4[first + i]} dev eth0"
+                  for i in range(1, N_CLIENTS // 2)))
+        return host
 
     def start_server(self, host: Host) -> Process:
         program = "echo" if self.load.is_dns else "backend"
@@ -124,6 +133,8 @@ class Site:
     def start_lbstate(self) -> list[Process]:
         node = self.node = self.lab.add_cluster(1)[0]
         config = {"healthcheck": "true"}
+        if not self.load.reuses_ports:
+            config["traffic.port_reuse"] = "false"
         if self.load.pool:
             config["traffic.source_pool"] = ",".join(
                 str(self.lab.ipv4[LISTEN + 1 + i]) for i in range(self.load.pool))
@@ -158,10 +169,11 @@ class Site:
         start = time.monotonic() + START_S
         generators = []
         for i in range(GENERATORS):
-            self.client.log(f"arrivals{i}").write_text("")
-            generators.append(self.client.spawn(
+            host = self.clients[i % 2]
+            host.log(f"arrivals{i}").write_text("")
+            generators.append(host.spawn(
                 f"arrivals{i}", self.lab.build / "bench" / "arrivals", self.protocol, self.address,
-                self.port, self.client.ipv4, N_CLIENTS, (rate + i) // GENERATORS, int(start * 1e6),
+                self.port, host.ipv4, N_CLIENTS // 2, (rate + i) // GENERATORS, int(start * 1e6),
                 seconds))
         return start, generators
 
@@ -169,7 +181,7 @@ class Site:
         """Returns those of each second."""
         reports = []
         for i, generator in enumerate(generators):
-            code, text = generator.wait(), self.client.log(f"arrivals{i}").read_text()
+            code, text = generator.wait(), self.clients[i % 2].log(f"arrivals{i}").read_text()
             if code != 0:
                 raise BenchError(f"a generator has ended with {code}: {text.strip()}")
             reports.append(map(Clients.parse, text.splitlines()))
@@ -180,6 +192,12 @@ class Site:
     def is_serving(self) -> bool:
         (clients,) = self.await_clients(self.start_clients(20, 1)[1])
         return clients.begun > 0 and clients.failed + clients.waited == 0
+
+    def count_repeated(self) -> int:
+        """A Linux client repeats a refused SYN so soon that it doesn't count as waiting."""
+        tables = [host.run("cat", "/proc/net/netstat").splitlines()[:2] for host in self.clients]
+        return sum(int(dict(zip(names.split(), values.split()))["TCPSynRetrans"])
+                   for names, values in tables)
 
     def count_flows(self) -> int:
         if not self.node:
@@ -197,6 +215,7 @@ class Site:
 
     def hold(self, seconds: int) -> Outcome:
         outcome, window_s = Outcome(), window_of(seconds)
+        repeated = self.count_repeated()
         start, generators = self.start_clients(self.load.rate, seconds)
         self.observe(outcome, start, seconds - window_s)
         outcome.flows_before = self.count_flows()
@@ -210,6 +229,7 @@ class Site:
         outcome.busy = (os.cpu_count() or 1) - (idle_seconds() - idle) / passed_s
         outcome.busy_lan, outcome.busy_daemons = lan() / passed_s, daemons() / passed_s
         clients = self.await_clients(generators)
+        outcome.repeated = self.count_repeated() - repeated
         outcome.whole, outcome.window = Clients.total(clients), Clients.total(clients[-window_s:])
         return outcome
 

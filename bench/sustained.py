@@ -9,11 +9,10 @@ from typing import NamedTuple
 
 from open_loop import HAPROXY, OURS, Clients, Load, Outcome, hold, table_size, window_of
 from report import markdown
-from systems import BenchError
 
 SECONDS = 300
 TRIAL_S = 80  # Of the search. Its window begins after the first flows have expired.
-FIRST_RATE = 4000
+FIRST_RATE = 10000
 RATE_MIN = 100
 RATE_MAX = 100000
 WIDE_STEP = 1.25
@@ -22,7 +21,6 @@ WAITING_MAX = 0.001
 LATE_MAX = 0.01
 FLOWS_GOAL = 200000
 DEFAULT_TABLE = 262144  # With over 4 GB of memory.
-LARGE_TABLE = 1048576
 PORTS_WARNING = "source_ports_running_out"
 NAMES = {OURS: "lbstate", HAPROXY: "HAProxy"}
 
@@ -60,21 +58,22 @@ class Row(NamedTuple):
 
 SMOOTH = "none fails; ≤ 0.1 % wait"
 ROWS = {
-    "one-backend": Row("900 connections a second to one backend", Load(900), SMOOTH, is_smooth),
+    "one-backend": Row("9,000 connections a second to one backend", Load(9000), SMOOTH, is_smooth),
     "dns": Row("5,000 DNS queries a second to one backend", Load(5000, is_dns=True), "none is lost",
                none_fails),
-    "pool": Row("2,500 a second to one backend, with a pool of four", Load(2500, pool=4), SMOOTH,
-                is_smooth),
-    "no-pool": Row("2,000 a second to one backend, without a pool", Load(2000),
-                   "a warning before the first failure", warns_first),
-    # A closed connection keeps its flow for 63 s, unless its client reuses the port, as some do.
-    # The pool lets one backend take all clients.
-    "silent": Row("3,500 a second; two of three backends fall silent",
-                  Load(3500, backends=3, pool=8, silent=2),
+    "pool": Row("2,500 a second to one backend, with a pool of four and without reuse",
+                Load(2500, pool=4, reuses_ports=False), SMOOTH, is_smooth),
+    "no-pool": Row("2,000 a second to one backend, without a pool and without reuse",
+                   Load(2000, reuses_ports=False), "a warning before the first failure",
+                   warns_first),
+    # Without reuse, a closed connection keeps its flow for 63 s, unless its client takes the port
+    # again, as some do. The pool lets one backend take all clients.
+    "silent": Row("3,500 a second without reuse; two of three backends fall silent",
+                  Load(3500, backends=3, pool=8, reuses_ports=False, silent=2),
                   f"none fails, with {FLOWS_GOAL:,} flows",
                   lambda outcome: none_fails(outcome) and outcome.flows_before >= FLOWS_GOAL),
 }
-HIGHEST_LOAD = Load(FIRST_RATE, backends=3, pool=16)  # Source ports for 25,000 a second.
+HIGHEST_LOAD = Load(FIRST_RATE, backends=2)  # The example of the README.
 
 
 class Trial(NamedTuple):
@@ -129,8 +128,9 @@ def summarize(side: str, trials: list[Trial], seconds: int, size: int) -> list[s
             *([f"{beyond.rate:,} /s", name_limit(beyond.outcome, size)] if beyond else ["", ""])]
 
 
-HEADINGS = ["clients", "failed", "waited 0.9 s", "failed in the whole run", "most flows",
-            "processors: daemons, LAN, machine", "generator's longest lag"]
+HEADINGS = ["clients", "failed", "waited 0.9 s", "failed in the whole run",
+            "SYNs repeated in the whole run", "most flows", "processors: daemons, LAN, machine",
+            "generator's longest lag"]
 
 
 def describe(outcome: Outcome) -> list[str]:
@@ -138,7 +138,9 @@ def describe(outcome: Outcome) -> list[str]:
     window = outcome.window
     return [f"{window.begun:,}", f"{window.failed:,}",
             f"{window.waited:,} ({100 * window.waited / max(window.begun, 1):.3f} %)",
-            f"{outcome.whole.failed:,}", f"{outcome.flows_peak:,}" if outcome.flows_peak else "-",
+            f"{outcome.whole.failed:,}",
+            f"{100 * outcome.repeated / max(outcome.whole.begun, 1):.3f} %",
+            f"{outcome.flows_peak:,}" if outcome.flows_peak else "-",
             f"{outcome.busy_daemons:.2f}, {outcome.busy_lan:.2f}, {outcome.busy:.2f}",
             f"{1000 * outcome.whole.longest_lag_s:,.0f} ms"]
 
@@ -211,9 +213,3 @@ def measure_highest(directory: str, build: str, sides: Iterable[str], seconds: i
             events += list_events(what, HIGHEST_LOAD, trial.outcome)
     return (f"{introduce(seconds)} A rate holds if at most 0.1 % wait 0.9 s or fail.\n\n"
             f"{markdown(summary)}\n{markdown(table)}\n{events}").rstrip() + "\n"
-
-
-def check_large_table() -> None:
-    if table_size() < LARGE_TABLE:
-        raise BenchError("the part sustained-large needs a setting of the whole machine: sysctl "
-                         f"net.netfilter.nf_conntrack_max={LARGE_TABLE} (now {table_size()})")

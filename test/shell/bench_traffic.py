@@ -61,7 +61,7 @@ def test_a_sustained_load_has_all_clients_and_a_backend_that_closes_first(keep):
     flows = site.node.run("conntrack", "-L", "--orig-dst", site.address)
     assert all(f"src={site.lab.ipv4[FIRST_CLIENT + i]} " in flows for i in range(N_CLIENTS))
     assert "TIME-WAIT" in site.backends[0].run("ss", "-Hant")
-    assert "TIME-WAIT" not in site.client.run("ss", "-Hant")
+    assert not any("TIME-WAIT" in host.run("ss", "-Hant") for host in site.clients)
 
     start, generators = site.start_clients(20, 1)
     for generator in generators:
@@ -71,15 +71,18 @@ def test_a_sustained_load_has_all_clients_and_a_backend_that_closes_first(keep):
         generator.send_signal(signal.SIGCONT)
     assert sustained.is_behind(*site.await_clients(generators))
 
-    site.client.run("nft", "-f", "-", stdin="""table ip test {
-        set seen { typeof ip daddr . tcp dport; flags dynamic; }
-        chain lose_first_answer {
-            type filter hook input priority 0
-            ip daddr . tcp dport != @seen add @seen { ip daddr . tcp dport } drop
-        }
-    }""")
+    for host in site.clients:
+        host.run("nft", "-f", "-", stdin="""table ip test {
+            set seen { typeof ip daddr . tcp dport; flags dynamic; }
+            chain lose_first_answer {
+                type filter hook input priority 0
+                ip daddr . tcp dport != @seen add @seen { ip daddr . tcp dport } drop
+            }
+        }""")
+    repeated = site.count_repeated()
     (clients,) = site.await_clients(site.start_clients(20, 1)[1])
     assert clients.waited == clients.begun > 0
+    assert site.count_repeated() > repeated
 
 
 def test_lost_queries_are_counted(keep):
