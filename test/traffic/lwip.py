@@ -29,19 +29,6 @@ def start_lwip(site, name, number, *arguments):
     return host
 
 
-def test_client(site):
-    """Its sequence numbers rise slowly, so all of its connections ask for one block."""
-    address, n = serve(site), BLOCK_PORTS + 200
-    make_busy(site, address)
-    with site.server.watched.holding() as held:
-        host = start_lwip(site, "small", 30, "upload", address, WATCHED, n)
-        wait_for("the connections", lambda: len(held) == n)
-        for connection in held:
-            connection.settimeout(LIMIT_S)
-        assert [each.makefile().read() for each in held] == [f"{i}\n" for i in range(n)]
-    host.process.kill()
-
-
 def test_backend(site):
     """It accepts no SYN in TIME_WAIT. Clients then get another port at their next SYN."""
     host = start_lwip(site, "server", 31, "serve", TARGET_PORTS[WATCHED])
@@ -51,6 +38,22 @@ def test_backend(site):
     time.sleep(WAIT_S + 1)
     make_busy(site, address)
     second = ask_in_block(site, address, 7, 100)
-    assert not any(each.is_repeated for each in first)
+    assert [(i, each) for i, each in enumerate(first) if each.is_repeated] == []
     assert any(each.is_repeated for each in second)
     assert not {each.port for each in first} & {each.port for each in second}
+    host.process.kill()
+
+
+def test_client(site):
+    """Its sequence numbers rise slowly, so all of its connections ask for one block.
+
+    It comes last. All hosts of lwIP have one MAC address, so another would get its late packets.
+    """
+    address, n = serve(site), BLOCK_PORTS + 200
+    make_busy(site, address)
+    with site.server.watched.holding() as held:
+        start_lwip(site, "small", 30, "upload", address, WATCHED, n)
+        wait_for("the connections", lambda: len(held) == n)
+        for connection in held:
+            connection.settimeout(LIMIT_S)
+        assert [each.makefile().read() for each in held] == [f"{i}\n" for i in range(n)]
