@@ -16,6 +16,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -27,6 +28,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -228,6 +230,15 @@ int mkdirat(int folder_fd, const char *name, mode_t mode)
         }
         end();
     }
+    return rv;
+}
+
+/* The model is no file system that copies on write, whichever has the temporary folder. */
+int fstatfs(int fd, struct statfs *ret_status)
+{
+    const int rv = (int)syscall(SYS_fstatfs, fd, ret_status);
+
+    ret_status->f_type = EXT4_SUPER_MAGIC;
     return rv;
 }
 

@@ -50,7 +50,6 @@ engine-fits: $(engine_fit_tests) $(srcdir)/src/engine/check.sh
 		'$(build_triplet)' '$(host_triplet)' $(engine_fit_tests)
 CLEANFILES += engine-fits engine-fits.log $(engine_fit_tests)
 endif
-EXTRA_DIST += test/unit/first_private_names.txt
 
 # What fails on demand, or has a stand-in, is called through the linker's --wrap.
 wrap_allocations = -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup

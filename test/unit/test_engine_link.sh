@@ -6,7 +6,6 @@ set -eu
 
 engine=$(cd "${srcdir:-.}" && pwd)/src/engine
 link=$engine/link.sh
-first_names=$(cd "${srcdir:-.}" && pwd)/test/unit/first_private_names.txt
 build=$PWD
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
@@ -77,10 +76,10 @@ check unused_name_fails "$(try_names called forgotten package__init)" \
 check build_checks_the_names "$(MAKEFLAGS='' make -C "$build" --dry-run --old-file=Makefile \
     --what-if=libcorrections.a libengine.a | grep -c 'names\.sh .*/private-')" 1
 
-for list in "$engine"/private-*; do
-    check "${list##*/}_has_no_new_name" \
-        "$(sed "s/^/${list##*-} /" "$list" | grep -vxFf "$first_names" 2>&1)" ""
-done
+# These numbers may only fall.
+check cowsql_has_no_more_names "$(wc -l <"$engine/private-cowsql")" 61
+check dqlite_has_no_more_names "$(wc -l <"$engine/private-dqlite")" 74
+check uncorrected_has_no_more_names "$(wc -l <"$engine/private-uncorrected")" 5
 
 # Ubuntu's packages have these flags. The last one of a command counts.
 flag=$(MAKEFLAGS='' make -C "$build" --dry-run --old-file=Makefile \

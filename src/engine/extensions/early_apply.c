@@ -23,7 +23,7 @@ void engine_apply_early(struct raft *raft, const struct raft_append_entries *mes
 {
     const raft_index committed = MIN(message->leader_commit, message->prev_log_index);
 
-    /* If an earlier flush still runs, its acknowledgement shouldn't wait for this work. */
+    /* While an earlier flush runs, some of those entries aren't stored, and mustn't be applied. */
     if (raft->last_stored < message->prev_log_index || committed <= raft->commit_index) {
         return;
     }

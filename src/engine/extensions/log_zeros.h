@@ -6,7 +6,8 @@
  * lose more by writing each block twice.
  *
  * The zeros stay within the file, and behind all that was written to it. Those blocks read as zeros
- * already, so no reader can tell the difference, before or after a power failure. */
+ * already. But a power failure may leave any of the blocks of a later write over them, where ext4 and
+ * XFS would have shown all or none. doc/development/engine.md says when a start refuses that. */
 #ifndef LBSTATE_ENGINE_LOG_ZEROS_H
 #define LBSTATE_ENGINE_LOG_ZEROS_H
 
