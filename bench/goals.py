@@ -11,7 +11,7 @@ from systems import Cluster, Etcd, Lbstate
 
 # Creates come last: they leave more records in the faster cluster.
 CELLS = [("get", 64), ("get-local", 64), ("list", 1), ("get-changing", 64), ("list-changing", 1),
-         ("update", 64), ("create", 1), ("create", 64)]
+         ("update", 4), ("update", 64), ("create", 1), ("create", 64)]
 WARM_UP_CLIENTS = 256
 
 

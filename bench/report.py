@@ -28,6 +28,7 @@ COSTS = {
 GOALS = {
     ("create", 1): (1.1, "etcd"),
     ("create", 64): (2, "etcd"),
+    ("update", 4): (1.3, "etcd"),
     ("update", 64): (2, "etcd"),
     ("get", 64): (4.4, "etcd"),
     ("get-local", 64): (5.9, "etcd"),
