@@ -96,6 +96,7 @@ def test_growth_warns_before_four_fifths_are_used(site):
         if not found or not RATE / 2 < int(found[2]) < RATE * 2:
             stalls.fail(f"the status had {problems}", start)
         assert 16000 <= int(found[1]) <= n_sent + STEP
+        assert problems[0]["remedy"].endswith("Or set a short traffic.udp_timeout")
     site.with_stalls(scenario)
 
 

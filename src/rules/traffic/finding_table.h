@@ -680,8 +680,7 @@ ROW(SOURCE_PORTS_RUNNING_OUT, "source_ports_running_out", FINDING_CAPACITY, SEVE
     "The source ports for the backend {backend} {protocol} port {port_number} are running out: "
     "{count} of "
     "{limit} are in use, and the backend gets {rate} new connections a second{details}",
-    "Add source addresses with traffic.source_pool, add backends or target ports, let clients "
-    "reuse their connections, or set traffic.source=client")
+    "Add backends, or source addresses with traffic.source_pool{further_advice}")
 ROW(CONNTRACK_FILLING_UP, "conntrack_filling_up", FINDING_CAPACITY, SEVERITY_WARNING, 0,
     "reference/limits.md#warnings-before-a-limit",
     "The kernel's table of connection tracking is filling up: {count} of {limit} entries are in "

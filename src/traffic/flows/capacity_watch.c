@@ -160,18 +160,29 @@ static bool has_address(const struct buffer *addresses, const struct ip *address
     return false;
 }
 
+/* Returns how to release the ports of ended flows sooner, or "" if those of TCP are reused. */
+static const char *advise_on_ended_flows(const struct service *service, uint32_t protocol)
+{
+    if (protocol == IPPROTO_UDP) {
+        return ". Or set a short traffic.udp_timeout";
+    }
+    return service->keeps_ports ? ". Or unset traffic.port_reuse" : "";
+}
+
 static void warn_of_port(const struct vip *vip, const struct watched_port *port)
 {
     const struct port_use *use = &port->use;
 
-    findings_set(vip->findings, OWNER_SOURCE_PORTS, CODE_SOURCE_PORTS_RUNNING_OUT,
-                 FIELDS(.backend = &use->key.target,
-                        .protocol = use->key.protocol == IPPROTO_TCP ? "TCP" : "UDP",
-                        .port_number = use->target_port, .count = (int64_t)port->capacity.n_used,
-                        .limit = SOURCE_PORTS, .rate = (int64_t)port->capacity.rate,
-                        .details = vip->health->service->source == SOURCE_NODE
-                                       ? ". With traffic.source=node, all VIPs share these ports"
-                                       : ""));
+    findings_set(
+        vip->findings, OWNER_SOURCE_PORTS, CODE_SOURCE_PORTS_RUNNING_OUT,
+        FIELDS(.backend = &use->key.target,
+               .protocol = use->key.protocol == IPPROTO_TCP ? "TCP" : "UDP",
+               .port_number = use->target_port, .count = (int64_t)port->capacity.n_used,
+               .limit = SOURCE_PORTS, .rate = (int64_t)port->capacity.rate,
+               .details = vip->health->service->source == SOURCE_NODE
+                              ? ". With traffic.source=node, all VIPs share these ports"
+                              : "",
+               .further_advice = advise_on_ended_flows(vip->health->service, use->key.protocol)));
 }
 
 /* Sets and clears the findings. A listen address gets one, for its first port that warns. */
