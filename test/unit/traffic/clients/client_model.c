@@ -8,6 +8,7 @@
 
 #include <assert.h>
 #include <math.h>
+#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -20,6 +21,7 @@
 #define START_S      100000.0
 #define CLIENTS_MAX  4096 /* Of a crowd that isn't endless. */
 #define PENDING_MAX  2048
+#define BACKENDS_MAX 32
 #define MICROSECONDS 1e6
 
 struct bucket {
@@ -50,6 +52,11 @@ struct model {
     struct pending pending[PENDING_MAX];
     size_t n_pending;
     struct port_history history;
+
+    unsigned stages[BACKENDS_MAX]; /* A bit for each enum trace_stage of the present second. */
+    struct bucket errors[BACKENDS_MAX];
+    struct loss loss;
+    struct suspect suspects[SUSPECTS_MAX];
 };
 
 struct connection {
@@ -147,6 +154,11 @@ static void schedule_answer(struct model *model, struct outcome outcome,
     }
 }
 
+static struct ip get_backend(unsigned number)
+{
+    return (struct ip){4, {192, 0, 2, (uint8_t)number}};
+}
+
 static void follow(struct model *model, const struct connection *connection, struct client *client,
                    const struct effect *effect)
 {
@@ -165,7 +177,7 @@ static void follow(struct model *model, const struct connection *connection, str
         .has_large_reply = crowd->gets_large_replies};
 
     if (!situation->is_floating && !effect->is_at_node) {
-        outcome.backend = (struct ip){4, {192, 0, 2, (uint8_t)connection->backend}};
+        outcome.backend = get_backend(connection->backend);
     }
     if (situation->is_udp) {
         const bool is_served = effect->kind == OUTCOME_SERVED;
@@ -182,6 +194,26 @@ static void follow(struct model *model, const struct connection *connection, str
         schedule(model, outcome, OUTCOME_CONNECTED, ATTEMPT_S);
         schedule_answer(model, outcome, effect);
     }
+}
+
+/* Returns the stages of trace.h that a connection reaches. Linux sends one ICMP error a second. */
+static unsigned trace(struct model *model, const struct connection *connection,
+                      const struct effect *effect)
+{
+    const bool is_udp = model->situation.is_udp;
+    const unsigned passed = 1U << TRACE_ARRIVED | 1U << TRACE_PASSED;
+
+    if (effect->is_at_node) {
+        return 1U << TRACE_ARRIVED;
+    }
+    if (is_udp ? effect->kind == OUTCOME_SERVED : effect->kind != OUTCOME_NOT_ACCEPTED) {
+        return passed | 1U << TRACE_ANSWERED | 1U << TRACE_DELIVERED;
+    }
+    if (effect->is_refusal &&
+        (!is_udp || take_token(&model->errors[connection->backend], 1, 6, connection->begun_s))) {
+        return passed | 1U << TRACE_REFUSED;
+    }
+    return passed;
 }
 
 static void connect_one(struct model *model, unsigned index)
@@ -203,6 +235,8 @@ static void connect_one(struct model *model, unsigned index)
     connection.backend = situation->is_sticky ? connection.client % situation->n_backends
                                               : draw(model, situation->n_backends);
     effect = choose_effect(model, &connection);
+    model->stages[connection.backend] |=
+        situation->is_direct ? 0 : trace(model, &connection, &effect);
     if (connection.begun_s - client->sampled_s >= CLIENT_PAUSE_S &&
         take_token(&model->samples[connection.begun_s < client->known_until_s], ATTEMPTS_PORT_RATE,
                    ATTEMPTS_PORT_RATE, connection.begun_s)) {
@@ -254,6 +288,42 @@ static void add_due_outcomes(struct model *model)
     model->n_pending = n_kept;
 }
 
+/* Passes this second's traces on as host_samples.c does. */
+static void add_traces(struct model *model)
+{
+    const struct situation *situation = &model->situation;
+    const uint8_t protocol = situation->is_udp ? IPPROTO_UDP : IPPROTO_TCP;
+    unsigned of_port = 0;
+
+    for (unsigned i = 0; i < situation->n_backends; i++) {
+        const struct trace key = {.target = get_backend(i), .protocol = protocol};
+
+        if ((model->stages[i] & 1U << TRACE_PASSED) != 0 && !situation->is_floating &&
+            (situation->is_udp || situation->is_unchecked)) {
+            suspects_add_sample(model->suspects, &key, model->stages[i], to_us(model->now_s));
+        }
+        of_port |= model->stages[i];
+        model->stages[i] = 0;
+    }
+    loss_add_sample(&model->loss, protocol, of_port, to_us(model->now_s));
+}
+
+static void look_at_losses(const struct model *model, struct look *look)
+{
+    const struct loss *loss = &model->loss;
+
+    for (size_t i = 0; i < SUSPECTS_MAX && !loss_is_certain(loss, to_us(model->now_s)); i++) {
+        loss = &model->suspects[i].loss;
+        look->traced.backend = model->suspects[i].target;
+    }
+    if (loss_is_certain(loss, to_us(model->now_s))) {
+        look->traced.level = VERDICT_FAULT;
+        look->loss = loss->kind;
+    } else {
+        look->traced.backend = (struct ip){0};
+    }
+}
+
 /* Keeps what answered_file.h keeps. The kernel's known clients stay, too. */
 static void restart(struct model *model)
 {
@@ -292,6 +362,8 @@ static void run_stage(struct model *model, enum stage stage, unsigned duration_s
         model->now_s++;
         connect_all(model);
         add_due_outcomes(model);
+        add_traces(model);
+        look_at_losses(model, &look);
         if (stage == DURING && second == model->situation.restart_s) {
             restart(model);
         }
@@ -356,6 +428,7 @@ void client_model_run(const struct situation *situation, unsigned seed,
     const uint32_t mixed = seed * UINT32_C(2654435761);
 
     model->situation = add_defaults(*situation);
+    assert(model->situation.n_backends <= BACKENDS_MAX);
     model->random[1] = (unsigned short)mixed;
     model->random[2] = (unsigned short)(mixed >> 16);
     model->now_s = START_S;

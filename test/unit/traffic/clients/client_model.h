@@ -1,11 +1,13 @@
 /* client_model.h - simulates the clients of one port and the kernel's sampling of them, and feeds
- * the outcomes to the real judge, with the delays that they have in lbtrafficd.
+ * the outcomes to the real judge, with the delays that they have in lbtrafficd. It also feeds the
+ * traces of all connections to losses.h, which finds a port or a backend that accepts nobody.
  *
  * A situation has three stages: before a change, during it, and after it. */
 #ifndef LBSTATE_TEST_CLIENT_MODEL_H
 #define LBSTATE_TEST_CLIENT_MODEL_H
 
 #include "traffic/clients/judge.h"
+#include "traffic/clients/losses.h"
 
 #define CROWDS_MAX 3
 
@@ -35,6 +37,7 @@ struct effect {
     enum outcome_kind kind;
     double wait_s;      /* When the answer comes or the client leaves; 0 for the usual time. */
     bool is_at_node;    /* The node's firewall drops the SYN, so no backend gets it. */
+    bool is_refusal;    /* The backend answers with a reset, or for UDP with an ICMP error. */
     unsigned crowd;     /* From 1. */
     unsigned n_clients; /* The first so many of a crowd. */
     uint32_t backends;  /* A bit for each. */
@@ -55,6 +58,7 @@ struct situation {
     unsigned n_backends; /* (3) */
     bool is_floating;    /* The outcomes name no backend. */
     bool is_sticky;      /* A client always gets the same backend. */
+    bool is_unchecked;   /* No health check finds a failing backend, so TCP's traces name each. */
     bool is_udp;
     bool is_direct;
     bool is_server_first;
@@ -70,11 +74,13 @@ struct situation {
     unsigned n_repeats; /* How often the last two stages come again. */
 };
 
-/* The worse one of the verdicts on the two phases, once a second. */
+/* What the node concludes, once a second. */
 struct look {
     enum stage stage;
-    unsigned stage_s; /* Since the stage began. */
-    struct verdict verdict;
+    unsigned stage_s;       /* Since the stage began. */
+    struct verdict verdict; /* The worse one of the two phases. */
+    struct verdict traced;  /* A certain loss, of the port or else of a backend, as a fault. */
+    enum loss_kind loss;    /* The kind of that loss. */
 };
 
 /* Returns about how many of SITUATION's connections are sampled. */

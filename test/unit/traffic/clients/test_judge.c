@@ -26,6 +26,8 @@ struct expectation {
     bool is_routed;         /* The verdict says that only routed clients fail. */
     bool is_alike;          /* The verdict says that all backends fail alike. */
     bool is_at_one;         /* The verdict says that only one backend has had clients. */
+    bool is_traced;         /* The row is about the verdict from the traces, whose kind is LOSS. */
+    enum loss_kind loss;
 };
 
 struct row {
@@ -42,6 +44,8 @@ struct row {
 #define FAILS(...)  {.most = VERDICT_FAULT, .least = VERDICT_FAULT, .by_s = __VA_ARGS__}
 /* With few outcomes of each client, the level may change between a doubt and a fault. */
 #define SHOWS(...)  {.most = VERDICT_FAULT, .least = VERDICT_DOUBT, .by_s = __VA_ARGS__}
+#define TRACES_PASS {.is_traced = true}
+#define TRACES_SHOW(LOSS, ...) FAILS(__VA_ARGS__, .is_traced = true, .loss = (LOSS))
 
 /* A number of clients, and their connections a second. */
 #define RANDOM(N, ...) {.n = (N), .per_s = __VA_ARGS__}
@@ -68,6 +72,7 @@ struct row {
 #define USUAL(...)  .usual = {.kind = __VA_ARGS__}
 #define IGNORED     OUTCOME_NOT_ACCEPTED
 #define FIREWALLED  OUTCOME_NOT_ACCEPTED, .is_at_node = true
+#define REFUSED     OUTCOME_NOT_ACCEPTED, .is_refusal = true
 #define UNFINISHED  OUTCOME_UNFINISHED
 #define HANG        OUTCOME_ABANDONED
 #define CLOSED      OUTCOME_CLOSED
@@ -77,6 +82,7 @@ struct row {
 #define AT_FIRST    .backends = 1
 #define UDP         .is_udp = true
 #define DSR         .is_direct = true
+#define UNCHECKED   .is_unchecked = true
 #define MOVED       .memory = HAS_SUMMARY
 
 static const struct row rows[] = {
@@ -354,6 +360,38 @@ static const struct row rows[] = {
     {"a restart while a UDP service hangs", FAILS(9), {FEW, UDP, CHANGE(HANG), .restart_s = 40}},
     {"a restart before the clients stay away", FAILS(9, .ends_s = 34), {CROWDS(STEADY(4, 6, .stages = BEFORE | DURING)), CHANGE(UNFINISHED), .restart_s = 60}},
     {"a restart while two of eight lose their uplink", WARNS(10), {CROWDS(STEADY(2, 1), STEADY(6, 1, EARLIER)), CHANGE(UNFINISHED), .restart_s = 40}},
+
+    /* The traces: a port that accepts nobody. They need no sample, and no earlier success. */
+    {"traces: all backends refuse", TRACES_SHOW(LOSS_REFUSAL, 3, .ends_s = 1), {FEW, CHANGE(REFUSED)}},
+    {"traces: all backends ignore SYNs", TRACES_SHOW(LOSS_SILENCE, 3, .ends_s = 1), {FEW, CHANGE(IGNORED)}},
+    {"traces: some backends refuse, and the others are silent", TRACES_SHOW(LOSS_REFUSAL, 5), {BUSY, CHANGE(REFUSED, AT_FIRST), AND(IGNORED)}},
+    {"traces: a port has never worked", TRACES_SHOW(LOSS_REFUSAL, 3, .ends_s = 31), {CROWDS(STEADY(1, 1, MEANWHILE)), CHANGE(REFUSED)}},
+    {"traces: only forged SYNs reach a dead port", TRACES_SHOW(LOSS_SILENCE, 3, .ends_s = 31), {CROWDS(RANDOM(ENDLESS, 200, MEANWHILE, .is_forged = true)), CHANGE(IGNORED)}},
+    {"traces: the only client comes every 10 s", TRACES_SHOW(LOSS_REFUSAL, 30, .ends_s = 10), {CROWDS(STEADY(1, 0.1)), CHANGE(REFUSED)}},
+    {"traces: a holder without a summary is refused", TRACES_SHOW(LOSS_REFUSAL, 3), {FEW, .memory = HAS_NOTHING, CHANGE(REFUSED)}},
+    {"traces: the service of a floating address refuses", TRACES_SHOW(LOSS_REFUSAL, 3), {FEW, .is_floating = true, CHANGE(REFUSED)}},
+    {"traces: the service of a floating address ignores SYNs", TRACES_SHOW(LOSS_SILENCE, 3), {FEW, .is_floating = true, CHANGE(IGNORED)}},
+    {"traces: the node drops all clients", TRACES_SHOW(LOSS_REQUESTS, 3), {FEW, CHANGE(FIREWALLED)}},
+    {"traces: the only client comes every minute", TRACES_PASS, {CROWDS(STEADY(1, 1 / 60.0)), CHANGE(REFUSED), .during_s = 600}},
+    {"traces: all backends restart for 2 s", TRACES_PASS, {BUSY, CHANGE(REFUSED), .during_s = 2, .after_s = 5, .n_repeats = 9}},
+    {"traces: the backends refuse half of the clients", TRACES_PASS, {BUSY, CHANGE(REFUSED, .percent = 50)}},
+    {"traces: all replies are lost behind the node", TRACES_PASS, {FEW, CHANGE(UNFINISHED)}},
+    {"traces: the service hangs", TRACES_PASS, {FEW, CHANGE(HANG)}},
+    {"traces: all backends refuse with DSR", TRACES_PASS, {FEW, DSR, CHANGE(REFUSED)}},
+
+    /* The traces: one backend that accepts nobody. */
+    {"traces: an unchecked backend refuses", TRACES_SHOW(LOSS_REFUSAL, 4, AT_FIRST, .ends_s = 2), {BUSY, UNCHECKED, CHANGE(REFUSED, AT_FIRST)}},
+    {"traces: an unchecked backend is silent", TRACES_SHOW(LOSS_SILENCE, 4, AT_FIRST, .ends_s = 2), {BUSY, UNCHECKED, CHANGE(IGNORED, AT_FIRST)}},
+    {"traces: an unchecked backend refuses strangers", TRACES_SHOW(LOSS_REFUSAL, 4, AT_FIRST, .ends_s = 31), {CROWDS(RANDOM(ENDLESS, 20, MEANWHILE)), UNCHECKED, CHANGE(REFUSED, AT_FIRST)}},
+    {"traces: an unchecked backend refuses some clients", TRACES_PASS, {BUSY, UNCHECKED, CHANGE(REFUSED, AT_FIRST, .percent = 30)}},
+    {"traces: a checked backend is left to its probes", TRACES_PASS, {BUSY, CHANGE(REFUSED, AT_FIRST)}},
+
+    /* The traces: UDP needs no answer, so only ICMP errors count. A sample would miss most of those. */
+    {"traces: a UDP port never answers", TRACES_PASS, {BUSY, UDP, USUAL(HANG)}},
+    {"traces: a UDP service hangs", TRACES_PASS, {BUSY, UDP, CHANGE(HANG)}},
+    {"traces: a UDP service closes its port", TRACES_SHOW(LOSS_REFUSAL, 3, .ends_s = 1), {FEW, UDP, .n_backends = 1, CHANGE(REFUSED)}},
+    {"traces: a busy UDP port without answers closes", TRACES_SHOW(LOSS_REFUSAL, 3, .ends_s = 3), {CROWDS(RANDOM(200, 1000)), UDP, .n_backends = 1, USUAL(HANG), CHANGE(REFUSED)}},
+    {"traces: a UDP backend closes its port", TRACES_SHOW(LOSS_REFUSAL, 4, AT_FIRST, .ends_s = 2), {BUSY, UDP, CHANGE(REFUSED, AT_FIRST)}},
 };
 /* clang-format on */
 
@@ -377,10 +415,8 @@ static unsigned n_seeds = SEEDS;
 static unsigned traced_seed;
 static bool is_verbose;
 
-static void trace(struct run *run, const struct look *look)
+static void trace(struct run *run, const struct look *look, const struct verdict *verdict)
 {
-    const struct verdict *verdict = &look->verdict;
-
     if (verdict->level != run->former.level || verdict->kind != run->former.kind ||
         client_model_get_blamed(verdict) != client_model_get_blamed(&run->former)) {
         print_message("stage %d, %u s: level %d, kind %d, backends %#x, routed %d, %u known\n",
@@ -403,11 +439,11 @@ static void check_look(void *data, const struct look *look)
 {
     struct run *run = data;
     const struct expectation *expected = run->expected;
-    const struct verdict *verdict = &look->verdict;
+    const struct verdict *verdict = expected->is_traced ? &look->traced : &look->verdict;
     const bool is_fault = verdict->level == VERDICT_FAULT;
 
     if (traced_seed != 0) {
-        trace(run, look);
+        trace(run, look, verdict);
     }
     run->has_flaw[TOO_BAD] |=
         verdict->level > expected->most || (is_fault && look->stage == BEFORE);
@@ -432,7 +468,9 @@ static void check_look(void *data, const struct look *look)
             run->found_s != 0 || look->stage_s >= expected->by_s;
     } else {
         run->found_s = run->found_s != 0 ? run->found_s : look->stage_s;
-        run->has_flaw[VAGUE] |= look->stage_s >= expected->by_s && !is_exact(expected, verdict);
+        run->has_flaw[VAGUE] |=
+            look->stage_s >= expected->by_s &&
+            (!is_exact(expected, verdict) || (expected->is_traced && look->loss != expected->loss));
     }
 }
 
