@@ -14,11 +14,14 @@ test_integration_test_events_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_t
 test_integration_test_import_CPPFLAGS = $(AM_CPPFLAGS) -DTEST_DATA_DIR=\"$(abs_top_srcdir)/test/data\"
 
 # Loaded into the daemon, never installed: hence the -rpath, which makes libtool build it shared.
-check_LTLIBRARIES = test/lib/kill_at.la test/lib/slow_disk.la
+check_LTLIBRARIES = test/lib/kill_at.la test/lib/shifted_clock.la test/lib/slow_disk.la
 test_lib_kill_at_la_SOURCES = test/lib/kill_at.c
 # It takes the place of functions that others call.
 test_lib_kill_at_la_CFLAGS = $(AM_CFLAGS) -fvisibility=default
 test_lib_kill_at_la_LDFLAGS = $(AM_LDFLAGS) -module -avoid-version -rpath /nowhere
+test_lib_shifted_clock_la_SOURCES = test/lib/shifted_clock.c
+test_lib_shifted_clock_la_CFLAGS = $(test_lib_kill_at_la_CFLAGS)
+test_lib_shifted_clock_la_LDFLAGS = $(test_lib_kill_at_la_LDFLAGS)
 test_lib_slow_disk_la_SOURCES = test/lib/slow_disk.c
 test_lib_slow_disk_la_CFLAGS = $(test_lib_kill_at_la_CFLAGS)
 test_lib_slow_disk_la_LDFLAGS = $(test_lib_kill_at_la_LDFLAGS)

@@ -322,6 +322,34 @@ def test_dead_daemon_ends_the_reuse(site):
         site.node.traffic.start()
 
 
+def test_jumping_clock_costs_only_repeated_syns(site):
+    """Each wave asks for the block of the one before, by the daemon's clock."""
+    def shift(seconds):
+        link.with_suffix(".new").symlink_to(str(seconds))
+        link.with_suffix(".new").rename(link)
+
+    address, link = serve(site), site.lab.folder / "shift"
+    traffic, command = site.node.traffic, site.node.traffic.command
+    shift(0)
+    traffic.stop()
+    sanitizer = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
+    traffic.command = ("env", f"LD_PRELOAD={site.lab.build}/test/lib/.libs/shifted_clock.so",
+                       f"ASAN_OPTIONS={sanitizer}", f"CLOCK_SHIFT={link}", *command)
+    try:
+        traffic.start()
+        for n_ticks in 0, 900, -21600:
+            shift(n_ticks * TICK_S)
+            time.sleep(WAIT_S + 1)
+            make_busy(site, address)
+            answers = ask_in_block(site, address, 7 + n_ticks, 100)
+            assert not any(each.has_timestamps for each in answers)
+            assert sum((each.port - 1024) // BLOCK_PORTS == 7 for each in answers) >= 90
+    finally:
+        traffic.stop()
+        traffic.command = command
+        traffic.start()
+
+
 def test_clients_with_one_sequence_number(site):
     """Small TCP stacks always begin with the same number. None of them waits."""
     address = serve(site)
