@@ -6,6 +6,7 @@
 #include "base/xalloc.h"
 #include "traffic/clients/answered_file.h"
 #include "traffic/host/host_path.h"
+#include "traffic/host/host_readings.h"
 #include "traffic/host/boot_check.h"
 #include "traffic/flows/capacity_watch.h"
 #include "traffic/balance/single_target_file.h"
@@ -96,6 +97,9 @@ static void on_prepare(uv_prepare_t *prepare)
 {
     struct run *run = prepare->data;
 
+    if (host_path_get_readings(run->vips.host_path)->has_early_filter) {
+        forwarding_expect_early_filter(run->vips.forwarding);
+    }
     sync_peers_advance(&run->peers);
     shutdown_advance(&run->shutdown);
     do {

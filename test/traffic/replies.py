@@ -10,6 +10,7 @@ import random
 import re
 import socket
 import struct
+import threading
 import time
 
 import pytest
@@ -19,7 +20,7 @@ from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, dropping, ru
 from holders import await_cluster, gather
 from lab import LIMIT_S, Failure, wait_for
 from passage import knock, repeating
-from peers import TCP, UDP, Server, ask, exchange, knocking, outcome, send_segment
+from peers import TCP, UDP, Server, ask, exchange, knocking, outcome, send_segment, start_thread
 from stalls import Stopwatch
 
 PORT = direct_lab.PORT
@@ -458,6 +459,35 @@ def test_a_client_is_sampled_right_after_it_has_reset_a_handshake(site):
         "nft", "list set inet lbstate attempt_arrived_ip"))
     ask(site.client, address, PORT)
     await_told(site, holder, [address], 2)
+
+
+def test_a_crowd_of_strangers_keeps_no_known_client_from_the_sample(site):
+    """Most of the crowd skips the rules of the sample."""
+    def list_set(name):
+        return holder.run("nft", f"list set inet lbstate {name}_ip")
+
+    def crowd():
+        while not done.wait(0.05):
+            for source in site.sources:
+                knock(site.many, address, port=PORT, source=source)
+
+    address, done = create_nat(site), threading.Event()
+    serve(site.remote, [address])
+    holder = site.holder(address)
+    with filtering([site.many], "input", f"tcp sport {PORT} drop"):  # A reset would void a sample.
+        thread = start_thread(crowd)
+        try:
+            wait_for("the shortcut", lambda: address in list_set("unsampled_stranger"))
+            for port in range(20000, 20010):
+                time.sleep(0.35)
+                with site.remote.make_socket(address, TCP) as client:
+                    client.settimeout(LIMIT_S)
+                    client.bind(("", port))
+                    client.connect((address, PORT))
+                    assert f"{site.remote.ipv4} . {port} " in list_set("attempt_arrived")
+        finally:
+            done.set()
+            thread.join()
 
 
 def test_backends_that_see_the_clients_may_ban_one(site):

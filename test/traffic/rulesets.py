@@ -21,7 +21,7 @@ from peers import TCP, UDP, Connections, ask
 
 # Those of the node "plain". Whoever raises one owes the users a reason.
 COSTS = {
-    "sets": 84,
+    "sets": 85,
     "maps": 19,
     "rules that the first connection meets": 237,
     "rules that a later connection meets": 120,
@@ -88,6 +88,8 @@ def set_up_bridge(site):
         site.write("POST", "networks/lan/addresses", {"listen_address": site.free_address(family)})
     add_routed_network(site)
     direct_lab.create(site, site.backends[:1], address="198.18.0.1", network="routed")
+    site.node.run("nft", "table ip raw { chain prerouting { type filter hook prerouting priority "
+                  "raw; ip daddr 172.17.0.2 drop; }; }")  # As Docker has for each container.
 
 
 def set_up_bgp(site):
@@ -248,6 +250,13 @@ def test_rules_come_and_go_with_the_records(keep_for_test):
     site.create(site.backends[:1], config={"traffic.source": "client"})
     await_sets("served_ip", *others)
     assert ask(site.client, address, 80, UDP).source == address
+
+    print("A firewall's table raw gets a base chain ahead of it.")
+    assert "trace_entry" not in site.node.run("nft", "list chains")
+    site.node.run("nft", "table inet wall { chain c { type filter hook prerouting priority raw; "
+                  "ip saddr 203.0.113.9 drop; }; }")
+    await_text("the chain", lambda: site.node.run("nft", "list chains"), "trace_entry")
+    connections.check()
 
     print("A record that isn't watched gets no sample beside one that is.")
     site.node.lbctl("lb", "set", "lan", "192.0.2.129", "traffic.watch_clients=true")

@@ -166,7 +166,7 @@ static const char *advise_on_ended_flows(const struct service *service, uint32_t
     if (protocol == IPPROTO_UDP) {
         return ". Or set a short traffic.udp_timeout";
     }
-    return service->keeps_ports ? ". Or unset traffic.port_reuse" : "";
+    return service->keeps_ports ? ". Or unset traffic.port_reuse, or complete the upgrade" : "";
 }
 
 static void warn_of_port(const struct vip *vip, const struct watched_port *port)

@@ -175,6 +175,19 @@ static bool is_before(const struct firewall_chain *chain, int32_t priority)
             chain->priority < priority);
 }
 
+bool firewall_filters_early(const struct firewall *firewall)
+{
+    for (size_t i = 0; i < firewall_count(firewall, chains, firewall_chain); i++) {
+        const struct firewall_chain *chain = firewall_at(firewall, chains, firewall_chain, i);
+
+        if (chain->is_base && !chain->is_nat && chain->hook == NF_INET_PRE_ROUTING &&
+            chain->priority <= RULESET_TRACKED_PRIORITY && (chain->drops || chain->n_rules > 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool meets(const struct firewall_chain *chain, const struct firewall_way *way,
                   bool is_answer, const struct hop_interface *in)
 {

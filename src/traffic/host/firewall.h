@@ -92,6 +92,9 @@ void firewall_close(struct firewall *firewall);
 bool firewall_is_empty(const struct firewall *firewall);
 bool firewall_equals(const struct firewall *a, const struct firewall *b);
 
+/* True if a chain of the hook prerouting may drop packets before the chain trace_tracked sees them. */
+bool firewall_filters_early(const struct firewall *firewall);
+
 /* Evaluates the rules for the client's first packet, or if IS_ANSWER the backend's first answer. */
 void firewall_judge(const struct firewall *firewall, const struct firewall_way *way, bool is_answer,
                     struct firewall_verdict *ret_verdict);

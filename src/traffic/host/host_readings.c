@@ -114,6 +114,7 @@ static bool take_firewall(struct host_readings *readings, struct job *job)
     }
     has_changed = readings->firewall_epoch == 0 || !firewall_equals(&before, &job->firewall);
     readings->firewall = job->firewall;
+    readings->has_early_filter = firewall_filters_early(&readings->firewall);
     job->firewall = before;
     if (has_changed && readings->firewall_epoch++ != 0) {
         readings->changed_us = readings->started_us;

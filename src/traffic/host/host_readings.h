@@ -27,6 +27,7 @@ struct host_readings_owner {
 /* Read-only for the owner, except INSISTS. Times are monotonic. */
 struct host_readings {
     struct firewall firewall;
+    bool has_early_filter;   /* firewall_filters_early() of FIREWALL. */
     uint64_t firewall_epoch; /* Grows with each change of FIREWALL; 0 until the first reading. */
     uint64_t changed_us;     /* When the firewall last changed. */
     uint64_t started_us;     /* When the last reading started. It may still run. */

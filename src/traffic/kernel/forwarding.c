@@ -529,6 +529,15 @@ void forwarding_expect_floating(struct forwarding *forwarding)
     }
 }
 
+void forwarding_expect_early_filter(struct forwarding *forwarding)
+{
+    if (!forwarding->needed.extras.has_early_filter) {
+        forwarding->needed.extras.has_early_filter = true;
+        request_rebuild(forwarding);
+        start_job(forwarding);
+    }
+}
+
 /* Calls mute_vouch() even if this daemon hasn't loaded the rules of mute.h. The previous daemon's
  * rules may still be in the kernel, and would drop ARP and ND from ADDRESS. */
 bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, unsigned vouch_s)

@@ -134,6 +134,10 @@ enum barriers_gap forwarding_get_barriers_gap(const struct forwarding *forwardin
  * (mute.h). */
 void forwarding_expect_floating(struct forwarding *forwarding);
 
+/* Call it when firewall_filters_early() holds. Until the daemon ends, the rules then trace a SYN
+ * before such a filter can drop it. That costs every packet a further base chain. */
+void forwarding_expect_early_filter(struct forwarding *forwarding);
+
 /* Lets the kernel send ARP or ND from the floating ADDRESS for VOUCH_S more seconds (mute.h).
  * Returns true if the rules are loaded that drop those packets once that time is over. */
 bool forwarding_vouch(struct forwarding *forwarding, const struct ip *address, unsigned vouch_s);

@@ -296,6 +296,7 @@ static int check(bool is_direct, const struct timeouts *timeouts, struct error *
                                           .has_port_reuse = true,
                                           .has_kept_ports = true,
                                           .has_affinity = true,
+                                          .has_early_filter = true,
                                           .has_connection_events = true,
                                           .timeouts = timeouts};
     struct ruleset *ruleset = NULL;

@@ -15,6 +15,9 @@
  * and the arp table of mute.h. */
 #define RULESET_TABLE "lbstate"
 
+/* The priority of the chain trace_tracked, the first after conntrack. */
+#define RULESET_TRACKED_PRIORITY (-199)
+
 /* The priority of the chain translate_prerouting. The first chain that translates a flow wins. */
 #define RULESET_TRANSLATION_PRIORITY (-110)
 
@@ -55,6 +58,7 @@ struct ruleset_extras {
     bool has_port_reuse;    /* The rules of port_reuse.nft. */
     bool has_kept_ports;    /* Those rules spare the addresses in SET_KEPT_PORTS. */
     bool has_affinity;      /* The rules of affinity.nft. */
+    bool has_early_filter;  /* The chain that sees SYNs before a firewall's table `raw` does. */
     bool has_connection_events; /* The rules that log opened and closed connections. */
 
     const struct own_forwarding *own_forwarding; /* Borrowed for a load. May be NULL. */

@@ -180,6 +180,7 @@ int tables_write(enum table table, const struct table_variant *variant, struct b
     define_flag(&values, "has_mute", extras->has_mute);
     define_flag(&values, "has_barriers", extras->has_barriers);
     define_flag(&values, "has_source_pools", extras->has_source_pools);
+    define_flag(&values, "has_early_filter", extras->has_early_filter);
     define_flag(&values, "has_affinity", extras->has_affinity);
     define_flag(&values, "has_connection_events",
                 extras->has_connection_events && variant->has_log);

@@ -326,6 +326,36 @@ static void rules_of_iptables_are_followed(void **state)
     expect_of_iptables("ip6tables-legacy", "ip6tables-legacy filter FORWARD");
 }
 
+static void only_a_chain_before_lbstates_filters_early(void **state)
+{
+#define NFT(hook, rest) "nft 'flush ruleset; table inet t { " CHAIN(hook, rest) "}'"
+    static const struct {
+        const char *command;
+        bool is_early;
+    } examples[] = {
+        {NFT("prerouting priority raw", "ip saddr 192.0.2.7 drop"), true},
+        {NFT("prerouting priority -199", "policy drop"), true},
+        {NFT("prerouting priority -198", "policy drop"), false},
+        {NFT("prerouting priority raw", "counter"), false},
+        {NFT("output priority raw", "policy drop"), false},
+        {"iptables-legacy -t raw -A PREROUTING -s 192.0.2.7 -j DROP", true},
+        {"iptables-legacy -t raw -F", false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < N_OF(examples); i++) {
+        struct error error = ERROR_INIT;
+        struct firewall firewall = {0};
+
+        assert_true(lan_run(NODE, examples[i].command));
+        assert_int_equal(firewall_read(&firewall, false, &error), ERROR_NONE);
+        if (firewall_filters_early(&firewall) != examples[i].is_early) {
+            fail_msg("%s", examples[i].command);
+        }
+        firewall_close(&firewall);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -340,6 +370,7 @@ int main(void)
         cmocka_unit_test_setup(a_jump_beyond_the_limit_is_not_understood, set_up),
         cmocka_unit_test_setup(a_published_port_of_a_floating_address_meets_no_input_chain, set_up),
         cmocka_unit_test_setup(rules_of_iptables_are_followed, set_up),
+        cmocka_unit_test_setup(only_a_chain_before_lbstates_filters_early, set_up),
     };
 
     if (!lan_start()) {
