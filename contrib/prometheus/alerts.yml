@@ -122,15 +122,16 @@ groups:
         annotations:
           summary: A member can't tell whether all addresses are served. See `lbctl status`.
 
+      # The texts may have counts and times. Each change of a label would begin the wait anew.
       - alert: LbstateTrafficWarning
         expr: >
-          max without (instance, severity, member, listen_address, remedy)
+          max without (instance, severity, member, listen_address, cause, remedy)
           (lbstate_traffic_problem{severity="warning"})
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: >-
-            {{ with $labels.members }}On {{ . }}: {{ end }}{{ $labels.cause }}. See `lbctl status`.
+            {{ with $labels.members }}On {{ . }}: {{ end }}{{ $labels.code }}. See `lbctl status`.
 
       - alert: LbstateAddressesUnheld
         expr: max without (instance) (lbstate_traffic_unheld_addresses) > 0

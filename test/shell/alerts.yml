@@ -52,6 +52,18 @@ tests:
         eval_time: 24m
         exp_samples: []
 
+  - name: a warning whose text keeps changing raises an alert
+    interval: 1m
+    input_series:
+      - {series: 'lbstate_traffic_problem{severity="warning", code="c", members="n2", cause="1"}', values: 0x3 stale}
+      - {series: 'lbstate_traffic_problem{severity="warning", code="c", members="n2", cause="2"}', values: _x4 0x3}
+    alert_rule_test:
+      - alertname: LbstateTrafficWarning
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, code: c, members: n2}
+            exp_annotations: {summary: "On n2: c. See `lbctl status`."}
+
   - name: only a cluster that isn't a pair lacks redundancy
     interval: 1m
     input_series:
