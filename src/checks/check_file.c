@@ -6,6 +6,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -13,6 +14,7 @@
 
 #define BLANKS " \t\f\n\r\v"
 #define DIGITS "0123456789"
+#define BOM    "\xef\xbb\xbf"
 
 enum key { PROGRAM, USER, GROUP, INTERVAL, TIMEOUT, FALL, RISE, FAILURE, N_KEYS };
 
@@ -176,8 +178,46 @@ static int read_word(char **at, struct error *error)
     return ERROR_NONE;
 }
 
+/* True if the undecoded word at TEXT joins two commands. */
+static bool is_operator(const char *text)
+{
+    const size_t size = strcspn(text, BLANKS);
+
+    return (size == 1 && text[0] == '|') ||
+           (size == 2 && (memcmp(text, "||", 2) == 0 || memcmp(text, "&&", 2) == 0));
+}
+
+/* Turns the N words of FILE into a call of sh. Its script has only the operators, and refers to the
+ * other words by their numbers, so that the shell evaluates none of them. */
+static int join_commands(struct check_file *file, const bool *are_operators, size_t n,
+                         struct error *error)
+{
+    static char shell[] = "/bin/sh";
+    static char option[] = "-c";
+    char *const call[CHECK_SHELL_WORDS] = {shell, option, file->script, shell};
+    size_t size = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        char *const end = file->script + size;
+        const size_t room = sizeof file->script - size;
+
+        if (are_operators[i] && (i == 0 || i == n - 1 || are_operators[i - 1])) {
+            return error_set(error, ERROR_INVALID, "PROGRAM needs a command on both sides of %s",
+                             file->words[i]);
+        }
+        size += (size_t)(are_operators[i] ? snprintf(end, room, " %s", file->words[i])
+                                          : snprintf(end, room, " \"${%zu}\"", i + 1));
+        assert(size < sizeof file->script);
+    }
+    memmove(file->words + CHECK_SHELL_WORDS, file->words, (n + 1) * sizeof file->words[0]);
+    memcpy(file->words, call, sizeof call);
+    return ERROR_NONE;
+}
+
 static int split(char *line, struct check_file *file, struct error *error)
 {
+    bool are_operators[CHECK_WORDS_MAX];
+    bool has_operator = false;
     size_t n = 0;
 
     for (line += strspn(line, BLANKS); *line != '\0'; line += strspn(line, BLANKS)) {
@@ -185,13 +225,18 @@ static int split(char *line, struct check_file *file, struct error *error)
             return error_set(error, ERROR_INVALID, "PROGRAM has more than %d words",
                              CHECK_WORDS_MAX);
         }
+        are_operators[n] = is_operator(line);
+        has_operator |= are_operators[n];
         file->words[n++] = line;
         if (read_word(&line, error) != ERROR_NONE) {
             return ERROR_INVALID;
         }
     }
     file->words[n] = NULL;
-    return n > 0 ? ERROR_NONE : error_set(error, ERROR_INVALID, "PROGRAM is empty");
+    if (n == 0) {
+        return error_set(error, ERROR_INVALID, "PROGRAM is empty");
+    }
+    return has_operator ? join_commands(file, are_operators, n, error) : ERROR_NONE;
 }
 
 /* -- The lines ------------------------------------------------------------- */
@@ -247,6 +292,16 @@ static int set_failure(const char *value, struct check_file *file, struct error 
     return ERROR_NONE;
 }
 
+static char *trim(char *text)
+{
+    size_t size = strlen(text);
+
+    while (size > 0 && strchr(BLANKS, text[size - 1]) != NULL) {
+        text[--size] = '\0';
+    }
+    return text + strspn(text, BLANKS);
+}
+
 static int read_line(char *line, unsigned number, char *values[N_KEYS], struct error *error)
 {
     const size_t size = strlen(line);
@@ -267,7 +322,8 @@ static int read_line(char *line, unsigned number, char *values[N_KEYS], struct e
         if (values[i] != NULL) {
             return error_set(error, ERROR_INVALID, "Line %u sets %s again", number, key_names[i]);
         }
-        values[i] = line + n + 1;
+        /* PROGRAM may end with an escaped blank. */
+        values[i] = i == PROGRAM ? line + n + 1 : trim(line + n + 1);
         return ERROR_NONE;
     }
     return error_set(error, ERROR_INVALID,
@@ -285,6 +341,7 @@ int check_file_parse(const char *text, struct check_file *ret_file, struct error
     assert(strlen(text) <= CHECK_FILE_MAX);
     *ret_file = (struct check_file){.interval_ms = 1000, .fall = 1, .rise = 1};
     memcpy(ret_file->text, text, strlen(text) + 1);
+    rest += strncmp(text, BOM, strlen(BOM)) == 0 ? strlen(BOM) : 0;
     for (unsigned number = 1; rv == ERROR_NONE && rest != NULL; number++) {
         rv = read_line(strsep(&rest, "\n"), number, values, error);
     }

@@ -14,9 +14,12 @@
 #define CHECK_TIME_MAX_S 86400
 #define CHECK_COUNT_MAX  INT32_MAX
 
+#define CHECK_SHELL_WORDS 4 /* Those that precede the words of joined commands. */
+
 /* The pointers lead into the struct itself, so it can't be copied. */
 struct check_file {
-    char *words[CHECK_WORDS_MAX + 1]; /* The program and its arguments. NULL ends them. */
+    /* The program and its arguments. NULL ends them. Joined commands are a call of sh. */
+    char *words[CHECK_SHELL_WORDS + CHECK_WORDS_MAX + 1];
     const char *user;
     const char *group; /* NULL: the user's own. */
     uint32_t interval_ms;
@@ -27,6 +30,7 @@ struct check_file {
 
     /* Private. */
     char text[CHECK_FILE_MAX + 1];
+    char script[CHECK_WORDS_MAX * sizeof " \"${256}\""];
 };
 
 /* Reads the file NAME of FOLDER into RET_TEXT, and adds a NUL. The file, FOLDER and its parent must
@@ -37,7 +41,7 @@ MUST_CHECK int check_file_read(const char *folder, const char *name,
                                char ret_text[CHECK_FILE_MAX + 1], struct error *error);
 
 /* Parses TEXT, which has at most CHECK_FILE_MAX bytes. PROGRAM is split into words as keepalived splits
- * a script. RET_FILE is undefined on errors. ERROR_INVALID. */
+ * a script, but an unquoted |, || or && joins commands. RET_FILE is undefined on errors. ERROR_INVALID. */
 MUST_CHECK int check_file_parse(const char *text, struct check_file *ret_file, struct error *error);
 
 #endif

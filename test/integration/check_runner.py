@@ -59,6 +59,11 @@ def is_running(pid):
     ("sh -c 'seq 300000; false'", FAILS + "300000"),
     ("""sh -c 'echo "$1|$2"; false' - "it's a" $HOME;""", FAILS + "it's a|$HOME;"),
     ("sh -c 'echo $(cat; pwd; umask; ls /proc/self/fd); false'", FAILS + "/ 0022 0 1 2 3"),
+    ("echo primary | grep -q primary", PASSES),
+    ("echo replica | grep -q primary", FAILS + "Exit status 1"),
+    ("true && false", FAILS + "Exit status 1"),
+    ("false || true", PASSES),
+    ("echo '$HOME;' * `id` >x '|' && false", FAILS + "$HOME; * `id` >x |"),
     ("no-such-program", BROKEN + "Failed running no-such-program: No such file or directory"),
     ("/etc/passwd", BROKEN + "Failed running /etc/passwd: Permission denied"),
 ])

@@ -48,6 +48,17 @@ static void test_each_key_is_read(void **state)
     assert_int_equal(file.rise, INT32_MAX);
 }
 
+static void test_a_file_may_be_as_an_editor_saves_it(void **state)
+{
+    (void)state;
+    accept_file("\xef\xbb\xbfUSER=u \r\nFALL= 3\t\r\nFAILURE=rank \r\nGROUP= \r\nPROGRAM=a\\ \r\n");
+    assert_string_equal(file.user, "u");
+    assert_int_equal(file.fall, 3);
+    assert_int_equal(file.failure, REPORT_RANK);
+    assert_null(file.group);
+    assert_string_equal(file.words[0], "a ");
+}
+
 static void test_words_are_split_as_by_keepalived(void **state)
 {
     static const char *const rows[][2] = {
@@ -55,6 +66,7 @@ static void test_words_are_split_as_by_keepalived(void **state)
         {"sh -c 'a \"b c\" | d' \"it's\"", "sh|-c|a \"b c\" | d|it's|"},
         {"a'b c'd '' \"\"", "ab cd|||"},
         {"a $HOME `b` # ; * x=y", "a|$HOME|`b`|#|;|*|x=y|"},
+        {"a '|' \\&& b|c |& &", "a|||&&|b|c||&|&|"},
         {"a\\ b \\\" '\\'' \\\\ \\q", "a b|\"|'|\\|q|"},
         {"a \\x41\\x4a7 \\xg \\101\\608 '\\n\\t\\E' \\ca \\c", "a|AJ7|xg|A08|\n\t\033|\001|c|"},
     };
@@ -81,6 +93,9 @@ static void test_wrong_lines_are_refused(void **state)
     refuse_file("PROGRAM= \nUSER=u", "PROGRAM is empty");
     refuse_file("PROGRAM=a 'b\nUSER=u", "PROGRAM lacks a closing '");
     refuse_file("PROGRAM=a \\\nUSER=u", "PROGRAM ends with a backslash");
+    refuse_file("PROGRAM=| a\nUSER=u", "PROGRAM needs a command on both sides of |");
+    refuse_file("PROGRAM=a &&\nUSER=u", "PROGRAM needs a command on both sides of &&");
+    refuse_file("PROGRAM=a | || b\nUSER=u", "PROGRAM needs a command on both sides of ||");
     refuse_file(REQUIRED "USER=root", "Line 3 sets USER again");
     refuse_file(REQUIRED "\nFALL =1", "Line 4 doesn't begin with PROGRAM=, USER=, GROUP=, "
                                       "INTERVAL=, TIMEOUT=, FALL=, RISE= or FAILURE=");
@@ -91,7 +106,7 @@ static void test_numbers_have_limits(void **state)
 {
     static const char *const times[] = {"",   "0",   "0.0001", "86400.001", "-1",
                                         "1s", "1e3", "1.2.3",  ".",         "18446744073709551617"};
-    static const char *const counts[] = {"", "0", "1.0", "2147483648", "4294967297", " 1"};
+    static const char *const counts[] = {"", "0", "1.0", "2147483648", "4294967297", "1 1"};
     char text[100];
 
     (void)state;
@@ -119,6 +134,10 @@ static void test_words_have_a_limit(void **state)
     accept_file(text);
     assert_string_equal(file.words[CHECK_WORDS_MAX - 1], "a");
     assert_null(file.words[CHECK_WORDS_MAX]);
+    end[-4] = '|';
+    accept_file(text);
+    assert_non_null(strstr(file.words[2], "\"${254}\" | \"${256}\""));
+    assert_null(file.words[CHECK_SHELL_WORDS + CHECK_WORDS_MAX]);
     *end = 'a';
     refuse_file(text, "PROGRAM has more than 256 words");
 }
@@ -157,6 +176,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_defaults_are_those_of_keepalived),
         cmocka_unit_test(test_each_key_is_read),
+        cmocka_unit_test(test_a_file_may_be_as_an_editor_saves_it),
         cmocka_unit_test(test_words_are_split_as_by_keepalived),
         cmocka_unit_test(test_wrong_lines_are_refused),
         cmocka_unit_test(test_numbers_have_limits),
