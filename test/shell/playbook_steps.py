@@ -101,21 +101,30 @@ def test_an_error_names_its_record(line, start):
     assert records.explain(f"standard input:{line}: Why\n", text, "db") == f"{start}Why"
 
 
-@pytest.mark.parametrize("set_name, inventory, is_own_playbook, expected", [
-    ("", {"lbstate_records": ["a"]}, False, "owner"),
-    ("", {"lbstate_records": ["a"]}, True, "inventory"),
-    ("", {"lbstate_records": ["{{ of_the_play }}"]}, True, "inventory"),
-    ("web", {"lbstate_records": ["a"], "lbstate_set": "web"}, True, "owner"),
-    ("", {}, True, "playbook"),
-    ("web", {"lbstate_set": "web"}, True, "playbook"),
-    ("", {"lbstate_records": ["b"], "lbstate_prune": False}, True, "playbook"),
-    ("", {"lbstate_records": ["b"]}, True, "second"),
-    # A playbook has imported `deploy` with a list.
-    ("", {"lbstate_records": ["b"]}, False, "second"),
-    ("web", {"lbstate_records": ["b"], "lbstate_set": "web"}, True, "second"),
-    ("db", {"lbstate_records": ["b"], "lbstate_set": "web"}, True, "owner")])
-def test_the_origin_of_a_list(set_name, inventory, is_own_playbook, expected):
-    assert origin(["a"], set_name, inventory, is_own_playbook) == expected
+@pytest.mark.parametrize("set_name, inventory, expected", [
+    ("", {"lbstate_records": ["a"]}, "unnamed"),
+    ("", {"lbstate_records": ["{{ of_the_play }}"]}, "unnamed"),
+    ("web", {"lbstate_records": ["a"], "lbstate_set": "web"}, "owner"),
+    ("", {}, "unnamed"),
+    ("web", {"lbstate_set": "web"}, "playbook"),
+    ("", {"lbstate_records": ["b"], "lbstate_prune": False}, "unnamed"),
+    ("", {"lbstate_records": ["b"]}, "second"),
+    ("web", {"lbstate_records": ["b"], "lbstate_set": "web"}, "second"),
+    ("db", {"lbstate_records": ["b"], "lbstate_set": "web"}, "owner")])
+def test_the_origin_of_a_list(set_name, inventory, expected):
+    assert origin(["a"], set_name, inventory) == expected
+
+
+@pytest.mark.parametrize("origin_of_list, actions, refusal", [
+    ("unnamed", ["delete"], ""), ("unnamed", ["delete", "create"], "all VIPs"),
+    ("owner", ["delete"], "all VIPs"), ("playbook", ["delete"], "another playbook may manage")])
+def test_the_last_vip(monkeypatch, origin_of_list, actions, refusal):
+    monkeypatch.setattr(records, "count_vips", lambda name: 1)
+    monkeypatch.setattr(records, "run", lambda *words: "{}")
+    changes = [{"kind": "forward", "action": action, "project": "default", "network": "lan",
+                "name": "::1"} for action in actions]
+    with pytest.raises(Refusal, match=refusal) if refusal else contextlib.nullcontext():
+        records.check_plan(changes, "", "ansible", origin_of_list, False)
 
 
 def test_a_repeated_cause_is_told_once(monkeypatch):
@@ -181,6 +190,7 @@ def check(**fields):
 def test_the_limits_of_a_check():
     assert check(interval=86400, timeout=0.001, fall=2**31 - 1) == (
         "PROGRAM=true\nUSER=root\nINTERVAL=86400\nTIMEOUT=0.001\nFALL=2147483647\n")
+    assert check(failure="role").endswith("\nFAILURE=role\n")
     assert len(check(program="a" * 8173)) == 8192
     checks.check_name("a" * 64)
 
@@ -202,6 +212,7 @@ def test_the_limits_of_a_check():
     (lambda: check(user="no such user"), "lacks the user"),
     (lambda: check(weight=1), "unknown key weight"),
     (lambda: check(interval=86401), "up to 86400"),
+    (lambda: check(failure="weight"), "one of fault, rank, role"),
     (lambda: check(fall=0), "above 0")])
 def test_bad_input(edit, words):
     with pytest.raises(Refusal, match=words):

@@ -61,6 +61,15 @@ def test_a_node_that_has_failed_is_started(control):
     assert n1.members() == ["n1,ONLINE", "n2,ONLINE"]
 
 
+def test_settings_stop_at_the_first_node_that_fails(control):
+    for machine in control.machines:
+        machine.run("echo debug$ >/etc/fatal-text")
+        machine.calls()
+    output = control.play("deploy", "-e", '{"lbstate_settings": {"log-level": "debug"}}', code=2)
+    assert "The former ones were restored." in output
+    assert sorted(bool(machine.calls()) for machine in control.machines) == [False, True]
+
+
 def test_an_upgrade_needs_its_backup(control):
     (control.folder / "file").touch()
     control.play("upgrade", "-e", "lbstate_backups=file/backups", code=2)

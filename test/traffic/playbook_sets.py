@@ -19,6 +19,7 @@ def control(keep):
     control.records += [balancer(control, SHARED_VIP), balancer(control, LAST_VIP)]
     control.form_cluster(*control.machines)
     control.variables["lbstate_check_clients"] = False
+    del control.variables["lbstate_set"]
     return control
 
 
@@ -59,16 +60,11 @@ def test_a_playbook_adds_nothing_that_the_inventory_would_delete(control, n1):
     assert n1.vips() == [VIP, SHARED_VIP, LAST_VIP]
 
 
-def test_a_playbook_deletes_nothing_of_another_playbook(control, n1, monkeypatch):
+def test_a_playbook_deletes_nothing_from_the_set_of_the_inventory(control, n1, monkeypatch):
     monkeypatch.delitem(control.variables, "lbstate_records")
+    monkeypatch.setitem(control.variables, "lbstate_set", "ansible")
     output = control.play(own_playbook(lbstate_records=control.records[:3]), code=2)
     assert f"would delete load-balancer default/lan/{LAST_VIP}. Set lbstate_set" in output
-    assert n1.vips() == [VIP, SHARED_VIP, LAST_VIP]
-
-
-def test_a_playbook_with_another_inventory(control, n1, monkeypatch):
-    monkeypatch.setitem(control.variables, "lbstate_records", other_list(control))
-    assert "another playbook may manage the set ansible" in control.play(own_playbook(), code=2)
     assert n1.vips() == [VIP, SHARED_VIP, LAST_VIP]
 
 
@@ -93,3 +89,10 @@ def test_a_playbook_that_names_the_set_deletes(control, n1, monkeypatch):
     monkeypatch.delitem(control.variables, "lbstate_records")
     control.play(own_playbook(lbstate_records=other_list(control), lbstate_set="ansible"))
     assert n1.vips() == [TEAM_VIP, SHARED_VIP]
+
+
+def test_a_playbook_without_a_set_deletes_and_says_so(control, n1, monkeypatch):
+    """As in release 0.5.0, it may also drop its last VIP."""
+    monkeypatch.delitem(control.variables, "lbstate_records")
+    output = control.play(own_playbook(lbstate_records=control.records[:1]))
+    assert "[WARNING]: The run deletes load-balancer" in output and n1.vips() == []

@@ -194,23 +194,25 @@ def needs_play(inventory: Any) -> bool:
         return True
 
 
-def origin(records: list[Any], set_name: Any, inventory: Any, is_own_playbook: bool) -> str:
+def origin(records: list[Any], set_name: Any, inventory: Any) -> str:
     """Returns how sure it is that RECORDS are the only list of their set.
 
     A set doesn't record which list has filled it, so the place of the list is the only evidence.
     INVENTORY has the host's variables without those of the play and the role.
 
-    owner:     the list has its own lbstate_set, or a playbook of the collection applies it.
-    inventory: the user's playbook applies the inventory's list. It may be another team's inventory.
-    playbook:  the playbook has its own list.
-    second:    the playbook has its own list, and the inventory's list prunes the same set.
+    owner:    the list has its own lbstate_set.
+    unnamed:  there is no lbstate_set, as in the playbooks of release 0.5.0, and no other list.
+    playbook: the playbook has its own list, and only the inventory names the set.
+    second:   the playbook has its own list, and the inventory's list prunes the same set.
     """
     if needs_play(inventory) or inventory.get("lbstate_records") == records:
-        return "inventory" if is_own_playbook and set_name == "" else "owner"
+        return "unnamed" if set_name == "" else "owner"
     if set_name not in ("", inventory.get("lbstate_set")):
         return "owner"
     prunes = str(inventory.get("lbstate_prune")).lower() not in ("false", "no", "off", "0")
-    return "second" if inventory.get("lbstate_records") and prunes else "playbook"
+    if inventory.get("lbstate_records") and prunes:
+        return "second"
+    return "unnamed" if set_name == "" else "playbook"
 
 
 class FilterModule:

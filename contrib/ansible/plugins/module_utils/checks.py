@@ -10,7 +10,8 @@ from typing import Any
 from .commands import Refusal, attempt, is_installed, one_line, read_file, run, write_file
 
 FOLDER = pathlib.Path("/etc/lbstate/checks")
-KEYS = ("program", "user", "group", "interval", "timeout", "fall", "rise")
+KEYS = ("program", "user", "group", "interval", "timeout", "fall", "rise", "failure")
+FAILURES = ("fault", "rank", "role")
 SIZE_MAX = 8192
 NUMBERS = {"interval": (r"\d+(\.\d{1,3})?", 86400), "timeout": (r"\d+(\.\d{1,3})?", 86400),
            "fall": (r"\d+", 2**31 - 1), "rise": (r"\d+", 2**31 - 1)}
@@ -34,6 +35,8 @@ def render(name: str, check: Any) -> str:
         value = values.get(key, "1")
         if not re.fullmatch(pattern, value, re.ASCII) or not 0 < float(value) <= most:
             raise Refusal(f"{what}.{key} must be a number above 0 and up to {most}, not {value}.")
+    if values.get("failure", FAILURES[0]) not in FAILURES:
+        raise Refusal(f"{what}.failure must be one of {', '.join(FAILURES)}.")
     try:
         pwd.getpwnam(values["user"])
         if "group" in values:

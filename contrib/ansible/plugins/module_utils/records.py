@@ -102,9 +102,7 @@ def check_origin(changes: list[Any], set_name: str, origin: str) -> None:
             ", and each list would delete the other's records. Set lbstate_set to a new name "
             "beside this playbook's lbstate_records.")
     deleted = [each for each in changes if each["action"] == "delete"]
-    # One edit seldom both adds and deletes a VIP. Another team's list does that.
-    replaces_vips = vips(changes, "delete") and vips(changes, "create")
-    if (origin == "playbook" and deleted) or (origin == "inventory" and replaces_vips):
+    if origin == "playbook" and deleted:
         raise Refusal(
             f"No record was changed, because another playbook may manage the set {set_name}. The "
             f"list would delete {', '.join(map(describe, deleted[:10]))}. Set lbstate_set beside "
@@ -115,6 +113,8 @@ def check_origin(changes: list[Any], set_name: str, origin: str) -> None:
 def check_plan(changes: list[Any], text: str, set_name: str, origin: str,
                may_delete_all: bool) -> None:
     check_origin(changes, set_name, origin)
+    # Without lbstate_set the last VIP may go. Only other VIPs in its place suggest a second list.
+    may_delete_all |= origin == "unnamed" and not vips(changes, "create")
     if not may_delete_all and is_other_list(changes, parse(text), set_name):
         raise Refusal(
             f"The list would delete all VIPs of the set {set_name}: "
@@ -189,12 +189,15 @@ def compare(text: str, set_name: str, origin: str, prunes: bool, may_delete_all:
     check_plan(changes, text, set_name, origin, may_delete_all)
     result = attempt("lbctl", "diff", *options(set_name, prunes), stdin=text)
     warnings = re.findall(r"Warning: (.*: The change removes (?:tcp|udp):[^.\n]*)", result.stderr)
-    if guards_ports:
+    if guards_ports and origin != "unnamed":
         check_ports(changes, warnings)
+    deleted = [describe(each) for each in changes if each["action"] == "delete"]
+    if deleted and origin == "unnamed":
+        warnings.append(f"The run deletes {', '.join(deleted[:10])}. If another playbook manages "
+                        "records of this cluster, give each its own lbstate_set.")
     return {"warnings": warnings,
             "lines": [*result.stdout.splitlines(), *result.stderr.splitlines(),
-                      *(f"To delete from the set {set_name}: {describe(each)}"
-                        for each in changes if each["action"] == "delete")]}
+                      *(f"To delete from the set {set_name}: {each}" for each in deleted)]}
 
 
 def try_vip(vip: Any) -> str:

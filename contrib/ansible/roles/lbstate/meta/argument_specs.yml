@@ -42,7 +42,7 @@ argument_specs:
       lbstate_set:
         description:
           - The set that owns the records of the list. Each list on a cluster needs its own.
-          - Without it, the set is C(ansible), and your own playbook stops if its list looks like a second list of that set.
+          - Without it, the set is C(ansible), and a run needs neither lbstate_delete_all nor lbstate_remove_ports.
         type: str
         default: ""
       lbstate_prune:
@@ -72,7 +72,7 @@ argument_specs:
       lbstate_checks:
         description: >-
           Local checks by their names. Each has the keys program and user, and may have group, interval, timeout,
-          fall and rise. The value null deletes a check.
+          fall, rise and failure. The value null deletes a check.
         type: dict
         default: {}
       lbstate_check_clients: &check_clients

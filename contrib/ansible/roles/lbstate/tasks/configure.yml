@@ -1,11 +1,11 @@
 ---
 # After the join, because an empty server with the setting cluster-address doesn't start.
+# Ansible judges any_errors_fatal only when a task has run on all hosts. The loop gives each host a task of its own.
 - name: Set the daemons' settings, on one node at a time
-  lbstate.cluster.step:
-    name: configure
-    arguments: "{{ lbstate_settings_arguments | combine({'timeout': lbstate_timeout | int, 'is_preview': false}) }}"
-  throttle: 1
-  any_errors_fatal: true
+  ansible.builtin.include_tasks: set_settings.yml
+  loop: ["{{ inventory_hostname }}"]
+  loop_control:
+    loop_var: lbstate_turn
   when: lbstate_settings_diff.lines | default([]) | length > 0
 
 - name: Write the local checks

@@ -59,11 +59,10 @@ lbstate_input: |-
   {% for record in lbstate_records %}
   - {{ record | to_json(ensure_ascii=false) }}
   {% endfor %}
-lbstate_is_own_playbook: "{{ playbook_dir | realpath != (role_path ~ '/../../playbooks') | realpath }}"
 lbstate_records_arguments:
   text: "{{ lbstate_input }}"
   set_name: "{{ lbstate_set | string or 'ansible' }}"
-  origin: "{{ lbstate_records | lbstate.cluster.origin(lbstate_set, hostvars[inventory_hostname], lbstate_is_own_playbook) }}"
+  origin: "{{ lbstate_records | lbstate.cluster.origin(lbstate_set, hostvars[inventory_hostname]) }}"
   prunes: "{{ lbstate_prune | bool }}"
   may_delete_all: "{{ lbstate_delete_all | bool }}"
 lbstate_compare_arguments: >-
