@@ -21,6 +21,7 @@ def apply(member, config):
         {"kind": kind, "network": "lan", "listen_address": address, "config": config}
         for kind, address in KINDS.items()])
     assert result.returncode == 0, result.stderr
+    return result.stderr
 
 
 def stages(member):
@@ -37,13 +38,14 @@ def member():
 
 
 def test_apply_stages_only_new_records(member):
-    apply(member, {"traffic.staged": "true"})
-    apply(member, {"user.edit": "1"})
+    assert "traffic.staged" not in apply(member, {"traffic.staged": "True"})
+    assert apply(member, {"user.edit": "1"}).count("It keeps its traffic.staged") == 3
     assert stages(member) == ["true"] * 3
 
     member.lbctl("forward", "unset", "lan", KINDS["forward"], "traffic.staged")
     revision = member.lbctl("history", "--by", "user", "--limit", "1", "--format", "csv")
-    apply(member, {"user.edit": "1", "traffic.staged": "true"})
+    assert apply(member, {"user.edit": "1", "traffic.staged": "true"}).count(
+        f"Warning: forward default/lan/{KINDS['forward']}: It stays in service") == 1
     assert stages(member) == ["true", "", "true"]
     member.lbctl("revert", revision.split(",")[0])
     assert stages(member) == ["true"] * 3

@@ -206,6 +206,9 @@ def test_since_takes_an_age_a_time_or_a_revision(past):
                   "9999-12-31T23:59-01:00", "9" * 19]:
         result = lbctl(past, "history", f"--since={since}")
         assert result.returncode != 0 and "--since must be an age" in result.stderr, result
+    for since in "20270104", int(time.time()):
+        result = lbctl(past, "history", f"--since={since}")
+        assert result.returncode == 1 and f"no revision {since}: the newest" in result.stderr
 
 
 def test_filters_pages_and_formats(past):

@@ -318,6 +318,7 @@ static int run_step(const struct record_op *op, const struct record_view *curren
 
     if (is_frontend(op)) {
         ((struct store_frontend_request *)op->request)->targets = &run->addresses.targets;
+        ((struct store_frontend_request *)op->request)->warnings = run->warnings;
     }
     if (op->type == RECORD_OP_RESTORE) {
         return collection->restore(op->request, tx, run->warnings, error);

@@ -111,6 +111,10 @@ int apply_warning(struct apply *apply, const char *message, struct lbstate_error
 /* Sets step->may_get_advice. STEP isn't packed yet. */
 int apply_note_advice(struct step *step, struct lbstate_error *error);
 
+/* Prints the daemon's warnings about the first APPLY_ADVICE_MAX steps that have some, but change
+ * nothing. Call it before such steps are dropped. */
+int apply_warn_of_unchanged(struct apply *apply, struct lbstate_error *error);
+
 /* Prints the daemon's warnings about the steps, those of advice.h, and apply->outsiders. */
 int apply_warn(struct apply *apply, struct lbstate_error *error);
 

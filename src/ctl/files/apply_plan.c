@@ -182,6 +182,9 @@ static int find_changes(struct apply *apply, bool *ret_is_exact, bool *ret_is_fi
     if (rv == LBSTATE_OK && apply->set != NULL) {
         rv = apply_compare_set(apply, error);
     }
+    if (rv == LBSTATE_OK) {
+        rv = apply_warn_of_unchanged(apply, error);
+    }
     if (rv != LBSTATE_OK) {
         return rv;
     }

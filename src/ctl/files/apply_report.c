@@ -194,6 +194,24 @@ static int warn_of_step(struct apply *apply, struct step *step, struct known_net
                : rv;
 }
 
+int apply_warn_of_unchanged(struct apply *apply, struct lbstate_error *error)
+{
+    size_t n = 0;
+    int rv = LBSTATE_OK;
+
+    for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
+        const struct step *step = &apply->steps[i];
+
+        if (step->action == STEP_KEEPS && json_array_size(step->warnings) > 0 &&
+            n++ < APPLY_ADVICE_MAX) {
+            rv = tell_warnings(apply, "Warning", step, step->warnings, error);
+        }
+    }
+    return rv == LBSTATE_OK && n > APPLY_ADVICE_MAX
+               ? apply_warning(apply, "More unchanged records have warnings like these", error)
+               : rv;
+}
+
 int apply_warn(struct apply *apply, struct lbstate_error *error)
 {
     struct known_network known = {0};

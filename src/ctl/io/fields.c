@@ -2,10 +2,12 @@
 
 #include "base/guess.h"
 #include "ctl/io/duration.h"
+#include "rules/keys/staged.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 /* For the path of a value in a message. A longer one is truncated. */
 #define PATH_SIZE 512
@@ -255,6 +257,10 @@ static int check_config_value(const struct check *check, const struct place *pla
 
     if (!json_is_string(value)) {
         return check_text(check, place, value, ret_new);
+    }
+    /* The daemon's flags take each spelling of YAML's true, but this key is a choice of words. */
+    if (strcmp(place->key, STAGED_KEY) == 0 && strcasecmp(json_string_value(value), "true") == 0) {
+        return check_text(check, place, json_true(), ret_new);
     }
     if (duration_convert(place->key, json_string_value(value), number, &why) != LBSTATE_OK) {
         write_path(place, path);

@@ -390,7 +390,7 @@ static int check_floating_targets(struct store_tx *tx, const struct network *net
 /* The file of a migration still says "staged" after the take-over. Applying it again must not take
  * the VIP from its clients, and a file without the key must not take it from the other program. */
 static int keep_stage(const struct frontend_record *current, struct frontend_record *record,
-                      struct arena *arena, struct error *error)
+                      struct warnings *warnings, struct arena *arena, struct error *error)
 {
     const char *stage = string_map_get_or_empty(&current->frontend.config, STAGED_KEY);
     struct string_map *config = &record->frontend.config;
@@ -399,6 +399,10 @@ static int keep_stage(const struct frontend_record *current, struct frontend_rec
     if (strcmp(stage, string_map_get_or_empty(config, STAGED_KEY)) == 0) {
         return ERROR_NONE;
     }
+    warnings_add(warnings, stage[0] == '\0'
+                               ? "It stays in service, because only a new record gets " STAGED_KEY
+                                 ". Remove that key from the file, or use `lbctl give-back`"
+                               : "It keeps its " STAGED_KEY ". Use `lbctl take-over` to serve it");
     if (!string_map_copy(config, arena, &given)) {
         return error_no_memory(error);
     }
@@ -430,7 +434,7 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
     }
     rv = frontend_record_merge(r->body, r->patch, tx->arena, &record, error);
     if (rv == ERROR_NONE && is_apply) {
-        rv = keep_stage(current, &record, tx->arena, error);
+        rv = keep_stage(current, &record, r->warnings, tx->arena, error);
     }
     if (rv != ERROR_NONE) {
         return rv;

@@ -10,6 +10,7 @@
 #include "rules/records/body.h"
 #include "rules/records/frontend.h"
 #include "store/store.h"
+#include "store/warnings.h"
 
 struct store_frontend_request {
     struct store_request base;
@@ -31,6 +32,7 @@ struct store_frontend_request {
     /* May be NULL. Outputs may then point into it, and are valid until its next use. */
     struct network_cache *networks;
     struct target_cache *targets; /* May be NULL. All changes of one run must have the same. */
+    struct warnings *warnings;    /* Apply. May be NULL. */
 
     /* Outputs, in base.arena. */
     struct network_frontend *record; /* Get: the start of the struct of KIND. */

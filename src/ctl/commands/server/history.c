@@ -477,6 +477,21 @@ static int print(struct listing *listing, struct lbstate_error *error)
     return rv != LBSTATE_OK ? rv : print_note(listing, is_empty, error);
 }
 
+/* A number beyond the newest revision is rather a time, such as 20270104. A local copy may be behind. */
+static int check_start(const struct listing *listing, struct lbstate_error *error)
+{
+    const json_int_t newest = member_integer(listing->reader.page, "revision");
+
+    if (listing->start.revision <= newest ||
+        listing->reader.ctl->arguments->values[OPTION_LOCAL] != NULL) {
+        return LBSTATE_OK;
+    }
+    return client_fail(error, LBSTATE_REFUSED,
+                       "There is no revision %lld: the newest is %lld. Write a time as "
+                       "\"2027-01-04 22:00\", and an age as 12h",
+                       (long long)listing->start.revision, newest);
+}
+
 int verb_history_show(struct ctl *ctl, struct lbstate_error *error)
 {
     struct listing listing = {.reader = {.ctl = ctl}};
@@ -487,6 +502,9 @@ int verb_history_show(struct ctl *ctl, struct lbstate_error *error)
         record_mention_local(ctl, true);
         rv = read_next(&listing, &listing.first, error);
         record_mention_local(ctl, false);
+    }
+    if (rv == LBSTATE_OK && listing.first == NULL) {
+        rv = check_start(&listing, error);
     }
     if (rv == LBSTATE_OK) {
         rv = print(&listing, error);
