@@ -13,7 +13,7 @@ from remote_common import Remote, enable_https, make_certificate, trust
 from state_directories import LISTS, REAL
 
 TARGETS = [*LISTS, f"{WEIGHTED}?project=default", "/2.0/networks/lan/addresses?limit=10",
-           "/2.0/history?by=user&network=lan", "/1.0/certificates?recursion=1"]
+           "/1.0/certificates?recursion=1"]
 
 
 def use_released_features(cluster):
@@ -40,7 +40,10 @@ def use_released_features(cluster):
 
 
 def read_all(member):
-    return {target: member.get(target) for target in TARGETS} | json.loads(member.lbctl("export"))
+    """Of the history only the newest changes, because the daemon prunes the oldest at any time."""
+    return {"changes": member.get("/2.0/history?by=user&network=lan&limit=2")["items"],
+            **{target: member.get(target) for target in TARGETS},
+            **json.loads(member.lbctl("export"))}
 
 
 @pytest.mark.parametrize("n_members", [1, 3])
