@@ -277,12 +277,12 @@ def lose_large_frames(site, stalls):
     n1 = site.nodes[0]
     anchor = create(site, prefer=n1.name)
     healed = [Case(create(site, prefer=n1.name)), Case(create(site, "ipv6", prefer=n1.name))]
-    in_vain = Case(create(site, prefer=n1.name), hang, site.backends)
+    in_vain = Case(create(site, prefer=n1.name))
     staying = [Case(create(site, prefer=n1.name, **keys)) for keys in (
         {"react": "false"}, {"source": "node"}, {"balance": "single"}, {"with": anchor})]
     site.node.lbctl("lb", "set", "lan", anchor, "traffic.keep_connections=false")
     ignored = [Case(create(site, prefer=n1.name), hang, site.backends, **keys)
-               for keys in ({"n_clients": 1}, {"has_strangers": True})]
+               for keys in ({}, {"n_clients": 1}, {"has_strangers": True})]
     cases = [*healed, in_vain, *staying, *ignored]
 
     def read_holders():
@@ -300,7 +300,8 @@ def lose_large_frames(site, stalls):
         session = stack.enter_context(request(site.clients[0], cases, healed[0]))
         before = read_holders()
         has_begun.set()
-        with dropping(site, f"ether daddr {n1.on(site.front).mac} meta length > 1400"):
+        with dropping(site, f"ether daddr {n1.on(site.front).mac} meta length > 1400",
+                      f"ip saddr {in_vain.address} meta length > 1400"):
             await_healing(stalls, healed)
             with Stopwatch(stalls, usual_s=6, limit_s=CONFIRMED_S) as watch:
                 await_problems(site, expected[:2])
@@ -352,10 +353,9 @@ def move_in_vain(site, stalls):
         seen.update(errors)
         return "move_did_not_help" in errors
 
-    case = Case(create(site), hang, site.backends)
+    case = Case(create(site))
     seen = set()
-    with traffic(site, [case]) as has_begun:
-        has_begun.set()
+    with traffic(site, [case]), dropping(site, f"ip saddr {case.address} meta length > 1400"):
         wait_for("the error", lambda: list_errors(case))
         wait_for("the next holder's verdict", has_second_verdict)
         assert "move_unconfirmed" in seen

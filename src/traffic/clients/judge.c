@@ -451,9 +451,8 @@ static enum verdict_level choose_level(const struct scene *scene, const struct g
          period->last->outcome.begun_us - since_us < REJECTIONS_SPAN_US)) {
         return VERDICT_DOUBT;
     }
-    return group->backend == 0 && is_ambiguous(extent->kind) && get_share(period->tally) < 0.75
-               ? VERDICT_DOUBT
-               : VERDICT_FAULT;
+    return group->backend == 0 && is_ambiguous(extent->kind) && is_partial ? VERDICT_DOUBT
+                                                                           : VERDICT_FAULT;
 }
 
 /* Replaces WORST with the verdict on GROUP's PERIOD, if that is worse. */

@@ -15,8 +15,17 @@
 #define KNOWN_CLIENTS_MIN 2
 #define LOSSES_MIN        4
 
+/* True if failures of KIND are the service's. A backend that has acknowledged a request or closed the
+ * connection has been reached through this node. A silent UDP service shows nothing against the node. */
+static bool is_of_service(enum outcome_kind kind)
+{
+    return kind == OUTCOME_ABANDONED || kind == OUTCOME_CLOSED || kind == OUTCOME_NO_DATAGRAM;
+}
+
 enum reaction_kind reaction_choose(const struct verdict *verdict, bool has_alternative)
 {
+    const enum reaction_kind move = is_of_service(verdict->kind) ? REACTION_NONE : REACTION_MOVE;
+
     if (verdict->level != VERDICT_FAULT || verdict->n_known < KNOWN_CLIENTS_MIN) {
         return REACTION_NONE;
     }
@@ -24,10 +33,10 @@ enum reaction_kind reaction_choose(const struct verdict *verdict, bool has_alter
         return REACTION_DIVERSION;
     }
     if (verdict->only_backend.family == 0) {
-        return verdict->is_alike ? REACTION_MOVE : REACTION_NONE;
+        return verdict->is_alike ? move : REACTION_NONE;
     }
     if (!has_alternative) {
-        return REACTION_MOVE;
+        return move;
     }
     /* A SYN-ACK that has left this node shows that the backend works. */
     return verdict->kind != OUTCOME_UNFINISHED &&

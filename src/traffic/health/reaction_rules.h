@@ -9,7 +9,7 @@
 enum reaction_kind { REACTION_NONE, REACTION_DIVERSION, REACTION_MOVE };
 
 /* Returns the reaction that may help against VERDICT. Doubt gets none. Neither do strangers or a
- * single client, because anybody could cause their failures.
+ * single client, because anybody could cause their failures. A failing service moves no address.
  *
  * HAS_ALTERNATIVE: the port has a usable target that isn't at VERDICT's ONLY_BACKEND, as when affinity
  * has sent all clients to one backend. That backend is then diverted. If the node is at fault, the

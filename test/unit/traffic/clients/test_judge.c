@@ -126,9 +126,12 @@ static const struct row rows[] = {
     {"half of the flows are lost for 10 minutes", FAILS(25, .ends_s = 15), {FEW, .during_s = 600, CHANGE(IGNORED, .percent = 50)}},
     {"most flows of a slow port are lost", FAILS(30, .ends_s = 25), {CROWDS(RANDOM(6, 1)), CHANGE(UNFINISHED, .percent = 80)}},
     {"most flows to 8 backends are lost", FAILS(20, .ends_s = 15), {FEW, .n_backends = 8, .during_s = 150, CHANGE(IGNORED, .percent = 80)}},
-    {"nine requests of ten hang", FAILS(15, .ends_s = 15), {BUSY, CHANGE(HANG, .percent = 90)}},
+    {"nine requests of ten hang", SHOWS(15, .ends_s = 15), {BUSY, CHANGE(HANG, .percent = 90)}},
     {"a tenth of the handshakes begin to fail", PASSES, {BUSY, CHANGE(UNFINISHED, .percent = 10), .during_s = 300}},
     {"a fifth of the clients grow impatient", MAY_WARN, {BUSY, CHANGE(HANG, .percent = 20), .during_s = 300}},
+    {"a scanner behind a CDN is rejected", MAY_WARN, {CROWDS(STEADY(4, 1), RANDOM(4, 6)), CHANGE(CLOSED, .crowd = 2)}},
+    {"most searches are cancelled", MAY_WARN, {CROWDS(STEADY(4, 1), RANDOM(4, 6)), CHANGE(HANG, .crowd = 2, .wait_s = 0.7)}},
+    {"a UDP service is slow for most questions", MAY_WARN, {CROWDS(STEADY(4, 1), RANDOM(4, 6)), UDP, CHANGE(HANG, .crowd = 2)}},
     {"half of the requests begin to be rejected", MAY_WARN, {BUSY, CHANGE(CLOSED, .percent = 50)}},
 
     /* Some of the clients. */

@@ -33,7 +33,7 @@ static void only_a_fault_of_several_known_clients_gets_a_reaction(void **state)
 static void failures_at_one_backend_move_the_address_only_without_another(void **state)
 {
     struct verdict verdict = {.level = VERDICT_FAULT,
-                              .kind = OUTCOME_ABANDONED,
+                              .kind = OUTCOME_REPLY_LOST,
                               .only_backend.family = 4,
                               .n_known = 2,
                               .since_us = MINUTE,
@@ -47,6 +47,26 @@ static void failures_at_one_backend_move_the_address_only_without_another(void *
     verdict.kind = OUTCOME_UNFINISHED;
     assert_int_equal(reaction_choose(&verdict, true), REACTION_NONE);
     assert_int_equal(reaction_choose(&verdict, false), REACTION_MOVE);
+}
+
+static void a_failing_service_diverts_a_backend_but_moves_nothing(void **state)
+{
+    static const enum outcome_kind kinds[] = {OUTCOME_ABANDONED, OUTCOME_CLOSED,
+                                              OUTCOME_NO_DATAGRAM};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        struct verdict verdict = {.level = VERDICT_FAULT,
+                                  .kind = kinds[i],
+                                  .is_alike = true,
+                                  .n_known = 9,
+                                  .last_us = MINUTE};
+
+        assert_int_equal(reaction_choose(&verdict, true), REACTION_NONE);
+        verdict.only_backend.family = 4;
+        assert_int_equal(reaction_choose(&verdict, false), REACTION_NONE);
+        assert_int_equal(reaction_choose(&verdict, true), REACTION_DIVERSION);
+    }
 }
 
 static void losses_need_several_known_clients_and_backends(void **state)
@@ -364,6 +384,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_fault_of_several_known_clients_gets_a_reaction),
         cmocka_unit_test(failures_at_one_backend_move_the_address_only_without_another),
+        cmocka_unit_test(a_failing_service_diverts_a_backend_but_moves_nothing),
         cmocka_unit_test(losses_need_several_known_clients_and_backends),
         cmocka_unit_test(a_diversion_doubles_until_the_target_has_served),
         cmocka_unit_test(a_request_needs_failures_after_the_verdict),
