@@ -7,6 +7,7 @@
 #include "convert/ascii.h"
 #include "convert/name_list.h"
 
+#include <fnmatch.h>
 #include <string.h>
 
 struct reader {
@@ -219,6 +220,48 @@ static int read_statements(struct reader *r, const char *text, struct place plac
     return rv != ERROR_NONE ? rv : end_statement(r, &words, place, error);
 }
 
+/* Returns a further file that the command names for this node, and whose last name fits PATTERN; or
+ * NULL. Such files are read at the top level. */
+static const char *find_named_file(const struct reader *r, const char *pattern, struct place place)
+{
+    const struct convert_options *options = r->c->options;
+    const char *own = r->c->nodes[r->c->node];
+
+    for (size_t i = 0; r->n_blocks == 0 && i < options->files.n_items; i++) {
+        const char *node = i < options->nodes.n_items ? options->nodes.items[i] : NULL;
+        const char *file = options->files.items[i];
+
+        if ((node == NULL || own == NULL || strcmp(node, own) == 0) &&
+            strcmp(file, place.file) != 0 &&
+            fnmatch(input_base_name(pattern), input_base_name(file), 0) == 0) {
+            return file;
+        }
+    }
+    return NULL;
+}
+
+/* Gives a verdict on an include whose PATTERN matches no file here. */
+static void judge_missing(struct reader *r, const char *pattern, struct place place)
+{
+    const char *named = find_named_file(r, pattern, place);
+    struct directive *d = r->block->last_child;
+
+    if (r->c->options->has_empty_includes) {
+        verdict_give(r->c, d, CONVERT_CARRIED,
+                     "No file matches %s, so keepalived reads none either.", pattern);
+    } else if (named != NULL) {
+        verdict_give(
+            r->c, d, CONVERT_CARRIED,
+            "No file matches %s. The files of the command, such as %s, are taken for those.",
+            pattern, named);
+    } else {
+        verdict_unsafe(r->c, d, LOSS_INCLUDE,
+                       "No file matches %s. If the nodes have such files, name them in the "
+                       "command. If they have none, give --empty-includes.",
+                       pattern);
+    }
+}
+
 static int read_include(struct reader *r, char *pattern, struct place place, struct error *error)
 {
     const size_t folder_size = (size_t)(input_base_name(place.file) - place.file);
@@ -235,14 +278,13 @@ static int read_include(struct reader *r, char *pattern, struct place place, str
     r->c->io->match(r->c->io->data, xalloc_string(&full), &paths);
     xalloc_check_buffer(&paths);
     verdict_carry(r->block->last_child);
-    if (paths.size == 0 && r->c->options->has_empty_includes) {
-        verdict_give(r->c, r->block->last_child, CONVERT_CARRIED,
-                     "No file matches %s, so keepalived reads none either.", full.data);
-    } else if (paths.size == 0) {
-        verdict_unsafe(r->c, r->block->last_child, LOSS_INCLUDE,
-                       "No file matches %s. If the nodes have such files, name them in the "
-                       "command. If they have none, give --empty-includes.",
-                       full.data);
+    if (paths.size == 0) {
+        judge_missing(r, full.data, place);
+    } else if (pattern[0] == '/' && r->c->node != 0) {
+        verdict_give(r->c, r->block->last_child, CONVERT_LOST,
+                     "%s gets the files of this machine. If its own differ, copy them beside this "
+                     "file, and make the path relative.",
+                     r->c->nodes[r->c->node]);
     }
     for (size_t at = 0; rv == ERROR_NONE && at < paths.size; at += strlen(paths.data + at) + 1) {
         struct input_file file;
@@ -305,6 +347,39 @@ static int read_plain_line(struct reader *r, const char *line, struct place plac
     return rv;
 }
 
+/* True if the command names nodes, but none that the condition for ID could mean. */
+static bool is_unknown_node(const struct conversion *c, const char *id)
+{
+    const struct convert_list *nodes = &c->options->nodes;
+
+    for (size_t i = 0; i < nodes->n_items; i++) {
+        if (nodes->items[i] != NULL && strcmp(nodes->items[i], id) == 0) {
+            return false;
+        }
+    }
+    return c->options->config_id == NULL;
+}
+
+/* Names the first condition for each ID that no node has. */
+static int name_unknown_node(struct reader *r, const char *id, struct place place,
+                             struct error *error)
+{
+    int rv;
+
+    if (!is_unknown_node(r->c, id) || conversion_get(r->c, &r->c->options->nodes, id) != NULL) {
+        return ERROR_NONE;
+    }
+    conversion_put(r->c, &r->c->options->nodes, id, r->c);
+    rv = add_own(r, "@", place, error);
+    if (rv == ERROR_NONE) {
+        verdict_give(r->c, r->block->last_child, CONVERT_LOST,
+                     "No node of the command has the name %s, so none gets the lines for it. Name "
+                     "the nodes as keepalived does, with %s=FILE.",
+                     id, id);
+    }
+    return rv;
+}
+
 static int read_line(struct reader *r, char *line, struct input_file *file, struct place place,
                      struct error *error)
 {
@@ -325,6 +400,10 @@ static int read_line(struct reader *r, char *line, struct input_file *file, stru
         }
         applies = (strcmp(id, config_id) == 0) != is_negated;
         line = strip(line + strcspn(line, " "));
+        /* A brace belongs to the statement before it. */
+        if (line[0] != '{' && name_unknown_node(r, id, place, error) != ERROR_NONE) {
+            return (int)error->code;
+        }
     }
     value = is_definition(line) ? take_definition(r->c, line, file) : NULL;
     if (applies && value == NULL) {

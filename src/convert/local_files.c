@@ -139,6 +139,7 @@ bool local_command_read(struct conversion *c, struct directive *d, struct direct
 {
     const struct directive *globals = directive_named(c, d, "global_defs", "");
     struct directive *fallback = directive_find(c, globals, "script_user");
+    struct directive *security = directive_find(c, globals, "enable_script_security");
     const char *fault = local_command_split(c, d, &ret_command->words);
 
     ret_command->user = "root";
@@ -156,10 +157,15 @@ bool local_command_read(struct conversion *c, struct directive *d, struct direct
         set_user(c, ret_command, user, first);
     } else if (fallback != NULL) {
         set_user(c, ret_command, fallback, 0);
-    } else if (argument_is_on(directive_find(c, globals, "enable_script_security"))) {
+    } else if (argument_is_on(security)) {
         ret_command->user = "keepalived_script"; /* keepalived then refuses to take root instead. */
     } else {
         c->assumes_root = true;
+    }
+    if (argument_is_on(security) && strcmp(ret_command->user, "root") == 0) {
+        verdict_give(c, security, CONVERT_LOST,
+                     "lbstate runs a script as root even if another user can change it. Make sure "
+                     "that only root can write each such script and its folders.");
     }
     return true;
 }

@@ -126,7 +126,8 @@ const struct convert_setting convert_settings[] = {
     UNSAFE(LOSS_CHECK, "host", "", "",
            "Probes go to the server's own address. Let it answer there."),
     UNSAFE(LOSS_ROUTES, "virtual_routes, virtual_rules, static_*", "", "",
-           "They vanish with keepalived. Add them to the nodes' network configuration."),
+           "They vanish with keepalived. Add them to the nodes' network configuration, with onlink "
+           "if only a VIP has the gateway's subnet."),
     UNSAFE(LOSS_QUORUM, "quorum", "", "",
            "One usable backend keeps a port open. Let the backends' check test the quorum."),
     UNSAFE(LOSS_BALANCE, "ops", "", "",

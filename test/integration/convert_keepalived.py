@@ -385,6 +385,32 @@ def test_conditions_variables_and_includes(convert):
     assert result.record["listen_address"] == VIP and "d[1]/b:2: lost: use_vmac" in result.output
 
 
+def test_an_absolute_include_is_of_this_machine(convert, tmp_path):
+    text = f"include {tmp_path}/*.conf"
+    for node, priority in ("n1", 150), ("n2", 100):
+        (convert.folder / f"{node}.conf").write_text(INSTANCE % f"priority {priority}")
+    (convert.folder / "main").write_text(text)
+    named = convert.lbctl("convert", "n1=main", "n1=n1.conf", "n2=main", "n2=n2.conf")
+    assert named.returncode == 0 and "traffic.prefer: n1,n2" in named.stdout, named.stderr
+    assert "such as n2.conf, are taken for those" in named.stderr
+    (tmp_path / "vip.conf").write_text(INSTANCE % "")
+    assert "n2 gets the files of this machine" in convert(("n1", text), ("n2", text)).output
+    assert convert(text).noted("lost") == []
+
+
+def test_a_condition_for_no_node_is_named_once(convert):
+    text = INSTANCE % "@lb1 priority 150\n@^lb1 priority 100\n@n2 advert_int 1"
+    assert convert(("n1", text), ("n2", text)).output.count("has the name lb1") == 1
+    assert convert(("lb1", text), ("n2", text)).noted("lost") == []
+
+
+@pytest.mark.parametrize("user, lost", [("root", ["enable_script_security"]), ("nobody", [])])
+def test_script_security_is_lost_for_root(convert, tmp_path, user, lost):
+    text = f"global_defs {{ enable_script_security\nscript_user {user} }}\n{TRACKED}"
+    result = convert(text, f"--local-files={tmp_path}/my files")
+    assert result.noted("lost") == lost and f"cp -ri '{tmp_path}/my files'/etc /" in result.output
+
+
 def nodes(*instances, head=""):
     """The files of n1, n2... In the lines of an instance, a semicolon is a line feed."""
     return [(f"n{i}", (head + INSTANCE % lines).replace(";", "\n"))

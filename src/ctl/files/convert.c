@@ -2,6 +2,7 @@
 #include "convert/convert_files.h"
 
 #include "base/xalloc.h"
+#include "convert/local_files.h"
 #include "ctl/args.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
@@ -187,15 +188,19 @@ static void print_installation(FILE *out, const char *lead, const char *folder,
     const size_t size = strlen(CONVERT_NOTIFY_FOLDER);
     const struct convert_local_file *previous = NULL;
     struct buffer units = {0};
+    struct buffer quoted = {0};
     bool has_log = false;
 
+    if (result->local_files != NULL) {
+        local_append_shell_word(&quoted, folder);
+    }
     for (const struct convert_local_file *f = result->local_files; f != NULL; f = f->next) {
         if (f->node == NULL && previous == NULL) {
-            print_note(out, lead, "Install the local files as root on each node: cp -ri %s/etc /",
-                       folder);
+            print_note(out, lead, "Install the local files as root on each node: cp -ri%s/etc /",
+                       xalloc_string(&quoted));
         } else if (previous == NULL || f->node != previous->node) {
-            print_note(out, lead, "Install the own files of %s there: cp -ri %s/nodes/%s/etc /",
-                       f->node, folder, f->node);
+            print_note(out, lead, "Install the own files of %s there: cp -ri%s/nodes/%s/etc /",
+                       f->node, xalloc_string(&quoted), f->node);
         }
         if (strncmp(f->path, CONVERT_NOTIFY_FOLDER, size) == 0 &&
             is_first_with_path(result->local_files, f)) {
@@ -204,6 +209,7 @@ static void print_installation(FILE *out, const char *lead, const char *folder,
         has_log |= strcmp(f->path, CONVERT_LOG_UNIT) == 0;
         previous = f;
     }
+    buffer_close(&quoted);
     if (has_log) {
         print_note(out, lead,
                    "For the log of connections, run on each node: apt install ulogd2 ulogd2-json "
@@ -215,10 +221,10 @@ static void print_installation(FILE *out, const char *lead, const char *folder,
     }
     if (units.size > 0) {
         print_note(out, lead,
-                   "For the notify programs, add \"--notify=%s" CONVERT_PROGRAM_FOLDER
-                   "tell-holder "
-                   "--notify-repeat=1\" to LBTRAFFICD_OPTIONS in /etc/default/lbtrafficd on each "
-                   "node. Then run: systemctl restart lbtrafficd && systemctl enable --now%s",
+                   "For the notify programs, create or edit /etc/default/lbtrafficd on each node, "
+                   "so that it has LBTRAFFICD_OPTIONS=\"--notify=%s" CONVERT_PROGRAM_FOLDER
+                   "tell-holder --notify-repeat=1\". Then run: systemctl restart lbtrafficd && "
+                   "systemctl enable --now%s",
                    find_prefix(), xalloc_string(&units));
     }
     if (result->runs_check_scripts) {

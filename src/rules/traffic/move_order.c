@@ -195,9 +195,10 @@ static int check_stay(const struct group *group, size_t index, struct error *err
     }
     return error_set(error, ERROR_CONFLICT,
                      "%s wouldn't stay on %s, because " TIES_PREFER_KEY
-                     " would move it to %s. Change that key, or remove it with `%s`",
+                     " would move it to %s. Change that key, or remove it with `%s`. For "
+                     "maintenance, use `lbctl cluster evacuate %s`",
                      IP_TEXT(&order->address), order->names[index], order->names[preferred],
-                     order->unset_prefer);
+                     order->unset_prefer, order->names[preferred]);
 }
 
 int move_order_decide(const struct move_order *order, struct assignment_tied *tied, size_t n_tied,

@@ -149,7 +149,8 @@ static void a_move_that_traffic_prefer_would_undo_is_refused(void **state)
     w.order.preferred = (struct assignment_preferred){ids, 2};
     expect_move("n1", 1);
     expect_refusal("n2", ERROR_CONFLICT,
-                   "would move it to n1. Change that key, or remove it with `UNSET`");
+                   "would move it to n1. Change that key, or remove it with `UNSET`. For "
+                   "maintenance, use `lbctl cluster evacuate n1`");
     w.members[0].standing = STANDING_KEEPING;
     expect_refusal(NULL, ERROR_CONFLICT, "would move it to n1");
     w.members[0].is_evacuated = true;
