@@ -133,4 +133,7 @@ MUST_CHECK int convert_files(const struct convert_options *options, const struct
 
 void convert_result_close(struct convert_result *result);
 
+/* Appends a blank and WORD, in quotes if a shell needs them. */
+void convert_append_shell_word(struct buffer *out, const char *word);
+
 #endif

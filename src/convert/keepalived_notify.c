@@ -102,7 +102,7 @@ static void add_call(struct conversion *c, struct buffer *calls, const struct di
     local_command_append_shell(calls, &command);
     if (state == NULL) {
         buffer_append_string(calls, directive_is(owner, "vrrp_instance") ? " INSTANCE" : " GROUP");
-        local_append_shell_word(calls, directive_arg(owner, 0));
+        convert_append_shell_word(calls, directive_arg(owner, 0));
         buffer_printf(calls, " \"$state\" %u", priority);
     }
     buffer_append_string(calls, " &\n");
@@ -133,7 +133,7 @@ static struct directive *find_alert(const struct conversion *c, const struct dir
 static void append_setting(struct buffer *out, struct directive *setting, const char *fallback)
 {
     if (setting != NULL) {
-        local_append_shell_word(out, directive_arg(verdict_carry(setting), 0));
+        convert_append_shell_word(out, directive_arg(verdict_carry(setting), 0));
     } else {
         buffer_printf(out, " \"%s\"", fallback);
     }
@@ -143,7 +143,7 @@ static void add_recipient(struct buffer *header, struct buffer *options, const c
 {
     buffer_printf(header, "%s%s", header->size > 0 ? ", " : "", address);
     buffer_append_string(options, " --mail-rcpt");
-    local_append_shell_word(options, address);
+    convert_append_shell_word(options, address);
 }
 
 /* Sends keepalived's mail about the state of OWNER, with the same subject. */
@@ -176,14 +176,14 @@ static void add_mail(struct conversion *c, struct buffer *calls, const struct di
     buffer_append_string(calls, "printf 'Date: %s\\nFrom: %s\\nTo: %s\\nSubject: [%s] VRRP %s %s - "
                                 "%s\\n\\nlbstate reports this state.\\n' \\\n    \"$(date -R)\"");
     append_setting(calls, sender, "keepalived@$(uname -n)");
-    local_append_shell_word(calls, conversion_take(c, &header));
+    convert_append_shell_word(calls, conversion_take(c, &header));
     append_setting(calls, directive_find(c, globals, "router_id"), "$(uname -n)");
     buffer_append_string(calls, directive_is(owner, "vrrp_instance") ? " Instance" : " Group");
-    local_append_shell_word(calls, directive_arg(owner, 0));
+    convert_append_shell_word(calls, directive_arg(owner, 0));
     buffer_append_string(
         calls, " \\\n    \"$([ \"$state\" = STOP ] && echo Stopping || echo \"Entering $state "
                "state\")\" |\n    curl -gsS --noproxy '*' -m 30 --crlf -T - --url");
-    local_append_shell_word(
+    convert_append_shell_word(
         calls, conversion_printf(c, "smtp://%s%s%s:%s", strchr(host, ':') != NULL ? "[" : "", host,
                                  strchr(host, ':') != NULL ? "]" : "",
                                  verdict_carry(server)->n_args > 1 ? server->args[1] : "25"));

@@ -185,7 +185,7 @@ void local_command_wrap(struct conversion *c, struct directive *d, struct local_
     command->words = words;
 }
 
-void local_append_shell_word(struct buffer *out, const char *word)
+void convert_append_shell_word(struct buffer *out, const char *word)
 {
     if (is_plain(word, LETTERS_AND_DIGITS "_.-/:,+@")) {
         buffer_printf(out, " %s", word);
@@ -212,7 +212,7 @@ void local_command_append_shell(struct buffer *out, const struct local_command *
                       command->user, command->user);
     }
     for (size_t i = 0; i < command->words.n_items; i++) {
-        local_append_shell_word(out, command->words.items[i]);
+        convert_append_shell_word(out, command->words.items[i]);
     }
 }
 

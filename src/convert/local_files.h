@@ -25,9 +25,6 @@ bool local_command_read(struct conversion *c, struct directive *d, struct direct
 void local_command_wrap(struct conversion *c, struct directive *d, struct local_command *command,
                         const char *text);
 
-/* Appends a blank and WORD, in quotes for a shell. */
-void local_append_shell_word(struct buffer *out, const char *word);
-
 /* Appends the words of a shell's command that runs COMMAND as its user. */
 void local_command_append_shell(struct buffer *out, const struct local_command *command);
 

@@ -2,7 +2,6 @@
 #include "convert/convert_files.h"
 
 #include "base/xalloc.h"
-#include "convert/local_files.h"
 #include "ctl/args.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
@@ -192,7 +191,7 @@ static void print_installation(FILE *out, const char *lead, const char *folder,
     bool has_log = false;
 
     if (result->local_files != NULL) {
-        local_append_shell_word(&quoted, folder);
+        convert_append_shell_word(&quoted, folder);
     }
     for (const struct convert_local_file *f = result->local_files; f != NULL; f = f->next) {
         if (f->node == NULL && previous == NULL) {
