@@ -16,9 +16,11 @@ from stalls import Stopwatch
 
 CONNECTION_S = 0.05
 N_FLOODED = 30000  # The daemon keeps 16,384 SYNs.
-# Without a leader, the next holder begins up to 0.9 s after the first paused SYN: the failover
-# time, and the gap between two pings. A client repeats its SYN after 1 s.
-SPARE_S = 0.1
+# Without a leader, the next holder begins up to 0.7 s after the first paused SYN: the failover time
+# and the gap between two pings, less SILENT_BEFORE_PAUSE_MS. A client repeats its SYN after 1 s.
+SPARE_S = 0.25
+# A node expects a peer to fetch its flows for so long after the last fetch (ASKING_MS).
+ASKING_S = 1.5
 
 
 @pytest.fixture(scope="module")
@@ -98,6 +100,7 @@ def test_no_short_connection_fails_or_waits_a_second(site, addresses, has_leader
             if not has_leader:
                 new.store.stop()
                 await_text("the status", lambda: old.lbctl("status"), "No leader answered")
+                time.sleep(ASKING_S)
             with Stopwatch(stalls, usual_s=2.2, limit_s=4) as watch:
                 old.traffic.send(signal.SIGUSR1)
                 old.traffic.reap()
