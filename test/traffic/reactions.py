@@ -185,6 +185,11 @@ def run(site, scenario):
     site.with_stalls(attempt)
 
 
+def set_backends(site, case, verb, hosts):
+    for host in hosts:
+        site.node.lbctl("lb", "backend", verb, "lan", case.address, host.name)
+
+
 def await_healing(stalls, cases):
     with Stopwatch(stalls, usual_s=20, limit_s=HEALED_S + 10 * ROUND_S) as watch:
         await_served(cases)
@@ -192,15 +197,17 @@ def await_healing(stalls, cases):
 
 
 def freeze_backends(site, stalls):
-    b1, b2, _ = site.backends
+    b1, b2, b3 = site.backends
     healed = [Case(create(site), hang, (b2,)), Case(create(site, "ipv6"), reset, (b2,))]
     switched_off = Case(create(site, react="false"), reset, (b2,))
     one_client = Case(create(site), reset, (b2,), n_clients=1)
     most = Case(create(site), reset, (b1, b2))
     single = Case(create(site, balance="single"), reset, (b1,))
     cases = [*healed, switched_off, one_client, most, single]
+    set_backends(site, single, "drain", (b2, b3))  # Else the first that is online would be chosen.
 
     with traffic(site, cases) as has_begun:
+        set_backends(site, single, "enable", (b2, b3))
         has_begun.set()
         await_healing(stalls, healed)
         found = await_problems(site, [*((case, {"backend_diverted"}) for case in healed),
@@ -235,11 +242,9 @@ def test_a_backend_that_fails_its_clients_is_diverted(site):
 def freeze_only_used_backend(site, stalls):
     b1, *others = site.backends
     case = Case(create(site, affinity_timeout="600"), hang, (b1,))
-    for host in others:
-        site.node.lbctl("lb", "backend", "drain", "lan", case.address, host.name)
+    set_backends(site, case, "drain", others)
     with traffic(site, [case]) as has_begun:
-        for host in others:
-            site.node.lbctl("lb", "backend", "enable", "lan", case.address, host.name)
+        set_backends(site, case, "enable", others)
         await_served([case])
         before = site.nodes[2].records("holder")[case.address]["revision"]
         has_begun.set()
