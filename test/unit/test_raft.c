@@ -96,6 +96,13 @@ static bool has_leader(const void *data)
     return ((const struct watch *)data)->leader_id != 0;
 }
 
+static bool knows_term(const void *data)
+{
+    const struct raft *raft = ((const struct watch *)data)->raft;
+
+    return raft_term_now(raft) != 0 && raft_term_is_current(raft);
+}
+
 static bool has_no_leader(const void *data)
 {
     return !has_leader(data);
@@ -611,6 +618,7 @@ static void questions_that_wait_share_an_answer(void **state)
         free(tasks[i].request.servers);
     }
     /* The first leader is reported anew if its term becomes known only after it. */
+    run_until(f, knows_term, &f->watches[0]);
     n_calls = f->watches[0].n_calls;
     raft_suspect(f->watches[0].raft);
     assert_int_equal(ask_leader(f, 0), 1);
