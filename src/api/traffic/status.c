@@ -6,6 +6,7 @@
 #include "api/traffic/recorder.h"
 #include "api/traffic/status_read.h"
 #include "entity/traffic.mapper.h"
+#include "records/cluster/member_records.h"
 #include "records/frontends/frontends.h"
 #include "records/traffic/marked_backends.h"
 #include "records/traffic/traffic_health.h"
@@ -18,6 +19,7 @@
 #include "rules/traffic/assignment.h"
 #include "rules/traffic/move_outcome.h"
 #include "store/schema.h"
+#include "tunnel/address.h"
 
 #include <sys/param.h>
 
@@ -377,6 +379,31 @@ static void write_move_outcome(struct json_writer *w, const struct move_outcome 
     json_write_object_end(w);
 }
 
+/* Sets *RET_IS_FOUND if a backend of LB has the address at which a member listens for the cluster. */
+static int find_member_target(struct store_tx *tx, const struct network_load_balancer *lb,
+                              bool *ret_is_found, struct error *error)
+{
+    struct cluster_member *members;
+    size_t n_members;
+    int rv = member_records_load(tx, &members, &n_members, error);
+
+    for (size_t i = 0; rv == ERROR_NONE && i < n_members; i++) {
+        char host[ADDRESS_HOST_SIZE];
+        char port[ADDRESS_PORT_SIZE];
+        struct ip own;
+        struct ip target;
+
+        if (!address_split(members[i].address, host, port) || !ip_parse(host, &own)) {
+            continue;
+        }
+        for (size_t k = 0; k < lb->n_backends; k++) {
+            *ret_is_found |=
+                ip_parse(lb->backends[k].target_address, &target) && ip_compare(&own, &target) == 0;
+        }
+    }
+    return rv;
+}
+
 static int write_frontend(struct api_call *call, struct store_request *done, struct store_tx *tx,
                           struct error *error)
 {
@@ -388,6 +415,7 @@ static int write_frontend(struct api_call *call, struct store_request *done, str
     struct traffic_health health;
     struct traffic_members members = {.n = 0};
     struct network network;
+    bool targets_member = false;
     int rv = traffic_records_get_network(tx, lb->network_id, &network, error);
 
     if (rv == ERROR_NONE) {
@@ -395,6 +423,10 @@ static int write_frontend(struct api_call *call, struct store_request *done, str
     }
     if (rv == ERROR_NONE) {
         rv = store_health_get(tx, lb->network_id, lb->listen_address, &health, error);
+    }
+    if (rv == ERROR_NONE && r->kind == RECORD_LOAD_BALANCER) {
+        rv = find_member_target(tx, (const struct network_load_balancer *)lb, &targets_member,
+                                error);
     }
     if (rv == ERROR_NONE && network_has_bgp(&network)) {
         rv = traffic_members_read(tx, 0, &members, error);
@@ -405,7 +437,8 @@ static int write_frontend(struct api_call *call, struct store_request *done, str
     json_write_object_begin(w);
     json_write_bool_member(w, "served", network_is_served(&network));
     if (network_is_served(&network)) {
-        write_move_outcome(w, move_outcome_find(r->kind, &lb->config, &network.config));
+        write_move_outcome(
+            w, move_outcome_find(r->kind, &lb->config, &network.config, targets_member));
     }
     if (stage != STAGE_NONE) {
         json_write_member(w, "stage", stage_name(stage));

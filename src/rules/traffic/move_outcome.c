@@ -7,6 +7,11 @@
 #include "rules/keys/source_pool.h"
 
 static const struct move_outcome copied = {"yes", "copied", "survive a move"};
+static const struct move_outcome copied_to_members = {
+    "yes", "copied",
+    "survive a move, unless their backend is a port that a member publishes for a container. To "
+    "keep "
+    "those, run the container in the host's network"};
 static const struct move_outcome direct = {"yes", "direct", "survive a move"};
 static const struct move_outcome floating = {
     "no", "floating", "end at a move, because they belong to a program on the holder"};
@@ -38,7 +43,8 @@ static enum service_source find_source(const struct string_map *config,
 }
 
 const struct move_outcome *move_outcome_find(enum record_kind kind, const struct string_map *config,
-                                             const struct string_map *network_config)
+                                             const struct string_map *network_config,
+                                             bool targets_member)
 {
     const bool is_bgp = announce_is_bgp(string_map_get_or_empty(network_config, ANNOUNCE_KEY));
     const bool has_pool = string_map_get_or_empty(config, SOURCE_POOL_KEY)[0] != '\0';
@@ -59,5 +65,5 @@ const struct move_outcome *move_outcome_find(enum record_kind kind, const struct
     if (is_bgp || source == SOURCE_NODE) {
         return &source_pool;
     }
-    return source == SOURCE_CLIENT ? &client_source : &copied;
+    return source == SOURCE_CLIENT ? &client_source : targets_member ? &copied_to_members : &copied;
 }

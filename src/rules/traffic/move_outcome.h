@@ -1,5 +1,5 @@
 /* move_outcome.h - whether the open connections of a record go on when its address moves to another
- * member (doc/reference/connections.md). It judges by the keys alone. Pure functions. */
+ * member (doc/reference/connections.md). It judges by the record alone. Pure functions. */
 #ifndef LBSTATE_RULES_MOVE_OUTCOME_H
 #define LBSTATE_RULES_MOVE_OUTCOME_H
 
@@ -13,8 +13,10 @@ struct move_outcome {
     const char *text; /* For people, after "Open connections: ". */
 };
 
-/* CONFIG is that of a frontend of KIND. The result is static. */
+/* CONFIG is that of a frontend of KIND. TARGETS_MEMBER: one of its backends has a member's address.
+ * The result is static. */
 const struct move_outcome *move_outcome_find(enum record_kind kind, const struct string_map *config,
-                                             const struct string_map *network_config);
+                                             const struct string_map *network_config,
+                                             bool targets_member);
 
 #endif

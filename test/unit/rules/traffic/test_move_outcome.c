@@ -45,7 +45,7 @@ static void each_cause_has_its_code(void **state)
         const struct string_map own = {.pairs = &cases[i].own, .n_pairs = 1};
         const struct string_map network = {.pairs = &cases[i].of_network, .n_pairs = 1};
         const struct move_outcome *outcome =
-            move_outcome_find(RECORD_LOAD_BALANCER, &own, &network);
+            move_outcome_find(RECORD_LOAD_BALANCER, &own, &network, false);
 
         assert_string_equal(outcome->survive, cases[i].survive);
         assert_string_equal(outcome->code, cases[i].code);
