@@ -229,11 +229,28 @@ class Follower:
             f"--no-block start -- {self.units}"]
 
 
-def test_refused_rules_are_a_fault(site):
-    def await_faulty(*addresses):
-        wait_for(f"the faults {addresses}", lambda: [
-            call[1:] for call in program.calls() if call[0] == "faulty"][-1:] == [list(addresses)])
+def await_faulty(program, *addresses):
+    wait_for(f"the faults {addresses}", lambda: [
+        set(call[1:]) for call in program.calls() if call[0] == "faulty"][-1:] == [set(addresses)])
 
+
+def test_a_fault_counts_for_all_tied_addresses(site):
+    """No node has the interface of the second network."""
+    program = Program(site.nodes[0], "tied-faults")
+    site.lab.await_serving()
+    site.add_network("missing", {"ipv4.routes": "198.51.100.0/24", "parent": "eth9"})
+    first, _ = [site.serve(site.backends) for _ in range(2)]
+    path = "networks/missing/addresses"
+    site.write("POST", path, {"listen_address": "198.51.100.1", "config": {"traffic.with": first}})
+    await_faulty(program, first, "198.51.100.1")
+    site.write("PUT", f"{path}/198.51.100.1", {"config": {}})
+    await_faulty(program, "198.51.100.1")
+    site.write("DELETE", f"{path}/198.51.100.1")
+    await_faulty(program)
+    site.write("DELETE", "networks/missing")
+
+
+def test_refused_rules_are_a_fault(site):
     node = site.nodes[0]
     program = Program(node, "faults")
     site.lab.await_serving()
@@ -244,8 +261,8 @@ def test_refused_rules_are_a_fault(site):
               file=owner.stdin, flush=True)
         wait_for("two faults", lambda: {"faulty", kept, deleted} in map(set, program.calls()))
         site.write("DELETE", f"networks/lan/load-balancers/{deleted}")
-        await_faulty(kept)
-    await_faulty()
+        await_faulty(program, kept)
+    await_faulty(program)
     site.delete_all()
 
 

@@ -581,16 +581,14 @@ static void update_refusal(struct vip *vip, const struct vip_facts *facts)
     enqueue(&vips->refused, &vip->in_refused, vip->refusal != NULL);
 }
 
-static void tell_fault(const struct vip *vip, const struct vip_facts *facts)
+static void update_fault(struct vip *vip, const struct vip_facts *facts)
 {
     const struct vips *vips = vip->vips;
     const bool is_faulty = (facts->record != NULL && vips->failure[0] != '\0') ||
                            (vip->refusal != NULL && vip->refusal_code != REFUSAL_CHECK) ||
                            (vip->floating != NULL && floats_has_fault(vip));
 
-    if (vips->on_fault != NULL) {
-        vips->on_fault(vips->states.data, &vip->address, is_faulty && !facts->is_bgp);
-    }
+    ties_set_fault(vip, is_faulty && !facts->is_bgp);
 }
 
 static void update_failover(struct vip *vip, struct vip_facts *facts)
@@ -731,7 +729,7 @@ void vip_update(struct vip *vip)
     update_reach(vip, &facts);
     reactions_follow(vip, facts.record);
     update_record_warnings(vip, &facts);
-    tell_fault(vip, &facts);
+    update_fault(vip, &facts);
     if (vip->floating != NULL) {
         floats_update(vip, facts.is_mine && facts.has_interface ? facts.route : NULL);
     }
@@ -762,6 +760,7 @@ void vip_update(struct vip *vip)
                 health_report_differs(vip->health, vip->plan, facts.record));
     if (facts.record == NULL) {
         source_pools_give_up(vips, &vip->address);
+        ties_forget(vip);
         vip_remove(vip);
     } else if (vip_is_answered(vip) != was_answered && held != NULL &&
                held->service->n_checks > 0) {

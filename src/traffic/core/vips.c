@@ -534,6 +534,7 @@ int vips_settle(struct vips *vips, struct error *error)
     update_marked(vips);
     end_after_move(vips);
     update_marked(vips);
+    ties_tell_faults(vips);
     offers_apply(vips->advertisements.offers);
     if (vips->needs_commit && !hesitates(vips)) {
         commit(vips);

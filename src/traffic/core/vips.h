@@ -163,14 +163,17 @@ struct vips {
     size_t n_ipv4_nat; /* IPv4 VIPs whose records have NAT. */
     size_t n_ipv6_nat;
     size_t n_bgp_nat; /* VIPs whose records have NAT behind BGP. */
-    size_t n_tied;    /* VIPs that must stay on the same node as another address (traffic.with). */
+    size_t n_faulty;  /* VIPs with a fault of their own, as for ON_FAULT. */
+    bool must_tell_faults;
+    size_t n_tied; /* VIPs that must stay on the same node as another address (traffic.with). */
 
     /* Set by the caller of vips_open(). */
     bool is_stopping; /* The daemon is stopping, and expects to be back soon. */
     bool has_notify;  /* --notify is set; its program may add a default route. */
     struct own_forwarding_terms own_forwarding; /* What --forwarding allows. */
-    /* Called with states.data in each update of a VIP, unless it is NULL. IS_FAULTY: the node can't
-     * serve ADDRESS, or fails a check that doesn't only lower its rank. */
+    /* Called with states.data, unless it is NULL; also without a change. IS_FAULTY: the node can't
+     * serve ADDRESS or one that is tied to it, or fails a check of those that doesn't only lower its
+     * rank. */
     void (*on_fault)(void *data, const struct ip *address, bool is_faulty);
 
     /* Read-only. */

@@ -6,6 +6,7 @@
 
 void ties_set(struct vip *vip, const struct ip *with)
 {
+    vip->vips->must_tell_faults |= vip->tie.with.family != 0 && vip->vips->n_faulty > 0;
     vip->vips->n_tied -= vip->tie.with.family != 0;
     vip->tie.with = with == NULL ? (struct ip){0} : *with;
     vip->vips->n_tied += vip->tie.with.family != 0;
@@ -62,6 +63,8 @@ void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vi
             root->facts.is_unfit |= joined->facts.is_unfit;
             root->facts.is_taken |= joined->facts.is_taken;
             root->facts.pulls |= joined->facts.pulls;
+            root->facts.pulls_in_doubt |= joined->facts.pulls_in_doubt;
+            root->facts.is_faulty |= joined->facts.is_faulty;
             root->facts.would_stay |= joined->facts.would_stay;
             root->facts.lacks_gateway |= joined->facts.lacks_gateway;
             root->facts.offer = MAX(root->facts.offer, joined->facts.offer);
@@ -81,4 +84,44 @@ void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vi
 struct tie_facts ties_get(struct vip *vip)
 {
     return find_root(&vip->tie)->facts;
+}
+
+static void tell_fault(const struct vip *vip, bool is_faulty)
+{
+    if (vip->vips->on_fault != NULL) {
+        vip->vips->on_fault(vip->vips->states.data, &vip->address, is_faulty);
+    }
+}
+
+void ties_set_fault(struct vip *vip, bool is_faulty)
+{
+    struct vips *vips = vip->vips;
+
+    vips->must_tell_faults |= vips->n_tied > 0 && (vips->n_faulty > 0 || is_faulty);
+    vips->n_faulty = vips->n_faulty - vip->tie.is_faulty + is_faulty;
+    vip->tie.is_faulty = is_faulty;
+    if (vips->n_tied == 0) {
+        tell_fault(vip, is_faulty);
+    }
+}
+
+void ties_forget(struct vip *vip)
+{
+    tell_fault(vip, false);
+}
+
+static struct tie_facts describe_fault(const struct vip *vip)
+{
+    return (struct tie_facts){.is_faulty = vip->tie.is_faulty};
+}
+
+void ties_tell_faults(struct vips *vips)
+{
+    if (vips->must_tell_faults) {
+        vips->must_tell_faults = false;
+        ties_gather(vips, describe_fault);
+        HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
+            tell_fault(vip, ties_get(vip).is_faulty);
+        }
+    }
 }

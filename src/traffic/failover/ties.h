@@ -19,6 +19,9 @@ struct tie_facts {
     bool is_taken;      /* This node stands in for the address, because its holder is silent. */
     /* This node stands in for the address and its link works, so it may take the tied ones, too. */
     bool pulls;
+    /* The same, but nobody answers this node on that link. The holder's link or its own may be dead. */
+    bool pulls_in_doubt;
+    bool is_faulty; /* As for vips.on_fault. */
     /* Another stand-in keeps the address, or its holder is falling silent. So the address wouldn't
      * follow if the rest of its group were handed over to this node. */
     bool would_stay;
@@ -37,6 +40,7 @@ struct tie_facts {
 /* Embedded in struct vip, and zeroed at first. All members are private. */
 struct vip_tie {
     struct ip with; /* The address in traffic.with. Its family is 0 if there is none. */
+    bool is_faulty;
     struct tie_facts facts;
     struct vip_tie *parent;
     struct hash_entry by_with; /* Used only during ties_gather(). */
@@ -44,6 +48,15 @@ struct vip_tie {
 
 /* Ties VIP to WITH, the address in its record's traffic.with, or unties it for NULL. */
 void ties_set(struct vip *vip, const struct ip *with);
+
+/* Says whether VIP itself has a fault. Call it in each update, after ties_set(). */
+void ties_set_fault(struct vip *vip, bool is_faulty);
+
+/* Call it when the record of VIP is gone, after its last update. */
+void ties_forget(struct vip *vip);
+
+/* Calls vips.on_fault for each VIP, if a fault of some group may have changed. */
+void ties_tell_faults(struct vips *vips);
 
 /* Groups all VIPs by their ties, and merges for each group what DESCRIBE says of its VIPs. */
 void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vip *vip));

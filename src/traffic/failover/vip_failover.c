@@ -325,9 +325,12 @@ static struct tie_facts describe(const struct vip *vip)
         return facts;
     }
     if (vip_is_wanted(vip)) {
-        facts.pulls = facts.is_taken && vip->state == VIP_STAND_IN &&
-                      link_get_silence(vip->vips->link, group->pinged, &silence) &&
-                      silence.daemon_ms >= FAILOVER_PULL_MS && !silence.line.is_isolated;
+        if (facts.is_taken && vip->state == VIP_STAND_IN &&
+            link_get_silence(vip->vips->link, group->pinged, &silence) &&
+            silence.daemon_ms >= FAILOVER_PULL_MS) {
+            facts.pulls = !silence.line.is_isolated;
+            facts.pulls_in_doubt = silence.line.is_isolated;
+        }
     } else if (vip->failover.successor != 0) {
         /* Another stand-in has the address. This node never pulls from a stand-in, so it gets the
          * address only if that stand-in asks for a hand-over. */
@@ -516,7 +519,8 @@ static bool misses_pull(const struct vip *vip, struct tie_facts facts,
 }
 
 /* Pulls each address of GROUP that is tied to one for which this node stands in, even from a holder
- * that answers. Pulls none from a holder that reaches the leader: the leader moves those. */
+ * that answers. Pulls none from a holder that reaches the leader: the leader moves those. A holder
+ * whose clients fail, as without a carrier, removes the doubt about whose link is dead. */
 static void follow_ties(const struct liveness_group *group, const struct silence *silence)
 {
     bool may_pull = group->key.member_id == group->key.holder_id && silence->is_private &&
@@ -540,8 +544,8 @@ static void follow_ties(const struct liveness_group *group, const struct silence
         if (s->is_pulled && !facts.is_taken) {
             stop_standing_in(vip, "The address to which it is tied has left");
             vips_mark(vip);
-        } else if (!vip_is_wanted(vip) && may_pull && facts.pulls && !facts.is_refused &&
-                   !s->was_pulled_in_vain) {
+        } else if (!vip_is_wanted(vip) && may_pull && !facts.is_refused && !s->was_pulled_in_vain &&
+                   (facts.pulls || (facts.pulls_in_doubt && silence->speaker.is_failing))) {
             take_from(vip, s->holder, "This node stands in for an address to which it is tied");
             s->is_urgent = s->is_pulled = true;
         }

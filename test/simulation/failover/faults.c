@@ -387,6 +387,9 @@ static enum kind choose_kind(void)
         return (enum kind)RANDOM_OF(GATEWAY_IGNORES, GATEWAY_IGNORES, DEFAULT_ROUTE_DELETED,
                                     GATEWAY_SILENT);
     }
+    if (world.has_tied_links && random_percent(50)) {
+        return UNPLUGGED;
+    }
     if (world.has_one_group && random_percent(70)) {
         return (enum kind)RANDOM_OF(POWER_OFF, BACKENDS_FILTERED, BACKENDS_FILTERED, SERVICE_FAILS);
     }
@@ -440,6 +443,12 @@ void faults_begin_one(void)
 void faults_kill_stores(void)
 {
     begin((struct fault){.kind = STORES_KILLED, .end_ms = NEVER});
+}
+
+void faults_unplug_without_stores(struct node *node)
+{
+    faults_kill_stores();
+    begin((struct fault){.kind = UNPLUGGED, .node = node, .link = 1, .end_ms = NEVER});
 }
 
 void faults_lose_records(void (*run_for)(unsigned ms))

@@ -14,6 +14,9 @@ void faults_begin_one(void);
 /* Begins the fault that no lbstated runs. */
 void faults_kill_stores(void);
 
+/* Begins that fault, and pulls the cable of NODE on the second link. */
+void faults_unplug_without_stores(struct node *node);
+
 /* Restarts an lbtrafficd without its lbstated. It may be a stand-in by then, and a backend goes down at
  * some step. RUN_FOR lets the time pass. */
 void faults_lose_records(void (*run_for)(unsigned ms));

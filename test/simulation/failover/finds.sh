@@ -30,3 +30,4 @@ expect standby-outage "false outage" 35 --no-connections
 expect hasty-takeover "lost connection" 82
 expect unread-adoption "stale flow" 71
 expect unprobed-contest "hanging connection" 904
+expect doubting-stand-in "split group" 14 --tied

@@ -100,6 +100,15 @@ test/simulation/failover/unprobed-contest.c: src/traffic/copies/moves.c test/sim
 	$(failover_put_back) unprobed-contest $(srcdir)/src/traffic/copies/moves.c >$@.new && mv $@.new $@
 CLEANFILES += test/simulation/failover/unprobed-contest.c
 
+test_tools += test/simulation/failover/with-doubting-stand-in
+nodist_test_simulation_failover_with_doubting_stand_in_SOURCES = $(failover_program) \
+	test/simulation/failover/doubting-stand-in.c
+test_simulation_failover_with_doubting_stand_in_LDADD = $(failover_libraries)
+$(test_simulation_failover_with_doubting_stand_in_OBJECTS): $(client_header)
+test/simulation/failover/doubting-stand-in.c: src/traffic/failover/vip_failover.c test/simulation/failover/put-back.sh
+	$(failover_put_back) doubting-stand-in $(srcdir)/src/traffic/failover/vip_failover.c >$@.new && mv $@.new $@
+CLEANFILES += test/simulation/failover/doubting-stand-in.c
+
 FAILOVER_SEEDS = 10000
 simulate-failover: test/simulation/failover/simulate
 	test/simulation/failover/simulate $(SEED:%=--seed %) --seeds $(FAILOVER_SEEDS) --keep-going

@@ -202,6 +202,10 @@ static void run_seed(uint64_t seed)
         half_dead_run(run_for);
         run_quietly();
     }
+    if (world.has_tied_links && !world.has_staging && random_percent(30)) {
+        faults_unplug_without_stores(&world.nodes[0]);
+        run_quietly();
+    }
     if (world.has_staging) {
         pass_back_and_forth();
     } else if (world.has_moves) {
@@ -239,12 +243,19 @@ static bool parse_number(const char *text, uint64_t *ret_number)
 static bool parse_options(int argc, char **argv, struct options *options)
 {
     static const struct option known[] = {
-        {"seed", required_argument, NULL, 's'},     {"seeds", required_argument, NULL, 'n'},
-        {"trace", no_argument, NULL, 't'},          {"frames", no_argument, NULL, 'f'},
-        {"keep-going", no_argument, NULL, 'k'},     {"single", no_argument, NULL, '1'},
-        {"no-records", no_argument, NULL, 'r'},     {"half-dead", no_argument, NULL, 'h'},
-        {"no-connections", no_argument, NULL, 'c'}, {"moves", no_argument, NULL, 'm'},
-        {"staging", no_argument, NULL, 'g'},        {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},
+        {"seeds", required_argument, NULL, 'n'},
+        {"trace", no_argument, NULL, 't'},
+        {"frames", no_argument, NULL, 'f'},
+        {"keep-going", no_argument, NULL, 'k'},
+        {"single", no_argument, NULL, '1'},
+        {"no-records", no_argument, NULL, 'r'},
+        {"half-dead", no_argument, NULL, 'h'},
+        {"no-connections", no_argument, NULL, 'c'},
+        {"moves", no_argument, NULL, 'm'},
+        {"staging", no_argument, NULL, 'g'},
+        {"tied", no_argument, NULL, 'w'},
+        {NULL, 0, NULL, 0},
     };
     bool is_valid = true;
     int option;
@@ -262,6 +273,7 @@ static bool parse_options(int argc, char **argv, struct options *options)
         world.has_half_dead |= option == 'h';
         world.has_moves |= option == 'm';
         world.has_staging |= option == 'g';
+        world.has_tied_links |= option == 'w';
         world.has_connections &= option != 'c' && option != 'g';
         options->keeps_going |= option == 'k';
         is_valid &= option != '?';
@@ -279,7 +291,7 @@ int main(int argc, char **argv)
         fprintf(stderr,
                 "Usage: %s [--seed FIRST] [--seeds COUNT] [--single] [--trace] [--frames] "
                 "[--no-records] [--half-dead] [--no-connections] [--moves] [--staging] "
-                "[--keep-going]\n"
+                "[--tied] [--keep-going]\n"
                 "FIRST and COUNT are numbers from 1.\n",
                 argv[0]);
         return 2;

@@ -32,6 +32,9 @@ unread-adoption) # A restarted daemon leaves the flows of an address that has mo
 unprobed-contest) # A holder trusts its flows, although another node has had the address.
     edit='/^            lasting_flows_probe(copies->lasting, &vip->address);$/d'
     ;;
+doubting-stand-in) # A stand-in that knows no neighbour leaves the tied addresses at a holder without a link.
+    edit='s/facts.pulls_in_doubt && silence->speaker.is_failing/false/'
+    ;;
 esac
 if sed "$edit" "$2" | cmp -s - "$2"; then
     echo "$0: $2 no longer has the line that $1 changes" >&2

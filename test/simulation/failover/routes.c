@@ -115,6 +115,9 @@ struct hop route_lookup_find_default_through(struct route_lookup *route_lookup, 
     unsigned link = wire_link((int)index);
     struct hop hop = through(link, source->family);
 
+    if (world_is_quiet(link)) {
+        return (struct hop){.kind = HOP_NONE};
+    }
     hop.gateway = world_ip(network_of(link), source->family, HOST_ROUTER);
     return link == 0 ? route_lookup_find_default(route_lookup, source->family) : hop;
 }

@@ -257,23 +257,36 @@ static bool may_take_group(const struct node *node, const struct address *addres
     FOR_GROUP(tied, store_head(), address) {
         may = may && tied->network != NETWORK_BGP && facts_can_serve(node, tied) &&
               refusals_find(node, tied, from) == NULL &&
-              wire_connects(wire_port(node, tied->link), wire_port(from, tied->link));
+              (wire_connects(wire_port(node, tied->link), wire_port(from, tied->link)) ||
+               wire_port(from, tied->link)->is_unplugged);
     }
     return may;
+}
+
+/* True: NODE is the holder of ADDRESS, and has no carrier on the link of a tied address. */
+static bool has_lost_link(const struct node *node, const struct address *address)
+{
+    bool has = false;
+
+    FOR_GROUP(tied, store_head(), address) {
+        has |= wire_port(node, tied->link)->is_unplugged;
+    }
+    return has && store_record(address)->holder.member_id == node->id;
 }
 
 static void check_together(const struct address *address)
 {
     const struct node *node = facts_find_answerer(wire_router(address->link), address);
 
-    if (node == NULL || store_record(address)->with == NULL) {
+    if (node == NULL) {
         return;
     }
     FOR_GROUP(tied, store_head(), address) {
         const struct node *other = facts_find_answerer(wire_router(tied->link), tied);
 
         if (other != NULL && other != node && may_take_group(node, address, other) &&
-            may_take_group(other, address, node) && is_overdue(judge.changed_ms, SERVED_MS)) {
+            (may_take_group(other, address, node) || has_lost_link(other, tied)) &&
+            is_overdue(judge.changed_ms, SERVED_MS)) {
             world_fail("split group: %s has %s, and %s has %s", node->name, address->text,
                        other->name, tied->text);
         }

@@ -307,10 +307,15 @@ static void ask(const struct host *host, const struct ip *ip)
 void wire_ask(void)
 {
     FOR_ADDRESSES(address) {
-        const struct wire *wire = &wires[address->link];
+        struct wire *wire = &wires[address->link];
 
         for (size_t i = 0; i < wire->n_hosts && address->network != NETWORK_BGP; i++) {
-            if (wire->hosts[i].entries[address->index] == NULL && store_record(address)->exists) {
+            if (wire->hosts[i].entries[address->index] != NULL || !store_record(address)->exists) {
+                continue;
+            }
+            if (world_is_quiet(address->link)) {
+                wire->hosts[i].entries[address->index] = &world.nodes[0];
+            } else {
                 ask(&wire->hosts[i], &address->ip);
             }
         }
@@ -319,7 +324,7 @@ void wire_ask(void)
     for (unsigned link = 0; link < world.n_links && routers_chatter; link++) {
         const struct ip backend = world_ip((enum network_id)link, 4, HOST_BACKEND);
 
-        if (random_percent(30)) {
+        if (!world_is_quiet(link) && random_percent(30)) {
             ask(&wires[link].hosts[random_below(wires[link].n_hosts)], &backend);
         }
     }

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define START_MS   1000000 /* The product takes the time 0 for "never". */
 #define COUNTS_MAX 128
@@ -66,6 +67,11 @@ struct node *world_find_node(int64_t id)
     return NULL;
 }
 
+bool world_is_quiet(unsigned link)
+{
+    return world.has_tied_links && link == 1 && world.seed % 2 == 0;
+}
+
 static void choose_nodes(void)
 {
     world.n_nodes = RANDOM_OF(1, 2, 2, 2, 2, 2, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4, 5, 0);
@@ -89,12 +95,12 @@ static void choose_address(struct address *address, bool has_bgp, unsigned float
     int family = random_percent(30) ? 6 : 4;
 
     *address = (struct address){.index = (unsigned)(address - world.addresses)};
-    address->link = random_below(world.n_links);
+    address->link = world.has_tied_links ? address->index % 2 : random_below(world.n_links);
     address->network = (enum network_id)address->link;
     if (has_bgp && (address->index == 0 || random_percent(60))) {
         address->network = NETWORK_BGP;
     } else {
-        address->is_floating = random_percent(floating_percent);
+        address->is_floating = world_is_quiet(address->link) || random_percent(floating_percent);
     }
     address->is_checked = random_percent(world.has_one_group ? 80 : 50);
     address->withdraws =
@@ -128,6 +134,7 @@ void world_reset(uint64_t seed)
                            .has_half_dead = world.has_half_dead,
                            .has_moves = world.has_moves,
                            .has_staging = world.has_staging,
+                           .has_tied_links = world.has_tied_links,
                            .has_connections = world.has_connections,
                            .is_traced = world.is_traced,
                            .traces_frames = world.traces_frames};
@@ -142,6 +149,12 @@ void world_reset(uint64_t seed)
     world.has_one_group = variant >= 20 && variant < 40 && world.n_nodes >= 3 &&
                           !world.nodes[2].only_votes && world.n_addresses > 1;
     world.has_gateway_faults = variant < 17 || (world.has_one_group && variant >= 30);
+    if (world.has_tied_links) {
+        world.has_one_group = true;
+        world.has_gateway_faults &= !world_is_quiet(1);
+        world.n_links = 2;
+        world.n_addresses = MAX(world.n_addresses, 2);
+    }
     if (world.has_one_group) {
         TRACE("all addresses are tied");
     }
@@ -150,7 +163,7 @@ void world_reset(uint64_t seed)
         world.n_links = 2;
         floating_percent = 75;
     }
-    if (variant >= 45 && variant < 70 && !world.has_staging) {
+    if (variant >= 45 && variant < 70 && !world.has_staging && !world.has_tied_links) {
         choose_bgp();
     }
     TRACE("%u nodes%s on %s%s, %s; the members talk over %s; " FAILOVER_KEY "=%u", world.n_nodes,

@@ -77,6 +77,7 @@ struct world {
     bool has_single;      /* See single.h. */
     bool loses_records;   /* See faults_lose_records(). */
     bool has_half_dead;   /* See half_dead_run(). */
+    bool has_tied_links;  /* One group of tied addresses spans two links. */
     bool has_moves;       /* Half of the orders move an address. */
     bool has_staging;     /* See staging.h. */
     bool has_connections; /* Otherwise the daemons have no copies either. */
@@ -133,6 +134,10 @@ void must(int code, const struct error *error);
 
 /* Ends the program without memory. */
 void *allocate(size_t size);
+
+/* True: the daemons know no neighbour on LINK. It has no backend and no gateway, and its hosts have
+ * asked for the addresses before the run. */
+bool world_is_quiet(unsigned link);
 
 /* The only source of chance. C leaves the order of operands open, so an expression may draw only
  * one number: a seed must mean the same with every compiler. */

@@ -424,6 +424,20 @@ static void test_a_tied_address_follows_from_a_link_that_works(void **state)
     tick(gone_for(0), "release " GATEWAY "\npass " GATEWAY "\ncommit\n");
 }
 
+static void test_an_isolated_stand_in_pulls_from_a_holder_whose_clients_fail(void **state)
+{
+    struct silence isolated = gone_for(3000);
+
+    (void)state;
+    start_tied();
+    tick(gone_for(800), TRANSLATE);
+    finish_commit(NULL, NULL);
+    isolated.line.is_isolated = true;
+    tick(isolated, "");
+    world.parent_silence.speaker.is_failing = true;
+    tick(isolated, "translate " GATEWAY "\ncommit\n");
+}
+
 static void test_a_tied_address_is_handed_over_while_its_group_is_together(void **state)
 {
     (void)state;
@@ -685,6 +699,7 @@ int main(void)
         TEST(test_a_holder_without_records_is_pinged_for_each_kind),
         TEST(test_tied_addresses_are_taken_only_if_all_can_be_served),
         TEST(test_a_tied_address_follows_from_a_link_that_works),
+        TEST(test_an_isolated_stand_in_pulls_from_a_holder_whose_clients_fail),
         TEST(test_a_tied_address_is_handed_over_while_its_group_is_together),
         TEST(test_a_stand_in_hands_over_only_its_whole_group),
         TEST(test_a_request_counts_only_for_its_sender),
