@@ -199,14 +199,15 @@ def bind(host, kind):
 
 
 class Sessions(contextlib.ExitStack):
-    """Listens on the backends and the nodes of SITE. ALL has the connections by their names."""
+    """Listens on HOSTS, or on SITE's backends and nodes. ALL has the connections by their names."""
 
-    def __init__(self, site):
+    def __init__(self, site, hosts=()):
         super().__init__()
         self.site = site
         self.all = {}
         self.listeners = {kind: {self.enter_context(bind(host, kind)): host
-                                 for host in (*site.backends, *site.nodes)} for kind in (TCP, UDP)}
+                                 for host in hosts or (*site.backends, *site.nodes)}
+                          for kind in (TCP, UDP)}
         for listener in self.listeners[TCP]:
             listener.listen(1024)
 
@@ -266,7 +267,8 @@ class Sessions(contextlib.ExitStack):
 def find_unreset(sessions, *ends):
     """Returns those of the ENDS of SESSIONS, "client" or "server", that get no reset."""
     deadline = time.monotonic() + ANSWER_S
-    return [(type(each).__name__, each.address, each.port, end) for each in sessions for end in ends
+    return [(type(each).__name__, each.client_host, each.address, each.port, end)
+            for each in sessions for end in ends
             if not is_reset(getattr(each, end), max(deadline - time.monotonic(), 0))]
 
 
@@ -392,4 +394,5 @@ def prepare(site, addresses):
         set_evacuated(node, True)
     await_held(site, addresses, site.node)
     set_evacuated(site.nodes[1], False)
+    site.lab.await_serving()  # The evacuations may have cost an election, and a gap in the leases.
     return site.nodes

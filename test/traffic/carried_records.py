@@ -151,6 +151,33 @@ def test_resets_pass_stateful_firewalls(site):
     site.with_stalls(scenario)
 
 
+def test_a_flow_keeps_the_mark_that_the_firewall_gave_it(site):
+    """Policy routing by that mark leads the replies to the right uplink."""
+    def scenario(stalls):
+        old, new, _ = prepare(site, addresses)
+        old.run("nft", "table inet marks { chain in { type filter hook prerouting priority mangle;"
+                f" th dport {PORT} ct state new ct mark set 0x80000007; }}; }}")
+        with Sessions(site) as sessions:
+            opened = [sessions.open(address, style) for address in addresses
+                      for style in (Idle, Datagrams)]
+            old.run("nft", "delete table inet marks")
+            start = time.time()
+            evacuate(site, addresses, old, new)
+            sessions.check_unless_stalled(stalls, start)
+            marked = [new.run("conntrack", "-L", "-f", family, "--mark", "0x80000007")
+                      for family in FAMILIES]
+            assert "".join(marked).count("\n") == len(opened)
+
+    addresses = [create(site, site.backends[:1], family) for family in FAMILIES]
+    site.with_stalls(scenario)
+
+
+def test_info_warns_of_containers_only_for_a_backend_on_a_member(site):
+    lines = [site.node.lbctl("lb", "info", "lan", create(site, [host]))
+             for host in (site.nodes[1], site.backends[0])]
+    assert ["publishes for a container" in text for text in lines] == [True, False]
+
+
 def test_a_client_behind_the_former_holders_firewall_goes_on_receiving(site):
     def scenario(stalls):
         old, new, _ = prepare(site, [address])

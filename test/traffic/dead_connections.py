@@ -1,12 +1,16 @@
 """One node with the flows of connections that one end has lost."""
 import contextlib
+import json
+import resource
 import socket
 import struct
 import time
 
 import pytest
 
-from fixture import CHECKED, backend, health, running_site
+import direct_lab
+from carried_lab import is_reset
+from fixture import CHECKED, COMMAND_PAUSE_S, backend, health, running_site
 from lab import LIMIT_S, Failure, wait_for
 from peers import (TCP_REPAIR, Connections, Server, await_answer, await_outcomes, connect,
                    connect_from_port, exchange, forget, outcome)
@@ -183,3 +187,53 @@ def test_drain_stops_waiting_for_a_vanished_client_and_ends_no_connection(site):
         kept.check()
     wait(idle, LIMIT_S)
     site.node.sysctl("net.ipv4.tcp_keepalive_intvl", 75)
+
+
+@pytest.mark.parametrize("mode", ["nat", "direct"])
+def test_connections_count_for_a_backend_that_no_port_names(site, mode):
+    """A blue/green release switches the port first."""
+    def backend_command(verb, *arguments):
+        return site.node.lbctl("lb", "backend", verb, "lan", address, *arguments)
+
+    def count_open():
+        hosts = json.loads(site.node.lbctl("host", "list", "--format", "json"))
+        return [each["open_connections"] for each in hosts]
+
+    blue, green, _ = site.backends
+    port, address = ((80, site.create([blue, green])) if mode == "nat" else
+                     (direct_lab.PORT, direct_lab.create(site, [blue, green])))
+
+    def switch_to(host):
+        site.node.lbctl("lb", "port", "set", "lan", address, f"tcp:{port}",
+                        f"target_backend={host.name}")
+        await_outcomes(site.client, address, port, {host.name})
+
+    if mode == "nat":
+        site.node.lbctl("lb", "port", "remove", "lan", address, "udp:80")
+    switch_to(blue)
+    with Connections(site.client, [address], port, 3) as kept:
+        switch_to(green)
+        wait_for("the count", lambda: count_open() == [3, 0], COMMAND_PAUSE_S)
+        with pytest.raises(Failure, match="still"):
+            backend_command("drain", "b1", "--wait", "--timeout", "3")
+        kept.check()
+        backend_command("disable", "b1")
+        assert [is_reset(client) for client in kept.clients] == [True] * 3
+    backend_command("wait", "b1", "--timeout", str(LIMIT_S))
+
+
+def test_resets_are_repeated_for_a_backend_that_limits_its_answers(site):
+    """Before 6.0, Linux has the limit 1,000 by default. The firewall passes only the SYN."""
+    b1, n = site.backends[0], 2500
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    b1.sysctl("net.ipv4.tcp_challenge_ack_limit", 1000)
+    with listen(b1) as listener, ruled(b1, "ct state invalid drop"), \
+            contextlib.ExitStack() as stack:
+        address = serve_listener(site, b1, config={"traffic.self_test": "false"})
+        for _ in range(n):
+            stack.enter_context(connect(site.client, address, 80))
+            stack.enter_context(listener.accept()[0])
+        site.node.lbctl("lb", "backend", "disable", "lan", address, "b1")
+        wait_for("the last reset", lambda: not b1.run(
+            "ss", "-Htn", "state", "established", "sport", "9000"), COMMAND_PAUSE_S)
+    b1.sysctl("net.ipv4.tcp_challenge_ack_limit", 2**31 - 1)

@@ -130,11 +130,12 @@ const struct service *service_new(const struct service *draft)
 {
     size_t settings_size = draft->n_settings * sizeof *draft->settings;
     size_t ports_size = draft->n_ports * sizeof *draft->ports;
+    size_t backends_size = draft->n_backends * sizeof *draft->backends;
     size_t checks_size = draft->n_checks * sizeof *draft->checks;
     size_t allowed_size = draft->allowed.n_subnets * sizeof *draft->allowed.subnets;
     size_t sources_size = draft->source_pool.n * sizeof *draft->source_pool.addresses;
-    size_t size = sizeof(struct block) + allowed_size + sources_size + ports_size + checks_size +
-                  settings_size + copy_texts(draft, NULL, NULL);
+    size_t size = sizeof(struct block) + allowed_size + sources_size + ports_size + backends_size +
+                  checks_size + settings_size + copy_texts(draft, NULL, NULL);
     struct check_settings *settings;
     struct service_port *ports;
     struct service *service;
@@ -153,6 +154,7 @@ const struct service *service_new(const struct service *draft)
     service->settings = settings = append(&next, draft->settings, settings_size);
     service->ports = ports = append(&next, draft->ports, ports_size);
     append_targets(&next, service, ports);
+    service->backends = append(&next, draft->backends, backends_size);
     service->allowed.subnets = append(&next, draft->allowed.subnets, allowed_size);
     service->source_pool.addresses = append(&next, draft->source_pool.addresses, sources_size);
     service->checks = append(&next, draft->checks, checks_size);

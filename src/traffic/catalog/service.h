@@ -53,6 +53,18 @@ struct service_port {
     size_t n_targets;
 };
 
+/* A backend of the record, with one range of its target ports. Its TCP connections last on when a
+ * port no longer names it, and its state still applies to them. */
+struct service_backend {
+    struct ip address;
+    uint16_t
+        first; /* 0: the backend has no target ports, so clients reach it at the listen port. */
+    uint16_t last;
+    uint32_t index; /* Into the record's backends. */
+    enum target_state state;
+    bool is_left_out; /* Not each port of the record names the backend. */
+};
+
 /* The health check for a range of target ports on one address. The probes go to the port FIRST. */
 struct service_check {
     struct ip address;
@@ -105,7 +117,9 @@ struct service {
     struct service_source_pool source_pool;
     const struct service_port *ports; /* Sorted by protocol and port, without overlaps. */
     size_t n_ports;
-    size_t n_targets;                   /* The sum over all ports. */
+    size_t n_targets;                       /* The sum over all ports. */
+    const struct service_backend *backends; /* In the order of the record. */
+    size_t n_backends;
     const struct service_check *checks; /* Sorted, without duplicates. There may be none. */
     size_t n_checks;
     const struct check_settings *settings;

@@ -29,8 +29,9 @@ struct port_list {
 struct destination {
     struct target target; /* add_target() fills in the port and the check. */
     struct port_list ports;
-    size_t range;    /* The index of the range in PORTS that has the next target port. */
-    unsigned offset; /* The position of the next target port within that range. */
+    size_t range;     /* The index of the range in PORTS that has the next target port. */
+    unsigned offset;  /* The position of the next target port within that range. */
+    size_t n_namings; /* How many of the record's ports name the backend. */
 };
 
 /* A service under construction. The buffers may move, so only finish() points ports at targets. */
@@ -44,9 +45,10 @@ struct builder {
     struct udp_timeout_config udp_timeouts;
     size_t n_timed_ports; /* The listen ports with a UDP timeout of their own. */
     struct arena arena;
-    struct buffer ports;   /* An array of struct service_port. */
-    struct buffer targets; /* An array of struct target, port by port. */
-    struct buffer checks;  /* An array of struct service_check: one for each checked target. */
+    struct buffer ports;    /* An array of struct service_port. */
+    struct buffer targets;  /* An array of struct target, port by port. */
+    struct buffer checks;   /* An array of struct service_check: one for each checked target. */
+    struct buffer backends; /* An array of struct service_backend. */
     size_t n_targets;
 };
 
@@ -401,6 +403,7 @@ static int builder_init(struct builder *b, const char *address, const struct lbs
 
 static void builder_close(struct builder *b)
 {
+    buffer_close(&b->backends);
     buffer_close(&b->checks);
     buffer_close(&b->targets);
     buffer_close(&b->ports);
@@ -492,7 +495,7 @@ static int read_backends(struct builder *b, const struct lbstate_load_balancer *
 /* Copies the BACKENDS that PORT names to CHOSEN. A backend that is named twice is copied once. */
 static int choose_backends(const struct lbstate_load_balancer *record,
                            const struct lbstate_load_balancer_port *port,
-                           const struct destination *backends, struct destination *chosen,
+                           struct destination *backends, struct destination *chosen,
                            size_t *ret_n_chosen, struct error *error)
 {
     size_t n = 0;
@@ -512,11 +515,33 @@ static int choose_backends(const struct lbstate_load_balancer *record,
             at++;
         }
         if (at == n) {
+            backends[backend].n_namings++;
             chosen[n++] = backends[backend];
         }
     }
     *ret_n_chosen = n;
     return ERROR_NONE;
+}
+
+static void list_backends(struct builder *b, const struct lbstate_load_balancer *record,
+                          const struct destination *backends)
+{
+    for (const struct destination *d = backends; d < backends + record->n_backends; d++) {
+        for (size_t i = 0; i < MAX(d->ports.n_ranges, 1); i++) {
+            const struct service_backend backend = {
+                .address = d->target.address,
+                .first = d->ports.n_ranges == 0 ? 0 : d->ports.ranges[i].first,
+                .last = d->ports.n_ranges == 0 ? 0 : d->ports.ranges[i].last,
+                .index = d->target.backend,
+                .state = d->target.state,
+                .is_left_out = d->n_namings < MAX(record->n_ports, 1)};
+
+            buffer_append(&b->backends, &backend, sizeof backend);
+        }
+    }
+    xalloc_check_buffer(&b->backends);
+    b->service.backends = (const void *)b->backends.data;
+    b->service.n_backends = b->backends.size / sizeof(struct service_backend);
 }
 
 static int add_load_balancer(struct builder *b, const struct lbstate_load_balancer *record,
@@ -555,6 +580,9 @@ static int add_load_balancer(struct builder *b, const struct lbstate_load_balanc
         }
     }
     b->check = NULL;
+    if (rv == ERROR_NONE) {
+        list_backends(b, record, backends);
+    }
     return rv;
 }
 

@@ -94,8 +94,8 @@ void copies_ask(struct copies *copies, uint64_t id, char out[RPC_COPIES_QUESTION
     exchange_write_question(&question, out);
 }
 
-/* A holder that has rebooted before any failover has lost its flows, and only this node knows them. If
- * the holder has one nevertheless, its ends get only an ACK. */
+/* A holder that has rebooted before any failover has lost its flows, and only this node knows them.
+ * But this node may also have missed their ends, so the backends get no SYN. */
 static void reset_vanished(struct copies *copies, struct peer_copies *peer)
 {
     const struct flow_record *records = (const void *)peer->vanished.data;
@@ -105,7 +105,8 @@ static void reset_vanished(struct copies *copies, struct peer_copies *peer)
         const struct vip *vip = vips_find(copies->vips, &address);
 
         if (vip != NULL && vip->copies.source == peer && vip->copies.is_published) {
-            lasting_flows_reset(copies->lasting, &records[i], RESET_UNLESS_ALIVE);
+            lasting_flows_reset(copies->lasting, &records[i], RESET_PROBE);
+            lasting_flows_reset(copies->lasting, &records[i], RESET_TARGET_WITHOUT_SYN);
         }
     }
     buffer_close(&peer->vanished);
@@ -256,6 +257,11 @@ uint64_t copies_get_lag_ms(const struct copies *copies)
     return latest == NULL ? 0 : peer_copies_get_lag_ms(latest, now_us);
 }
 
+const struct carried_counts *copies_get_counts(const struct copies *copies)
+{
+    return lasting_flows_get_counts(copies->lasting);
+}
+
 /* N counts the items that W has so far. */
 static void write_behind(struct json_writer *w, uint64_t member_id, size_t *n)
 {
@@ -326,6 +332,7 @@ static void review(struct copies *copies, uint64_t now_us)
     expected_flows_renew(copies);
     report_lag(copies, now_us);
     moves_probe_flows(copies, now_us);
+    carried_counts_log(copies_get_counts(copies), &copies->log, now_us / MS);
     QUEUE_FOR_EACH(struct peer_copies, peer, &copies->peers.all, link) {
         if (now_us - peer->answered_us >= SILENT_MS * MS && copies->vips->catalog.is_loaded) {
             drop_outdated(copies, peer);

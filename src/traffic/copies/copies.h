@@ -15,6 +15,7 @@
 
 #include <jansson.h>
 
+struct carried_counts;
 struct copies;
 struct flow_reader;
 struct loader;
@@ -121,6 +122,8 @@ size_t copies_count_peers(const struct copies *copies);
 
 /* Returns the age of the oldest flow whose copy this node may lack. */
 uint64_t copies_get_lag_ms(const struct copies *copies);
+
+const struct carried_counts *copies_get_counts(const struct copies *copies);
 
 /* Writes a lease's members "copies_behind" and "taking" (entity/traffic_body.h), unless they are
  * empty. Writes nothing unless VIPS->copies is set. */

@@ -13,6 +13,7 @@ struct copies {
     struct lasting_flows *lasting;
     struct affinity_copies *affinity;
     struct peer_list peers;
+    struct carried_log log;
     uint64_t review_us; /* When the findings and the copies of silent members are checked next. */
 
     /* Of struct copies_move, for each state that has one, in the order of entering the state. */

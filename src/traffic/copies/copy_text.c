@@ -14,6 +14,10 @@
 #define IS_ASSURED  0x04U
 #define HAS_ENDED   0x08U
 
+/* A flow's mark comes before it, in place of the first ports of an IPv4 flow with this protocol.
+ * Release 0.6.0 skips that. */
+#define MARK_PROTOCOL 254
+
 #define PORTS_OFFSET     3
 #define ADDRESSES_OFFSET 11
 
@@ -42,10 +46,15 @@ bool copy_text_add(struct buffer *page, const struct flow_record *record)
                               record->source_port};
     const uint8_t *const addresses[] = {key->client, key->address, record->target, record->source};
     uint8_t bytes[ADDRESSES_OFFSET + 4 * 16] = {(uint8_t)flags, key->protocol, record->tcp_state};
+    uint8_t mark[ADDRESSES_OFFSET + 4 * 4] = {0, MARK_PROTOCOL};
+    const size_t mark_size =
+        memcmp(record->mark, &(uint32_t){0}, sizeof record->mark) != 0 ? sizeof mark : 0;
 
-    if (page->size + get_size(flags) > COPY_TEXT_PAGE_SIZE) {
+    if (page->size + mark_size + get_size(flags) > COPY_TEXT_PAGE_SIZE) {
         return false;
     }
+    memcpy(mark + PORTS_OFFSET, record->mark, sizeof record->mark);
+    buffer_append(page, mark, mark_size);
     for (size_t i = 0; i < 4; i++) {
         ip_packet_put_16(bytes + PORTS_OFFSET + 2 * i, ports[i]);
         memcpy(bytes + ADDRESSES_OFFSET + i * get_address_size(flags), addresses[i],
@@ -93,6 +102,8 @@ static bool read_record(const uint8_t *bytes, struct flow_record *ret_record)
 static int read_records(const uint8_t *bytes, size_t size, struct buffer *records,
                         struct error *error)
 {
+    const uint8_t *mark = NULL;
+
     for (size_t at = 0; at < size; at += get_size(bytes[at])) {
         struct flow_record record;
 
@@ -100,6 +111,10 @@ static int read_records(const uint8_t *bytes, size_t size, struct buffer *record
             return error_set(error, ERROR_INVALID, "The flow at byte %zu of a list is malformed",
                              at);
         }
+        if (mark != NULL) {
+            memcpy(record.mark, mark, sizeof record.mark);
+        }
+        mark = record.key.protocol == MARK_PROTOCOL ? bytes + at + PORTS_OFFSET : NULL;
         /* A later release may carry more protocols. */
         if (record.key.protocol == IPPROTO_TCP || record.key.protocol == IPPROTO_UDP ||
             flow_key_is_affinity(&record.key)) {

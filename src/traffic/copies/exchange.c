@@ -42,7 +42,7 @@ static bool add_to_page(void *data, const struct flow_record *record)
     return copy_text_add(data, record);
 }
 
-bool exchange_write_answer(const struct lasting_table *table, struct lasting_cursor cursor,
+bool exchange_write_answer(struct lasting_table *table, struct lasting_cursor cursor,
                            struct exchange_state state, struct json_writer *w)
 {
     struct buffer page = {0};

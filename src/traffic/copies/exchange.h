@@ -45,7 +45,7 @@ bool exchange_read_question(const char *text, struct exchange_question *ret_ques
 
 /* Writes the member "copies" with the changes of TABLE after CURSOR. True: those were all changes.
  * Without memory, the member says so instead. */
-bool exchange_write_answer(const struct lasting_table *table, struct lasting_cursor cursor,
+bool exchange_write_answer(struct lasting_table *table, struct lasting_cursor cursor,
                            struct exchange_state state, struct json_writer *w);
 
 /* Reads the member COPIES of an answer. The caller closes the records, also after an error.

@@ -507,7 +507,7 @@ static void leave(struct vip *vip, uint64_t now_us)
             lasting_flows_reset(copies->lasting, &entry->record, RESET_BOTH);
         } else if (ending == ENDING_DELETE && link_is_own_address(vip->vips->link, &flow.client)) {
             /* The client's ACK makes a new flow, for which this node's firewall admits the replies. */
-            lasting_flows_reset(copies->lasting, &entry->record, RESET_CLIENT);
+            lasting_flows_reset(copies->lasting, &entry->record, RESET_PROBE);
         }
     }
 }
@@ -524,19 +524,28 @@ static bool was_carried(const struct copies *copies, const struct flow_record *r
     return false;
 }
 
-/* Resets the connections that no other node has published by now. If the next holder has one
- * nevertheless, its ends get only an ACK. */
+/* Returns the ends to reset for a flow that can move, but that the next holder seems to lack. That
+ * node may have a copy nevertheless, and then only a probe is harmless. */
+static enum reset_ends choose_ends(const struct lasting *lasting, bool has_conntrackd)
+{
+    return lasting->is_shared || has_conntrackd ? RESET_PROBE : RESET_BOTH;
+}
+
+/* Resets the connections that no other node has published by now. */
 static void end_leaving(struct vip *vip)
 {
     struct copies *copies = vip->vips->copies;
     const struct flow_group *group = find_own_flows(copies, &vip->address);
 
     if (group != NULL && vip->copies.is_published) {
-        QUEUE_FOR_EACH(const struct flow_entry, entry, &group->flows, in_group) {
-            const struct flow flow = flow_from_record(&entry->record);
+        const bool keeps_carried = has_conntrackd();
 
-            if (can_move(vip->plan->service, &flow) && !was_carried(copies, &entry->record)) {
-                lasting_flows_reset(copies->lasting, &entry->record, RESET_UNLESS_ALIVE);
+        QUEUE_FOR_EACH(const struct lasting, lasting, &group->flows, entry.in_group) {
+            const struct flow_record *record = &lasting->entry.record;
+            const struct flow flow = flow_from_record(record);
+
+            if (can_move(vip->plan->service, &flow) && !was_carried(copies, record)) {
+                lasting_flows_reset(copies->lasting, record, choose_ends(lasting, keeps_carried));
             }
         }
     }
@@ -772,10 +781,9 @@ void copies_prepare_end(const struct vip *vip, struct flow_ending *out)
     if (group == NULL) {
         return;
     }
-    /* If the next holder has a copy nevertheless, the ends get only an ACK. */
     is_copied = vip->copies.is_published && are_fetched(vip->vips->copies);
-    QUEUE_FOR_EACH(const struct flow_entry, entry, &group->flows, in_group) {
-        const struct flow flow = flow_from_record(&entry->record);
+    QUEUE_FOR_EACH(const struct lasting, lasting, &group->flows, entry.in_group) {
+        const struct flow flow = flow_from_record(&lasting->entry.record);
         const enum ending ending =
             choose_ending(vip->plan->service, &flow, is_copied, keeps_carried);
 
@@ -785,7 +793,7 @@ void copies_prepare_end(const struct vip *vip, struct flow_ending *out)
         if (ending == ENDING_RESET) {
             flow_ending_reset(out, &flow,
                               vip->copies.is_published && can_move(vip->plan->service, &flow)
-                                  ? RESET_UNLESS_ALIVE
+                                  ? choose_ends(lasting, keeps_carried)
                                   : RESET_BOTH);
         }
     }

@@ -709,6 +709,10 @@ void vip_update(struct vip *vip)
     count_bgp_nat(vip, &facts);
     update_failover(vip, &facts);
     update_conflict_check(vip, &facts);
+    /* An lbstated that has lost its state has no network, but the other nodes still have the record. */
+    if (facts.record == NULL && vip->is_held && vips->catalog.has_had_network) {
+        forwarding_note_loss(vips->forwarding, &vip->address);
+    }
     if (!facts.has_rules) {
         remove_rules(vip);
     }

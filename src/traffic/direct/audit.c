@@ -158,17 +158,28 @@ static const struct target *find_target(const struct service *service, const str
     return NULL;
 }
 
+/* Returns the backend that has GROUP's connections although their port doesn't name it, or NULL. */
+static const struct service_backend *find_backend(const struct service *service,
+                                                  const struct group *group)
+{
+    for (size_t i = 0; i < service->n_backends; i++) {
+        if (direct_target_id(&service->backends[i].address) == group->name.target) {
+            return &service->backends[i];
+        }
+    }
+    return NULL;
+}
+
 /* True: GROUP's connections to TARGET may go on. IS_BUSY has a flag for each backend, or is NULL if
  * none of the connections is open. If TARGET's backend is draining, its flag is set. */
-static bool keeps(const struct plan *plan, const struct group *group, const struct target *target,
+static bool keeps(const struct plan *plan, const struct group *group, const struct ip *target,
                   bool *is_busy)
 {
-
     const struct flow flow = {.protocol = IPPROTO_TCP,
                               .address = plan->service->address,
                               .port = ntohs(group->name.port),
                               .is_translated = true,
-                              .target = target->address,
+                              .target = *target,
                               .target_port = ntohs(group->name.port),
                               .is_open = is_busy != NULL,
                               .is_admitted = true /* The DSR rules check traffic.allow already. */};
@@ -187,12 +198,15 @@ static void judge_group(const struct pass *pass, struct group *group)
         struct audited *audited = pass->services[i];
         const struct service_port *port;
         const struct target *target = find_target(audited->plan->service, group, &port);
+        const struct service_backend *backend =
+            target == NULL ? find_backend(audited->plan->service, group) : NULL;
 
-        if (target != NULL) {
-            is_kept |=
-                atomic_load(&audited->is_outdated) || keeps(audited->plan, group, target, NULL);
+        if (target != NULL || backend != NULL) {
+            is_kept |= atomic_load(&audited->is_outdated) ||
+                       keeps(audited->plan, group,
+                             target != NULL ? &target->address : &backend->address, NULL);
             group->is_ended = !is_kept;
-            group->is_draining |= target->state == TARGET_DRAIN;
+            group->is_draining |= (target != NULL ? target->state : backend->state) == TARGET_DRAIN;
         }
         group->is_held |= audited->is_held;
     }
@@ -359,18 +373,24 @@ static void count_group(const struct pass *pass, const struct group *group)
         const struct service *service = pass->services[i]->plan->service;
         const struct service_port *port;
         const struct target *target = find_target(service, group, &port);
+        const struct service_backend *backend =
+            target == NULL ? find_backend(service, group) : NULL;
 
         pass->services[i]->n_open += (size_t)group->n_open;
         if (target == NULL) {
             const struct orphan orphan = {service->address, group->name.target};
 
             buffer_append(&pass->audit->orphans, &orphan, sizeof orphan);
-        } else if (group->n_open > 0) {
-            const struct count count = {.key = nat_counter(service, port, target),
+        }
+        if (group->n_open > 0 && (target != NULL || backend != NULL)) {
+            const struct count count = {.key = target != NULL
+                                                   ? nat_counter(service, port, target)
+                                                   : nat_backend_counter(service, backend),
                                         .n_open = group->n_open};
 
             buffer_append(&pass->audit->counts, &count, sizeof count);
-            (void)keeps(pass->services[i]->plan, group, target, pass->services[i]->is_busy);
+            (void)keeps(pass->services[i]->plan, group, &count.key.target,
+                        pass->services[i]->is_busy);
         }
     }
 }

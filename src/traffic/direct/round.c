@@ -267,8 +267,8 @@ static void provoke(const struct buffer *flows)
 {
     struct error error;
 
-    if (resets_provoke((const void *)flows->data, flows->size / sizeof(struct flow),
-                       RESET_UNLESS_ALIVE, &error) != ERROR_NONE) {
+    if (resets_provoke((const void *)flows->data, flows->size / sizeof(struct flow), RESET_PROBE,
+                       &error) != ERROR_NONE) {
         log_event(LOG_LEVEL_WARNING, "sharing", "Can't reach the clients of a backend",
                   LOG_TEXT("error", error.message));
     }

@@ -3,18 +3,27 @@
 #include "rules/keys/idle_timeout.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define LASTING_S 3600
 
 /* The tolerance for a flow's expiry: the kernel rounds the remaining time down to seconds. */
 #define EXPIRY_ERROR_MS 1500
 
+/* The first probes follow each other after this time, which lets an answer show in the expiry. */
+#define QUICK_S (2 * EXPIRY_ERROR_MS / 1000)
+
+/* After so many unanswered probes, the next one goes to the backend. */
+#define N_BEFORE_TARGET 2
+
 struct connection {
     struct ip client;
     uint16_t client_port;
     uint16_t port;
     bool has_answered;
-    unsigned n_probes;  /* The unanswered probes in a row that went to the client alone. */
+    bool has_asked_target;
+    bool awaits_target; /* The last probe went to the backend, whose answer changes the expiry. */
+    unsigned n_probes;  /* The unanswered probes in a row. */
     uint64_t expiry_ms; /* When the flow would expire, as seen at the first unanswered probe. */
     uint64_t due_ms;
 };
@@ -45,14 +54,14 @@ static bool is_lasting(const struct service *service, const struct flow *flow)
                                         flow->left_s > idle_timeout_round(service->idle_timeout_s));
 }
 
-/* Updates CONNECTION from FLOW, and returns true if the client should get a probe now. Each packet
+/* Updates CONNECTION from FLOW, and returns true if a probe is due now. Each packet
  * restarts the flow's timeout, so a changed expiry shows that the client has answered. */
 static bool advance(struct connection *connection, const struct service *service,
                     const struct flow *flow, uint64_t now_ms)
 {
     const uint64_t expiry_ms = now_ms + (uint64_t)flow->left_s * 1000;
 
-    if (connection->n_probes > 0 &&
+    if (connection->n_probes > 0 && !connection->awaits_target &&
         (flow->is_offloaded || expiry_ms > connection->expiry_ms + EXPIRY_ERROR_MS ||
          connection->expiry_ms > expiry_ms + EXPIRY_ERROR_MS)) {
         connection->n_probes = 0;
@@ -62,15 +71,18 @@ static bool advance(struct connection *connection, const struct service *service
         (connection->has_answered && connection->n_probes == 0 && !is_lasting(service, flow))) {
         return false;
     }
-    if (connection->n_probes++ == 0) {
+    if (connection->n_probes == 0 || connection->awaits_target) {
         connection->expiry_ms = expiry_ms;
     }
+    connection->awaits_target =
+        connection->n_probes++ == N_BEFORE_TARGET && !connection->has_asked_target;
+    connection->has_asked_target |= connection->awaits_target;
     return true;
 }
 
 bool drain_probes_visit(struct drain_probes *probes, const struct service *service,
                         const struct flow *flow, uint64_t now_ms, uint32_t period_s,
-                        struct buffer *out)
+                        struct buffer out[N_RESET_ENDS])
 {
     struct connection connection = {
         .client = flow->client, .client_port = flow->client_port, .port = flow->port};
@@ -86,12 +98,13 @@ bool drain_probes_visit(struct drain_probes *probes, const struct service *servi
     if (known != NULL) {
         connection = *known;
     }
-    if (known == NULL || advance(&connection, service, flow, now_ms)) {
-        struct flow probed = *flow;
+    if (advance(&connection, service, flow, now_ms)) {
+        const bool is_quick = !connection.has_answered && !connection.has_asked_target;
 
-        probed.is_translated = known == NULL;
-        buffer_append(out, &probed, sizeof probed);
-        connection.due_ms = now_ms + (uint64_t)period_s * 1000;
+        buffer_append(&out[connection.awaits_target ? RESET_PROBE_TARGET : RESET_PROBE], flow,
+                      sizeof *flow);
+        connection.due_ms =
+            now_ms + UINT64_C(1000) * (is_quick ? MIN(period_s, QUICK_S) : period_s);
     }
     buffer_append(&probes->seen, &connection, sizeof connection);
     /* Compare with >, as N_PROBES includes the latest probe, which may still get an answer. */

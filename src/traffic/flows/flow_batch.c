@@ -2,6 +2,7 @@
 
 #include "traffic/flows/flow_hints.h"
 #include "traffic/flows/flow_message.h"
+#include "traffic/flows/resets.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -22,14 +23,32 @@ static bool inserts(const struct flow_operation *operation)
     return operation->action == FLOW_INSERT || operation->action == FLOW_REPLACE;
 }
 
-/* Returns a flow whose client and address are those of a packet from FLOW's target. */
-static struct flow get_reply(const struct flow *flow)
+struct flow flow_batch_get_reply(const struct flow *flow)
 {
     return (struct flow){.protocol = flow->protocol,
                          .client = flow->target,
                          .client_port = flow->target_port,
                          .address = flow->source,
                          .port = flow->source_port};
+}
+
+static void put_untranslated_reply(struct nlmsghdr *message, const struct flow *flow)
+{
+    const struct flow reply = {.protocol = flow->protocol,
+                               .client = flow->address,
+                               .client_port = flow->port,
+                               .address = flow->client,
+                               .port = flow->client_port};
+
+    flow_message_put_tuple(message, CTA_TUPLE_REPLY, &reply);
+}
+
+static void put_closed_flow(struct nlmsghdr *message, const struct flow *flow)
+{
+    put_untranslated_reply(message, flow);
+    mnl_attr_put_u32(message, CTA_STATUS, htonl(IPS_CONFIRMED | IPS_SEEN_REPLY));
+    flow_message_put_loose(message, TCP_CONNTRACK_CLOSE);
+    flow_message_put_label(message, RESETS_PROVOKED_LABEL, true);
 }
 
 /* A TCP flow is inserted as established and answered, even if it is half-open: another node may see
@@ -39,16 +58,12 @@ static void put_new_flow(struct nlmsghdr *message, const struct flow *flow)
     const bool is_tcp = flow->protocol == IPPROTO_TCP;
     const uint32_t status = IPS_CONFIRMED | (is_tcp || !flow->is_unanswered ? IPS_SEEN_REPLY : 0U) |
                             (flow->is_assured ? IPS_ASSURED : 0U);
-    const struct flow untranslated_reply = {.protocol = flow->protocol,
-                                            .client = flow->address,
-                                            .client_port = flow->port,
-                                            .address = flow->client,
-                                            .port = flow->client_port};
 
-    flow_message_put_tuple(message, CTA_TUPLE_REPLY, &untranslated_reply);
+    put_untranslated_reply(message, flow);
     flow_message_put_nat(message, CTA_NAT_DST, &flow->target, flow->target_port);
     flow_message_put_nat(message, CTA_NAT_SRC, &flow->source, flow->source_port);
     mnl_attr_put_u32(message, CTA_STATUS, htonl(status));
+    mnl_attr_put_u32(message, CTA_MARK, htonl(flow->mark));
     if (is_tcp) {
         flow_message_put_loose(message, MAX(flow->tcp_state, TCP_CONNTRACK_ESTABLISHED));
     }
@@ -57,23 +72,26 @@ static void put_new_flow(struct nlmsghdr *message, const struct flow *flow)
 static struct nlmsghdr *write_request(void *out, const struct flow_operation *operation)
 {
     const struct flow *flow = &operation->flow;
+    const bool creates = inserts(operation) || operation->action == FLOW_INSERT_CLOSED;
     const unsigned type = operation->action == FLOW_LOOK_UP  ? IPCTNL_MSG_CT_GET
                           : operation->action == FLOW_DELETE ? IPCTNL_MSG_CT_DELETE
                                                              : IPCTNL_MSG_CT_NEW;
     struct nlmsghdr *message = nfnetlink_begin(out, NFNL_SUBSYS_CTNETLINK, type,
                                                flow->address.family == 4 ? AF_INET : AF_INET6,
-                                               inserts(operation) ? NLM_F_CREATE | NLM_F_EXCL : 0);
+                                               creates ? NLM_F_CREATE | NLM_F_EXCL : 0);
 
     flow_message_put_tuple(message, CTA_TUPLE_ORIG, flow);
-    if (inserts(operation) || operation->action == FLOW_SET_TIMEOUT) {
+    if (creates || operation->action == FLOW_SET_TIMEOUT) {
         mnl_attr_put_u32(message, CTA_TIMEOUT, htonl(flow->left_s));
     }
     if (inserts(operation)) {
         put_new_flow(message, flow);
+    } else if (operation->action == FLOW_INSERT_CLOSED) {
+        put_closed_flow(message, flow);
     } else if (operation->action == FLOW_LOOSEN) {
         flow_message_put_loose(message, 0);
     } else if (operation->action == FLOW_UNLABEL) {
-        flow_message_put_unlabel(message, FLOW_HINTS_YOUNG_LABEL);
+        flow_message_put_label(message, FLOW_HINTS_YOUNG_LABEL, false);
     }
     return message;
 }
@@ -146,13 +164,13 @@ static bool is_same_flow(const struct flow *a, const struct flow *b)
 }
 
 /* Deals with the flows that have the tuples of OPERATION, and tries it again. If one of them stays,
- * sets *RET_IS_FINAL. A lookup finds a flow by the tuple of either direction. */
+ * sets *RET_IS_FINAL. */
 static int resolve_clash(struct mnl_socket *socket, struct flow_operation *operation,
                          bool *ret_is_final, struct error *error)
 {
     const bool replaces = operation->action == FLOW_REPLACE;
     struct flow_operation steps[3] = {{.flow = operation->flow},
-                                      {.flow = get_reply(&operation->flow)}};
+                                      {.flow = flow_batch_get_reply(&operation->flow)}};
     int code = exchange(socket, steps, 2, error);
 
     for (size_t i = 0; i < 2 && code == ERROR_NONE; i++) {

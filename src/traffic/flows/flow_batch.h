@@ -21,6 +21,10 @@ enum flow_action {
      * untranslated or closed flow that has one of the tuples. FLOW_REPLACE deletes any other such flow, too. */
     FLOW_INSERT,
     FLOW_REPLACE,
+
+    /* Makes an untranslated, closed TCP flow with RESETS_PROVOKED_LABEL that lasts LEFT_S, unless
+     * another flow has the tuple. A SYN of its client replaces it. */
+    FLOW_INSERT_CLOSED,
 };
 
 enum flow_result {
@@ -36,6 +40,10 @@ struct flow_operation {
     uint8_t action; /* An enum flow_action. */
     uint8_t result; /* An enum flow_result. */
 };
+
+/* Returns a flow whose client and address are those of a packet from FLOW's target. A lookup finds a
+ * flow by the tuple of either direction. */
+struct flow flow_batch_get_reply(const struct flow *flow);
 
 /* Carries out OPERATIONS, and sets their results. After an error, the results mean nothing, and
  * SOCKET must be closed. */

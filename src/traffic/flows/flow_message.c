@@ -1,6 +1,7 @@
 #include "traffic/flows/flow_message.h"
 
 #include "traffic/flows/flow_hints.h"
+#include "traffic/flows/resets.h"
 #include "traffic/net/trial_mark.h"
 
 #include <arpa/inet.h>
@@ -56,9 +57,11 @@ static struct flow get_flow(const struct nf_conntrack *entry)
         .is_offloaded = (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_OFFLOAD) != 0,
         .left_s = nfct_get_attr_u32(entry, ATTR_TIMEOUT),
         .zone = nfct_get_attr_u16(entry, ATTR_ZONE) | nfct_get_attr_u16(entry, ATTR_ORIG_ZONE),
+        .mark = nfct_get_attr_u32(entry, ATTR_MARK),
         .tcp_state = state,
         .is_loose = is_loose,
         .is_young = labels != NULL && nfct_bitmask_test_bit(labels, FLOW_HINTS_YOUNG_LABEL),
+        .is_provoked = labels != NULL && nfct_bitmask_test_bit(labels, RESETS_PROVOKED_LABEL),
         .has_unacknowledged = (flags & IP_CT_TCP_FLAG_DATA_UNACKNOWLEDGED) != 0,
         .is_inserted = is_loose &&
                        nfct_get_attr_u8(entry, ATTR_TCP_WSCALE_ORIG) == WIDEST_WINDOW_SCALE &&
@@ -120,8 +123,9 @@ void flow_message_put_nat(struct nlmsghdr *request, uint16_t type, const struct 
  * The flag limits the flow's timeout to 300 s. */
 void flow_message_put_loose(struct nlmsghdr *request, uint8_t tcp_state)
 {
-    const uint8_t set =
-        IP_CT_TCP_FLAG_BE_LIBERAL | (tcp_state != 0 ? IP_CT_TCP_FLAG_WINDOW_SCALE : 0);
+    const uint8_t set = IP_CT_TCP_FLAG_BE_LIBERAL |
+                        (tcp_state != 0 ? IP_CT_TCP_FLAG_WINDOW_SCALE : 0) |
+                        (tcp_state == TCP_CONNTRACK_CLOSE ? IP_CT_TCP_FLAG_CLOSE_INIT : 0);
     /* A struct nf_ct_tcp_flags: the flags and their mask. */
     const uint8_t flags[] = {set, set | IP_CT_TCP_FLAG_DATA_UNACKNOWLEDGED};
     struct nlattr *info = mnl_attr_nest_start(request, CTA_PROTOINFO);
@@ -138,12 +142,12 @@ void flow_message_put_loose(struct nlmsghdr *request, uint8_t tcp_state)
     mnl_attr_nest_end(request, info);
 }
 
-void flow_message_put_unlabel(struct nlmsghdr *request, unsigned label)
+void flow_message_put_label(struct nlmsghdr *request, unsigned label, bool is_set)
 {
     const uint32_t none[N_LABELS / 32] = {0};
     uint32_t mask[N_LABELS / 32] = {0};
 
     mask[label / 32] = 1U << label % 32;
-    mnl_attr_put(request, CTA_LABELS, sizeof none, none);
+    mnl_attr_put(request, CTA_LABELS, sizeof mask, is_set ? mask : none);
     mnl_attr_put(request, CTA_LABELS_MASK, sizeof mask, mask);
 }

@@ -20,10 +20,10 @@ void flow_message_put_nat(struct nlmsghdr *request, uint16_t type, const struct 
                           uint16_t port);
 
 /* Appends the order not to check a TCP flow's sequence numbers. TCP_STATE is the state of a new
- * flow, or 0 for a flow that exists. */
+ * flow, or 0 for a flow that exists. A SYN of its client replaces a new flow that is closed. */
 void flow_message_put_loose(struct nlmsghdr *request, uint8_t tcp_state);
 
-/* Appends the removal of the conntrack LABEL. The other labels stay. */
-void flow_message_put_unlabel(struct nlmsghdr *request, unsigned label);
+/* Appends the order to set or remove the conntrack LABEL. The other labels stay. */
+void flow_message_put_label(struct nlmsghdr *request, unsigned label, bool is_set);
 
 #endif

@@ -13,6 +13,11 @@
 /* After a pass, the requests that can wait do so for this many times its CPU time. */
 #define REST_FACTOR 9
 
+struct deletion {
+    struct flow flow;
+    bool was_reset;
+};
+
 /* One of enum flow_thread. While a pass runs, the worker thread owns all members after WORK. */
 struct worker {
     struct flow_reader *reader;
@@ -26,7 +31,7 @@ struct worker {
     struct flow_reader_request
         *only;             /* The request whose keys are looked up. NULL during a dump. */
     struct buffer ended;   /* Of struct flow: the connections to reset. */
-    struct buffer deleted; /* Of struct flow: for the observer. */
+    struct buffer deleted; /* Of struct deletion: for the observer. */
     uint64_t cost_us;
 };
 
@@ -36,7 +41,7 @@ struct flow_reader {
     struct queue pollers;
     struct mnl_socket *socket;
     struct worker workers[N_FLOW_THREADS];
-    void (*on_deleted)(void *data, const struct flow *flow);
+    void (*on_deleted)(void *data, const struct flow *flow, bool was_reset);
     void *observer_data;
     atomic_bool is_aborted;
     void (*closed)(void *data); /* Not NULL after flow_reader_close(). */
@@ -180,7 +185,8 @@ struct mnl_socket *flow_reader_get_socket(const struct flow_reader *reader)
 }
 
 void flow_reader_observe(struct flow_reader *reader,
-                         void (*on_deleted)(void *data, const struct flow *flow), void *data)
+                         void (*on_deleted)(void *data, const struct flow *flow, bool was_reset),
+                         void *data)
 {
     reader->on_deleted = on_deleted;
     reader->observer_data = data;
@@ -211,7 +217,9 @@ static enum flow_verdict visit(void *data, const struct flow *flow)
             buffer_append(&worker->ended, flow, sizeof *flow);
         }
         if (!flow->awaits_client) {
-            buffer_append(&worker->deleted, flow, sizeof *flow);
+            const struct deletion deletion = {*flow, verdict == FLOWS_DELETE};
+
+            buffer_append(&worker->deleted, &deletion, sizeof deletion);
         }
     }
     return verdict;
@@ -292,7 +300,7 @@ static void finish_pass(uv_work_t *work, int status)
 {
     struct worker *worker = work->data;
     struct flow_reader *reader = worker->reader;
-    const struct flow *deleted = (const void *)worker->deleted.data;
+    const struct deletion *deleted = (const void *)worker->deleted.data;
 
     assert(status == 0);
     if (worker->uses_budget) {
@@ -303,7 +311,7 @@ static void finish_pass(uv_work_t *work, int status)
     xalloc_check_buffer(&worker->deleted);
     for (size_t i = 0; i < worker->deleted.size / sizeof *deleted; i++) {
         if (reader->on_deleted != NULL && reader->closed == NULL) {
-            reader->on_deleted(reader->observer_data, &deleted[i]);
+            reader->on_deleted(reader->observer_data, &deleted[i].flow, deleted[i].was_reset);
         }
     }
     buffer_close(&worker->deleted);

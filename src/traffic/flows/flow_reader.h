@@ -101,8 +101,9 @@ void flow_reader_add_poller(struct flow_reader *reader, struct flow_poller *poll
 struct mnl_socket *flow_reader_get_socket(const struct flow_reader *reader);
 
 /* Sets the only observer; NULL removes it. After the DONE calls of a pass, ON_DELETED gets each open
- * flow that the pass has deleted, except half-open connections. */
+ * flow that the pass has deleted, except half-open connections. WAS_RESET: the verdict was FLOWS_DELETE. */
 void flow_reader_observe(struct flow_reader *reader,
-                         void (*on_deleted)(void *data, const struct flow *flow), void *data);
+                         void (*on_deleted)(void *data, const struct flow *flow, bool was_reset),
+                         void *data);
 
 #endif

@@ -1,5 +1,6 @@
 #include "traffic/flows/flow_table.h"
 
+#include <arpa/inet.h>
 #include <assert.h>
 #include <linux/netfilter/nf_conntrack_tcp.h>
 #include <stdlib.h>
@@ -7,7 +8,7 @@
 
 #define NAME_SIZE (sizeof(uint16_t[3]) + sizeof(struct flow_key))
 
-static_assert(sizeof(struct flow_key) == 38 && sizeof(struct flow_record) == 78, "no padding");
+static_assert(sizeof(struct flow_key) == 38 && sizeof(struct flow_record) == 82, "no padding");
 static_assert(offsetof(struct flow_entry, record) ==
                   offsetof(struct flow_entry, salt) + sizeof(uint16_t[3]),
               "the salt and the key are hashed as one");
@@ -32,7 +33,9 @@ struct flow_record flow_record_of(const struct flow *flow)
                                  .tcp_state = flow->tcp_state,
                                  .is_answered = !flow->is_unanswered,
                                  .is_assured = flow->is_assured};
+    const uint32_t mark = htonl(flow->mark);
 
+    memcpy(record.mark, &mark, sizeof mark);
     memcpy(record.target, flow->target.bytes, sizeof record.target);
     memcpy(record.source, flow->source.bytes, sizeof record.source);
     return record;
@@ -65,6 +68,8 @@ struct flow flow_from_record(const struct flow_record *record)
     flow.target_port = record->target_port;
     flow.source = make_ip(&record->key, record->source);
     flow.source_port = record->source_port;
+    memcpy(&flow.mark, record->mark, sizeof flow.mark);
+    flow.mark = ntohl(flow.mark);
     flow.tcp_state = record->tcp_state;
     flow.is_opening = record->tcp_state == TCP_CONNTRACK_SYN_SENT;
     flow.awaits_client = record->tcp_state == TCP_CONNTRACK_SYN_RECV;

@@ -31,6 +31,7 @@ struct flow_record {
     uint16_t source_port;
     uint8_t target[16];
     uint8_t source[16];
+    uint8_t mark[4]; /* In network order. */
     uint8_t tcp_state;
     bool is_answered;
     bool is_assured;

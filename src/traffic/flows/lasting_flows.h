@@ -11,6 +11,7 @@
 #ifndef LBSTATE_TRAFFIC_LASTING_FLOWS_H
 #define LBSTATE_TRAFFIC_LASTING_FLOWS_H
 
+#include "traffic/flows/carried_counts.h"
 #include "traffic/flows/flow_reader.h"
 #include "traffic/flows/lasting_table.h"
 #include "traffic/flows/reset_queue.h"
@@ -52,9 +53,11 @@ void lasting_flows_cease(struct lasting_flows *flows);
 /* Call it in each turn of the loop, after its timers. It is cheap unless many flows are inserted. */
 void lasting_flows_take_results(struct lasting_flows *flows);
 
+const struct carried_counts *lasting_flows_get_counts(const struct lasting_flows *flows);
 struct lasting_table *lasting_flows_get_table(struct lasting_flows *flows);
 
-/* Queues a reset of the ENDS of RECORD, if it is a TCP connection in which an end may wait. */
+/* Queues a reset of the ENDS of RECORD, if it is a TCP connection in which an end may wait. It is for
+ * an address that another node has, and that node gets the answers. */
 void lasting_flows_reset(struct lasting_flows *flows, const struct flow_record *record,
                          enum reset_ends ends);
 

@@ -188,20 +188,21 @@ bool lasting_table_check_cursor(const struct lasting_table *table, struct lastin
     return true;
 }
 
-bool lasting_table_read(const struct lasting_table *table, struct lasting_cursor *cursor,
+bool lasting_table_read(struct lasting_table *table, struct lasting_cursor *cursor,
                         bool (*takes)(void *data, const struct flow_record *record), void *data)
 {
     size_t index = change_log_seek(&table->log, cursor->position);
     struct change_link *link;
 
     while ((link = change_log_next(&table->log, &index)) != NULL) {
-        const struct flow_record *record =
-            &change_log_object(link, struct lasting, in_log)->entry.record;
+        struct lasting *lasting = change_log_object(link, struct lasting, in_log);
+        const struct flow_record *record = &lasting->entry.record;
         const int64_t position = change_log_get_position(&table->log, link);
 
         if ((!record->has_ended || position > cursor->since) && !takes(data, record)) {
             return true;
         }
+        lasting->is_shared = true;
         cursor->position = position;
     }
     cursor->position = table->log.last;

@@ -6,6 +6,7 @@
 #include "traffic/flows/carried_timeouts.h"
 #include "traffic/flows/change_log.h"
 #include "traffic/flows/flow_table.h"
+#include "traffic/flows/silent_flow.h"
 #include "traffic/tenants/usage_counts.h"
 
 #define LASTING_TABLE_DELAY_MAX_S 255
@@ -23,10 +24,11 @@ struct lasting {
 
     /* For the owner of the table; zero in a new entry. */
     struct carried_timeout timeout;
-    uint32_t found_s; /* When a lookup first found the flow. */
-    uint32_t
-        probe_s; /* When to test whether an end has closed the flow during its move. 0: never. */
+    uint32_t found_s;    /* When a lookup first found the flow. */
+    uint32_t inserted_s; /* When it came from another node. 0: it didn't. */
+    struct silent_flow silence;
     bool is_carried; /* The flow has the host's timeouts, so the daemon applies the record's. */
+    bool is_shared;  /* Another node may have a copy. lasting_table_read() sets it, too. */
     bool was_dumped;
     uint8_t n_misses; /* For an affinity entry: the readings that have ended since it was found. */
 
@@ -98,7 +100,7 @@ bool lasting_table_check_cursor(const struct lasting_table *table, struct lastin
 
 /* Calls TAKES for each change after the checked CURSOR, and advances CURSOR, until TAKES returns
  * false. True: changes are left. */
-bool lasting_table_read(const struct lasting_table *table, struct lasting_cursor *cursor,
+bool lasting_table_read(struct lasting_table *table, struct lasting_cursor *cursor,
                         bool (*takes)(void *data, const struct flow_record *record), void *data);
 
 #endif

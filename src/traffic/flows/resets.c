@@ -1,12 +1,14 @@
 #include "traffic/flows/resets.h"
 
 #include "base/log.h"
+#include "traffic/flows/flow_batch.h"
 #include "traffic/net/checksum.h"
 #include "traffic/net/ip_packet.h"
 #include "traffic/net/probe_target.h"
 #include "traffic/net/socket_marks.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #define SEGMENT_SIZE     20
@@ -15,6 +17,8 @@
 #define HOP_LIMIT        64
 #define SYN              0x02
 #define SYN_ACK          0x12
+
+#define CLIENT_FLOW_S 10
 
 /* Writes a segment to the zeroed OUT, and returns its size. The kernel completes an IPv4 header. */
 static size_t write_packet(uint8_t *out, const struct probe_target *from,
@@ -39,6 +43,7 @@ static size_t write_packet(uint8_t *out, const struct probe_target *from,
     memcpy(addresses + address_size, to->address.bytes, address_size);
     ip_packet_put_16(segment, from->port);
     ip_packet_put_16(segment + 2, to->port);
+    segment[11] = flags == SYN_ACK ? RESETS_ACKNOWLEDGED : 0;
     segment[12] = SEGMENT_SIZE / 4 << 4;
     segment[13] = flags;
     checksum_put(
@@ -82,6 +87,8 @@ static int provoke_family(int family, const struct flow *flows, size_t n_flows,
 
     for (size_t i = 0; i < n_flows; i++) {
         const struct flow *flow = &flows[i];
+        const struct probe_target client = {flow->client, flow->client_port};
+        const struct probe_target listen = {flow->address, flow->port};
         const struct probe_target source = {flow->source, flow->source_port};
         const struct probe_target target = {flow->target, flow->target_port};
 
@@ -92,12 +99,16 @@ static int provoke_family(int family, const struct flow *flows, size_t n_flows,
         if (fd < 0) {
             return (int)error->code;
         }
-        provoke(fd, (struct probe_target){flow->address, flow->port},
-                (struct probe_target){flow->client, flow->client_port}, SYN_ACK);
-        if (ends == RESET_BOTH && flow->is_translated) {
+        if (ends == RESET_PROBE || ends == RESET_CLIENT || ends == RESET_BOTH) {
+            provoke(fd, listen, client, SYN_ACK);
+        }
+        if (ends == RESET_PROBE_TARGET) {
+            provoke(fd, client, listen, SYN);
+        }
+        if (flow->is_translated && (ends == RESET_BOTH || ends == RESET_SILENT_TARGET)) {
             provoke(fd, source, target, SYN);
         }
-        if (ends != RESET_CLIENT && flow->is_translated) {
+        if (flow->is_translated && (ends == RESET_BOTH || ends == RESET_TARGET_WITHOUT_SYN)) {
             provoke(fd, source, target, SYN_ACK);
         }
     }
@@ -107,12 +118,75 @@ static int provoke_family(int family, const struct flow *flows, size_t n_flows,
     return ERROR_NONE;
 }
 
-int resets_provoke(const struct flow *flows, size_t n_flows, enum reset_ends ends,
-                   struct error *error)
+static int provoke_all(const struct flow *flows, size_t n_flows, enum reset_ends ends,
+                       struct error *error)
 {
     int rv = provoke_family(4, flows, n_flows, ends, error);
 
     return rv != ERROR_NONE ? rv : provoke_family(6, flows, n_flows, ends, error);
+}
+
+/* Carries out ACTION for each of FLOWS. The caller frees *RET_OPERATIONS, also after an error. */
+static int run_batch(const struct flow *flows, size_t n_flows, enum flow_action action,
+                     struct flow_operation **ret_operations, struct error *error)
+{
+    struct flow_operation *operations = calloc(n_flows, sizeof *operations);
+    struct mnl_socket *socket = NULL;
+    int rv = operations == NULL ? error_no_memory(error) : nfnetlink_open(&socket, error);
+
+    for (size_t i = 0; rv == ERROR_NONE && i < n_flows; i++) {
+        operations[i].action = (uint8_t)action;
+        operations[i].flow = action == FLOW_LOOK_UP ? flow_batch_get_reply(&flows[i]) : flows[i];
+        operations[i].flow.left_s = CLIENT_FLOW_S;
+    }
+    rv = rv != ERROR_NONE ? rv : flow_batch_run(socket, operations, n_flows, error);
+    nfnetlink_close(socket);
+    *ret_operations = operations;
+    return rv;
+}
+
+/* The flow of an unanswered SYN also keeps its ports from a new connection. */
+static int provoke_silent_targets(const struct flow *flows, size_t n_flows, struct error *error)
+{
+    struct flow_operation *lookups;
+    struct buffer silent = {0};
+    int rv = run_batch(flows, n_flows, FLOW_LOOK_UP, &lookups, error);
+
+    for (size_t i = 0; rv == ERROR_NONE && i < n_flows; i++) {
+        if (lookups[i].result == FLOW_DONE && lookups[i].flow.is_provoked &&
+            lookups[i].flow.is_unanswered) {
+            buffer_append(&silent, &flows[i], sizeof *flows);
+        }
+    }
+    if (rv == ERROR_NONE) {
+        rv = buffer_failed(&silent)
+                 ? error_no_memory(error)
+                 : provoke_all((const void *)silent.data, silent.size / sizeof *flows,
+                               RESET_SILENT_TARGET, error);
+    }
+    buffer_close(&silent);
+    free(lookups);
+    return rv;
+}
+
+int resets_provoke(const struct flow *flows, size_t n_flows, enum reset_ends ends,
+                   struct error *error)
+{
+    struct flow_operation *insertions = NULL;
+    int rv = ERROR_NONE;
+
+    if (n_flows == 0) {
+        return ERROR_NONE;
+    }
+    if (ends == RESET_SILENT_TARGET) {
+        return provoke_silent_targets(flows, n_flows, error);
+    }
+    /* If the kernel refuses one flow, the client of a held address is usually reset anyway. */
+    if (ends == RESET_CLIENT || ends == RESET_BOTH) {
+        rv = run_batch(flows, n_flows, FLOW_INSERT_CLOSED, &insertions, error);
+        free(insertions);
+    }
+    return rv != ERROR_NONE ? rv : provoke_all(flows, n_flows, ends, error);
 }
 
 void resets_flush(struct buffer *flows, enum reset_ends ends)

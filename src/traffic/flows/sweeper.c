@@ -93,7 +93,7 @@ struct sweeper {
     bool has_affinity; /* This sweep also covers the affinity table, for all listen addresses. */
     struct affinity_sweep affinity;
     uint32_t probe_period_s;
-    struct buffer probed;   /* Of struct flow: the connections of draining backends to probe. */
+    struct buffer probed[N_RESET_ENDS]; /* Of struct flow: the connections of draining backends. */
     struct buffer diverted; /* Of struct flow: deleted so that the client tries another target. */
 };
 
@@ -213,15 +213,11 @@ static uint64_t plan_later_sweep(struct sweeper *sweeper)
  * not yet reported as drained. */
 static void find_awaited(const struct service *service, const bool *before, bool *is_awaited)
 {
-    for (size_t i = 0; i < service->n_ports; i++) {
-        const struct service_port *port = &service->ports[i];
+    for (size_t i = 0; i < service->n_backends; i++) {
+        const size_t backend = service->backends[i].index;
 
-        for (size_t j = 0; j < port->n_targets; j++) {
-            size_t backend = port->targets[j].backend;
-
-            if (port->targets[j].state != TARGET_ACTIVE) {
-                is_awaited[backend] = before == NULL || before[backend];
-            }
+        if (service->backends[i].state != TARGET_ACTIVE) {
+            is_awaited[backend] = before == NULL || before[backend];
         }
     }
 }
@@ -271,6 +267,7 @@ int sweeper_resume(struct sweeper *sweeper, const struct ip *address, const stru
     }
     outdate(task);
     free(task->is_awaited);
+    task->is_lost &= task->plan != NULL || plan == NULL; /* A new record has new flows. */
     plan_ref(plan);
     plan_unref(task->plan);
     task->plan = plan;
@@ -337,8 +334,7 @@ static bool service_keeps_flow(struct sweeper *sweeper, const struct item *item,
 
     if (item->probes != NULL &&
         drain_probes_visit(item->probes, plan == NULL ? NULL : plan->service, &flow,
-                           clock_monotonic_us() / 1000, sweeper->probe_period_s,
-                           &sweeper->probed)) {
+                           clock_monotonic_us() / 1000, sweeper->probe_period_s, sweeper->probed)) {
         flow.is_open = false; /* The client has vanished: keep the flow, but let the drain end. */
     }
     flow.is_admitted =
@@ -438,7 +434,7 @@ static enum flow_verdict judge_flow(void *data, const struct flow *flow)
         return FLOWS_DELETE_SILENTLY;
     }
     if ((!is_carried(sweeper, item, flow) &&
-         ((item->is_lost && !is_own_address(sweeper, &flow->client)) ||
+         ((item->is_lost && (item->plan == NULL || !is_own_address(sweeper, &flow->client))) ||
           is_from_other_node(sweeper, item, flow))) ||
         !service_keeps_flow(sweeper, item, *flow)) {
         return FLOWS_DELETE;
@@ -505,7 +501,8 @@ static int end_sweep(void *data, struct error *error)
     struct sweeper *sweeper = data;
     int code = (int)error->code;
 
-    resets_flush(&sweeper->probed, RESET_UNLESS_ALIVE);
+    resets_flush(&sweeper->probed[RESET_PROBE], RESET_PROBE);
+    resets_flush(&sweeper->probed[RESET_PROBE_TARGET], RESET_PROBE_TARGET);
     for (size_t i = 0; i < sweeper->n_items; i++) {
         const bool is_outdated = atomic_load(&sweeper->items[i].is_outdated);
 

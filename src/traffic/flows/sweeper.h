@@ -78,7 +78,8 @@ void sweeper_restart_drains(struct sweeper *sweeper, const struct ip *address);
  * function and the next must follow a sweeper_resume() whose NEED wasn't SWEEP_NONE. */
 void sweeper_note_takeover(struct sweeper *sweeper, const struct ip *address);
 
-/* Makes the next sweep end the flows of ADDRESS' remote clients, which now go to another node. */
+/* Makes the next sweep end the flows of ADDRESS' remote clients, which now go to another node.
+ * If ADDRESS has no plan, it ends all its flows. */
 void sweeper_note_loss(struct sweeper *sweeper, const struct ip *address);
 
 #endif

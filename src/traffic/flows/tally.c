@@ -16,6 +16,18 @@ static int compare_pairs(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct backend_count));
 }
 
+static void add_pair(struct buffer *pairs, size_t backend, const struct counts *counts,
+                     const struct element *key)
+{
+    const struct count *count = counts_find(counts, key);
+
+    if (count != NULL) {
+        const struct backend_count pair = {backend, (size_t)(count - counts->all)};
+
+        buffer_append(pairs, &pair, sizeof pair);
+    }
+}
+
 /* Adds each count to its backend's tally only once, though several ports may lead to a target. */
 static void add_counts(struct tally *tallies, struct backend_count *pairs, size_t n_pairs,
                        const struct counts *counts)
@@ -50,7 +62,6 @@ struct tally *tally_backends(const struct vip *vip, const struct catalog_record 
         for (size_t j = 0; j < port->n_targets; j++) {
             const struct target *target = &port->targets[j];
             const struct element key = nat_counter(service, port, target);
-            const struct count *count = counts_find(counts, &key);
 
             assert(target->backend < record->n_backends);
             tallies[target->backend].is_diverted |= plan_is_diverted(plan, target);
@@ -61,11 +72,14 @@ struct tally *tally_backends(const struct vip *vip, const struct catalog_record 
                     .has_status[plan == vip->plan ? get_shown_status(vip->health, target->check)
                                                   : CHECK_UNKNOWN] = true;
             }
-            if (count != NULL) {
-                const struct backend_count pair = {target->backend, (size_t)(count - counts->all)};
+            add_pair(&pairs, target->backend, counts, &key);
+        }
+    }
+    for (size_t i = 0; tallies != NULL && i < service->n_backends; i++) {
+        if (service->backends[i].is_left_out) {
+            const struct element key = nat_backend_counter(service, &service->backends[i]);
 
-                buffer_append(&pairs, &pair, sizeof pair);
-            }
+            add_pair(&pairs, service->backends[i].index, counts, &key);
         }
     }
     if (buffer_failed(&pairs)) {

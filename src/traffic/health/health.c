@@ -212,13 +212,10 @@ struct health *health_new(const struct catalog_record *record, const struct heal
     health->is_swept = health->is_drained + record->n_backends;
     health->n_backends = record->n_backends;
 
-    /* A backend that no port uses has no connections, so its drain is over from the start. */
-    memset(health->is_drained, true, health->n_backends);
     for (size_t i = 0; i < health->service->n_ports && health->n_backends > 0; i++) {
         const struct service_port *port = &health->service->ports[i];
 
         for (size_t k = 0; k < port->n_targets; k++) {
-            health->is_drained[port->targets[k].backend] = false;
             if (port->targets[k].state != TARGET_ACTIVE &&
                 service_port_is_checked(health->service, port)) {
                 health->targets[port->targets[k].check].is_paused = true;

@@ -87,8 +87,9 @@ void forwarding_remove(struct forwarding *forwarding, const struct ip *address);
  * flow ends for that, so the scan of conntrack (sweeper.h) is neither started nor interrupted. */
 void forwarding_set_weights(struct forwarding *forwarding, const struct plan *plan);
 
-/* Call it when the clients of ADDRESS go to another node, although this node still holds it. Soon
- * after the next commit, their flows are deleted, and both ends are reset. */
+/* Call it when the clients of ADDRESS go to another node, although this node still holds it. Also
+ * call it before forwarding_remove() if no node will serve them any more. Soon after the next commit,
+ * their flows are deleted, and both ends are reset. */
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address);
 
 /* Call it when flows of ADDRESS were inserted. ON_DRAINED is called anew for each drained backend. */

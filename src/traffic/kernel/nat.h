@@ -56,6 +56,10 @@ struct element nat_reset_counter(const struct service *service, const struct ser
 struct element nat_counter(const struct service *service, const struct service_port *port,
                            const struct target *target);
 
+/* Returns the element that counts the TCP connections of a BACKEND that is_left_out. */
+struct element nat_backend_counter(const struct service *service,
+                                   const struct service_backend *backend);
+
 /* An entry of the kernel's connection tracking. */
 struct flow {
     uint8_t protocol;
@@ -82,8 +86,10 @@ struct flow {
     bool is_loose;     /* The kernel doesn't check the sequence numbers of this TCP flow. */
     bool is_inserted;  /* This TCP flow has the marks of one that flow_batch.h has inserted. */
     bool is_young;     /* The flow has FLOW_HINTS_YOUNG_LABEL. */
+    bool is_provoked;  /* The flow has RESETS_PROVOKED_LABEL. */
     bool
         has_unacknowledged; /* An end of this TCP flow has sent more than the other has confirmed. */
+    uint32_t mark;          /* The conntrack mark, which the host's firewall may have set. */
     uint16_t zone;          /* The conntrack zone of the client's packets. */
 };
 

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "http/prometheus.h"
+#include "traffic/flows/carried_counts.h"
 #include "traffic/net/sysctl.h"
 #include "traffic/output/backend_metrics.h"
 #include "tunnel/listen.h"
@@ -100,6 +101,22 @@ static void write_copies_lag(struct buffer *out, const struct copies *copies)
     prometheus_sample_us(out, name, NULL, 0, copies_get_lag_ms(copies) * 1000);
 }
 
+static void write_carried(struct buffer *out, const struct carried_counts *counts)
+{
+    static const char name[] = "lbtraffic_carried_ended_total";
+
+    prometheus_single(out, "lbtraffic_carried_total", PROMETHEUS_COUNTER,
+                      "Open connections that have come to this node with a VIP.",
+                      counts->n_carried);
+    prometheus_family(out, name, PROMETHEUS_COUNTER,
+                      "Connections that have ended within 30 s of coming to this node.");
+    for (enum carried_end how = 0; how < N_CARRIED_ENDS; how++) {
+        const struct prometheus_label label = {"cause", carried_end_name(how)};
+
+        prometheus_sample(out, name, &label, 1, counts->n_ended[how]);
+    }
+}
+
 static void write_setting(struct buffer *out, const char *name, const char *help, long value)
 {
     prometheus_family(out, name, PROMETHEUS_GAUGE, help);
@@ -135,6 +152,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
                       "1 if lbtrafficd receives configuration changes from lbstated.",
                       metrics->session->is_connected);
     write_copies_lag(&out, vips->copies);
+    write_carried(&out, copies_get_counts(vips->copies));
     write_setting(&out, "lbtraffic_flows", "Entries in the kernel's conntrack table.",
                   sysctl_read("netfilter/nf_conntrack_count"));
     write_setting(&out, "lbtraffic_flows_limit",

@@ -28,6 +28,7 @@ struct entry {
     uint8_t state; /* One of TCP_CONNTRACK_*. */
     enum side closer;
     bool is_loose;
+    bool is_provoked;
     uint64_t used_ms;
     uint64_t expires_ms;
 
@@ -171,7 +172,8 @@ static struct flow describe(const struct entry *entry)
         .is_assured = entry->state >= TCP_CONNTRACK_ESTABLISHED,
         .left_s = (uint32_t)((entry->expires_ms - world.now_ms) / 1000),
         .tcp_state = entry->state,
-        .is_loose = entry->is_loose};
+        .is_loose = entry->is_loose,
+        .is_provoked = entry->is_provoked};
 }
 
 static const struct node *get_source(const struct flow *flow)
@@ -205,6 +207,7 @@ static bool track(struct entry *entry, enum side side, enum segment segment)
     }
     if (segment >= SEGMENT_RESET) {
         entry->state = TCP_CONNTRACK_CLOSE;
+        entry->is_provoked |= segment == SEGMENT_STRAY_RESET && side == SIDE_CLIENT;
     } else if (entry->state == TCP_CONNTRACK_SYN_SENT) {
         entry->state = segment == SEGMENT_SYN_ACK ? TCP_CONNTRACK_SYN_RECV : entry->state;
         return segment <= SEGMENT_SYN_ACK;
@@ -350,8 +353,11 @@ void resets_flush(struct buffer *flows, enum reset_ends ends)
     for (size_t i = 0; i < flows->size / sizeof *all; i++) {
         struct connection *connection = clients_find(all[i].client_port);
 
-        clients_deliver(running->node, connection, SIDE_CLIENT, SEGMENT_STRAY, NULL);
-        if (ends != RESET_CLIENT) {
+        if (ends == RESET_PROBE || ends == RESET_CLIENT || ends == RESET_BOTH) {
+            clients_deliver(running->node, connection, SIDE_CLIENT, SEGMENT_STRAY, NULL);
+        }
+        /* A SYN has the effect of any stray segment. */
+        if (ends != RESET_PROBE && ends != RESET_CLIENT) {
             clients_deliver(running->node, connection, SIDE_BACKEND, SEGMENT_STRAY,
                             get_source(&all[i]));
         }

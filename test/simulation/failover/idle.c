@@ -29,7 +29,7 @@ uint64_t affinity_copies_insert(struct affinity_copies *affinity, const struct f
 uint64_t affinity_copies_flush(struct affinity_copies *affinity) { return 0; }
 bool affinity_copies_are_done(const struct affinity_copies *affinity, uint64_t number) { return true; }
 
-void flow_reader_observe(struct flow_reader *reader, void (*on_deleted)(void *data, const struct flow *flow), void *data) {}
+void flow_reader_observe(struct flow_reader *reader, void (*on_deleted)(void *data, const struct flow *flow, bool was_reset), void *data) {}
 long flows_read_count(void) { return 0; }
 long flows_read_limit(void) { return 0; }
 uint32_t flows_read_timeout(const char *name, uint32_t default_s) { return default_s; }

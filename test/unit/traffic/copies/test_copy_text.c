@@ -58,11 +58,28 @@ static void the_encoding_is_fixed(void **state)
     buffer_close(&page);
 }
 
+/* Release 0.6.0 skips a flow of IPv4 whose protocol it doesn't know, if the state is 0. */
+static void a_mark_precedes_its_flow_as_one_of_another_protocol(void **state)
+{
+    struct flow_record record = make_record(1);
+    struct buffer page = {0};
+
+    (void)state;
+    memcpy(record.mark, "mark", sizeof record.mark);
+    assert_true(copy_text_add(&page, &record));
+    assert_int_equal(page.size, 2 * IPV4_SIZE);
+    assert_memory_equal(page.data, "\x00\xfe\x00mark", 7);
+    assert_int_equal(page.data[IPV4_SIZE + 1], IPPROTO_TCP);
+    buffer_close(&page);
+}
+
 static void flows_of_both_families_are_read_back(void **state)
 {
     struct flow_record sent[] = {make_record(1), make_ipv6_record(), make_record(UINT32_MAX)};
 
     (void)state;
+    sent[0].mark[0] = 0x80;
+    sent[2].mark[3] = 7;
     sent[2].is_assured = false;
     sent[2].tcp_state = TCP_CONNTRACK_CLOSE_WAIT;
     for (size_t n = 0; n <= 3; n++) {
@@ -231,6 +248,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_encoding_is_fixed),
+        cmocka_unit_test(a_mark_precedes_its_flow_as_one_of_another_protocol),
         cmocka_unit_test(flows_of_both_families_are_read_back),
         cmocka_unit_test(a_page_is_limited_for_the_writer_and_the_reader),
         cmocka_unit_test(a_truncated_flow_is_refused),

@@ -120,6 +120,7 @@ static void test_drained_backends_belong_to_a_revision(void **state)
     (void)state;
     start_as(MINE, "'revision':7," DRAINING);
     world.forwarding.on_drained(&vips, &address, world.last_tag - 1, 1);
+    world.forwarding.on_drained(&vips, &address, world.last_tag, 2);
     expect("");
     assert_report_has("'drained':['unused'],'record_revision':7}");
     world.forwarding.on_drained(&vips, &address, world.last_tag, 1);
@@ -132,7 +133,7 @@ static void test_drained_backends_belong_to_a_revision(void **state)
     assert_true(queue_empty(&vips.reports));
     put("load-balancer", "'revision':8," DRAINING);
     deliver(NULL);
-    assert_report_has("'drained':['unused'],'record_revision':8}");
+    assert_report_has("'drained':[],'record_revision':8}");
 }
 
 static void test_reports_have_limits(void **state)

@@ -63,9 +63,10 @@ static void done(void *data, const struct error *error)
     user->code = error == NULL ? ERROR_NONE : (int)error->code;
 }
 
-static void on_deleted(void *data, const struct flow *flow)
+static void on_deleted(void *data, const struct flow *flow, bool was_reset)
 {
     (void)data;
+    (void)was_reset;
     assert_in_range(n_deleted, 0, 1);
     deleted[n_deleted++] = *flow;
 }

@@ -51,7 +51,7 @@ static bool count_change(void *data, const struct flow_record *record)
     return true;
 }
 
-static size_t count_changes(const struct lasting_table *table, struct lasting_cursor *cursor)
+static size_t count_changes(struct lasting_table *table, struct lasting_cursor *cursor)
 {
     size_t n = 0;
 

@@ -362,7 +362,7 @@ static void flows_go_on_or_end(void **state)
     targets[1].state = TARGET_DRAIN;
     targets[2].state = TARGET_OFF;
     conditions[3] = CONDITION_OFFLINE;
-    assert_int_equal(nat_count_backends(&service), 3);
+    assert_int_equal(nat_count_backends(plan()->service), 3);
     for (size_t i = 0; i < 5; i++) {
         assert_int_equal(keeps(IPPROTO_TCP, i, 8080, busy), i != 2);
         assert_int_equal(keeps(IPPROTO_UDP, i, 8080, busy), i < 2);
@@ -394,6 +394,35 @@ static void flows_go_on_or_end(void **state)
     service.default_target = address(1);
     assert_true(keeps(IPPROTO_UDP, 1, 80, busy));
     assert_false(keeps(IPPROTO_UDP, 0, 80, busy));
+}
+
+static void a_backend_keeps_its_connections_when_no_port_names_it(void **state)
+{
+    struct service_backend backends[] = {{address(0), 8080, 8080, 0, TARGET_ACTIVE, false},
+                                         {address(1), 8080, 8090, 1, TARGET_ACTIVE, true},
+                                         {address(1), 0, 0, 2, TARGET_OFF, true}};
+    struct flow flow = make_flow(IPPROTO_TCP, 1, 8085);
+
+    (void)state;
+    make_service(1);
+    service.backends = backends;
+    service.n_backends = 3;
+    flow.address = service.address;
+    flow.is_assured = true;
+    for (service.n_ports = 0; service.n_ports < 2; service.n_ports++) {
+        for (enum target_state each = TARGET_ACTIVE; each <= TARGET_OFF; each++) {
+            bool busy[3] = {false};
+
+            backends[1].state = each;
+            assert_int_equal(nat_keeps_flow(plan(), &flow, busy), each != TARGET_OFF);
+            assert_memory_equal(busy, ((bool[]){false, each == TARGET_DRAIN, false}), sizeof busy);
+            assert_int_equal(nat_drains_flow(&service, &flow), each == TARGET_DRAIN);
+        }
+        assert_false(keeps(IPPROTO_TCP, 1, 80, NULL));
+        assert_true(keeps(IPPROTO_TCP, 1, 9000, NULL));
+    }
+    service.n_ports = 1;
+    assert_int_equal(count(SET_SENT_HOSTS), 1);
 }
 
 static void flows_to_other_ports_stay_unless_they_are_replies(void **state)
@@ -449,15 +478,16 @@ static unsigned run_drain(unsigned limit_s, bool client_answers)
     unsigned seconds = 0;
 
     for (; seconds < limit_s && drain.flow.left_s > 0; seconds++) {
-        struct buffer out = {0};
+        struct buffer out[N_RESET_ENDS] = {{0}};
         /* The kernel's rounding varies. */
-        const bool has_vanished = drain_probes_visit(&drain.probes, &service, &drain.flow,
+        const bool has_vanished = drain_probes_visit(&drain.probes, plan()->service, &drain.flow,
                                                      drain.now_ms + (seconds % 4 == 1 ? 999 : 0),
-                                                     DRAIN_PROBES_PERIOD_S, &out);
-        const bool asks_client = out.size > 0;
-        const bool asks_backend = asks_client && ((struct flow *)(void *)out.data)->is_translated;
+                                                     DRAIN_PROBES_PERIOD_S, out);
+        const bool asks_client = out[RESET_PROBE].size > 0;
+        const bool asks_backend = out[RESET_PROBE_TARGET].size > 0;
 
-        buffer_close(&out);
+        buffer_close(&out[RESET_PROBE]);
+        buffer_close(&out[RESET_PROBE_TARGET]);
         drain_probes_finish(&drain.probes, true);
         drain.n_client_probes += asks_client;
         drain.n_backend_probes += asks_backend;
@@ -480,8 +510,8 @@ static void a_drain_stops_waiting_for_a_silent_client(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof times_s / sizeof *times_s; i++) {
         begin_drain(times_s[i][0], times_s[i][1]);
-        assert_int_equal(run_drain(1000, false), 200);
-        assert_int_equal(drain.n_client_probes, 11);
+        assert_int_equal(run_drain(1000, false), 206);
+        assert_int_equal(drain.n_client_probes, 12);
         assert_int_equal(drain.n_backend_probes, 1);
     }
 
@@ -489,7 +519,7 @@ static void a_drain_stops_waiting_for_a_silent_client(void **state)
     drain_probes_finish(&drain.probes, false);
     assert_int_equal(run_drain(1000, false), 0);
     drain_probes_finish(&drain.probes, true);
-    assert_int_equal(run_drain(1000, false), 200);
+    assert_int_equal(run_drain(1000, false), 206);
 
     /* Any packet counts, also one that shortens the timeout. */
     drain.flow.left_s = 300;
@@ -510,12 +540,14 @@ static void a_drain_waits_for_a_client_that_is_idle_or_briefly_away(void **state
 {
     (void)state;
     begin_drain(432000, 60); /* The connection is older than the key. */
+    assert_int_equal(run_drain(1000, true), 1000);
+    assert_int_equal(drain.n_backend_probes, 0);
     for (size_t i = 0; i < 3; i++) {
         assert_int_equal(run_drain(1000, true), 1000);
         assert_int_equal(run_drain(160, false), 160);
     }
     assert_int_equal(run_drain(1000, true), 1000);
-    assert_int_equal(run_drain(1000, false), 180);
+    assert_in_range(run_drain(1000, false), 220, 260);
     drain_probes_close(&drain.probes);
 }
 
@@ -523,9 +555,9 @@ static void the_probes_of_a_drain_let_idle_flows_expire(void **state)
 {
     (void)state;
     begin_drain(7200, 7000);
-    assert_int_equal(run_drain(20000, true), 7220);
+    assert_int_equal(run_drain(20000, true), 7203);
     begin_drain(3600, 0);
-    assert_int_equal(run_drain(20000, true), 3620);
+    assert_int_equal(run_drain(20000, true), 3603);
     drain_probes_close(&drain.probes);
 }
 
@@ -944,6 +976,7 @@ int main(void)
         cmocka_unit_test(affinity_moves_few_clients_for_a_new_target),
         cmocka_unit_test(affinity_ignores_the_target_port),
         cmocka_unit_test(flows_go_on_or_end),
+        cmocka_unit_test(a_backend_keeps_its_connections_when_no_port_names_it),
         cmocka_unit_test(flows_to_other_ports_stay_unless_they_are_replies),
         cmocka_unit_test(a_host_is_usable_only_with_all_its_ports),
         cmocka_unit_test(backups_change_nothing_until_they_are_used),
