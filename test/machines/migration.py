@@ -123,8 +123,8 @@ def waiting(machine, line):
 def test_there_and_back(site, pair, kind, flags):
     master, backup = pair
     convert, (apply, check) = commands("Convert")[0], commands("Rehearse")
-    stop, take_over = commands("Take over")
-    give_back, start = commands("Give back")
+    scripts_off, stop, take_over, stop_haproxy = commands("Take over")
+    start_haproxy, give_back, start, restore = commands("Give back")
 
     with under_traffic(site, "the rehearsal"):
         master.run(f"rm -rf local; {convert}{flags}")
@@ -134,6 +134,7 @@ def test_there_and_back(site, pair, kind, flags):
                             stdin=master.run(f"cat {name}"))
         master.run(apply)
         wait_for("the checks", lambda: master.run(check.replace(" lb ", f" {kind} ")))
+        site.on_each(lambda machine: machine.run(scripts_off))
         backup.run(stop)
 
     with under_traffic(site, "the take-over") as release:
@@ -141,12 +142,15 @@ def test_there_and_back(site, pair, kind, flags):
             release(master, stop)
         master.run("lbctl status --check")
         if kind == "lb":
-            site.on_each(lambda machine: machine.run("systemctl disable --now haproxy"))
+            site.on_each(lambda machine: machine.run(stop_haproxy))
 
     with under_traffic(site, "the way back") as release:
-        site.on_each(lambda machine: machine.run("systemctl enable --now haproxy"))
+        site.on_each(lambda machine: machine.run(start_haproxy))
         with waiting(backup, give_back):
             release(master, f"{start}; until ip address show permanent | grep -q {VIP}/24; "
                             "do sleep 0.1; done")
-        backup.run(start)
+        for machine in pair:
+            machine.run(restore)
+    for machine in pair:
+        assert machine.run("systemctl is-enabled haproxy keepalived").split() == ["enabled"] * 2
     master.run(f"lbctl {kind} delete lan {VIP}")

@@ -10,6 +10,7 @@ import json
 import os
 import shlex
 import shutil
+import signal
 import threading
 import time
 
@@ -25,6 +26,9 @@ GUIDE = "doc/how-to/migrate.md"
 WEB, DATABASE = "192.0.2.80", "192.0.2.81"
 INTERVAL_S = 0.05
 KEEPALIVED = f"""
+global_defs {{
+    script_user root
+}}
 vrrp_script redis {{
     script "/usr/bin/redis-cli ping"
     interval 2
@@ -43,6 +47,11 @@ vrrp_instance database {{
     virtual_router_id 2
     priority %(priority)d
     nopreempt
+    notify_master "%(record)s notify_master"
+    notify_backup "%(record)s notify_backup"
+    notify_fault "%(record)s notify_fault"
+    notify_stop "%(record)s notify_stop"
+    notify "%(record)s notify"
     track_script {{
         redis
     }}
@@ -76,14 +85,19 @@ class Pair:
         self.client.sysctl("net.ipv4.neigh.eth0.mcast_solicit", LIMIT_S)
         self.servers = [Server(lab.add_host(f"b{i}", 3 + i), 8080) for i in (1, 2)]
         self.keepaliveds = {}
+        self.haproxies = {}
+        self.enabled = {node: {"haproxy", "keepalived"} for node in self.nodes}
         self.changes = []  # From when to when a VIP changed hands.
         for server in self.servers:
             server.statuses["/up"] = 200
         (lab.folder / "haproxy.cfg").write_text(HAPROXY)
         for node, priority in zip(self.nodes, (100, 200)):
-            self.file(node).write_text(KEEPALIVED % {"priority": priority})
+            record = lab.folder / f"{node}-record"
+            record.write_text('#!/bin/sh\necho "$1" >>"$0.calls"\n')
+            record.chmod(0o755)
+            self.file(node).write_text(KEEPALIVED % {"priority": priority, "record": record})
             node.sysctl("net.ipv4.ip_nonlocal_bind", 1)
-            node.spawn("haproxy", "haproxy", "-db", "-n", 1000, "-f", lab.folder / "haproxy.cfg")
+            self.start_haproxy(node)
             node.spawn("redis", "redis-server", "--save", "", "--protected-mode", "no", "--dir",
                        lab.folder, "--dbfilename", f"{node}.rdb")
             wait_for("Redis", lambda: node.run("redis-cli", "ping"))
@@ -92,6 +106,15 @@ class Pair:
 
     def file(self, node):
         return self.lab.folder / f"{node}.conf"
+
+    def calls(self, node):
+        """Returns the keywords of the notify scripts that keepalived has run."""
+        return (self.lab.folder / f"{node}-record.calls").read_text().split()
+
+    def start_haproxy(self, node):
+        self.haproxies[node] = node.spawn("haproxy", "haproxy", "-db", "-n", 1000, "-f",
+                                          self.lab.folder / "haproxy.cfg")
+        await_text("the listeners", lambda: node.run("ss", "-ltn"), f"{WEB}:80")
 
     def start(self, node):
         file = self.file(node)
@@ -103,6 +126,48 @@ class Pair:
         process = self.keepaliveds.pop(node)
         process.terminate()
         process.wait(LIMIT_S)
+
+    def reload(self, node):
+        def count():
+            return node.log("keepalived").read_text().count("Reload complete")
+
+        n = count()
+        self.keepaliveds[node].send_signal(signal.SIGHUP)
+        wait_for("the reload", lambda: count() > n)
+
+    def systemctl(self, node, verb, *words):
+        """Stands in for systemd."""
+        units = set(words) - {"--now"}
+        if verb == "enable":
+            self.enabled[node] |= units
+        elif verb == "disable":
+            self.enabled[node] -= units
+        for unit in sorted(units) if "--now" in words or "reload" in verb else ():
+            running = {"haproxy": self.haproxies, "keepalived": self.keepaliveds}[unit]
+            if verb == "disable":
+                process = running.pop(node)
+                process.terminate()
+                process.wait(LIMIT_S)
+            elif node not in running:
+                assert verb != "reload"
+                {"haproxy": self.start_haproxy, "keepalived": self.start}[unit](node)
+            elif "reload" in verb:
+                self.reload(node)
+
+    def follow(self, block, *nodes):
+        """Runs a block of the guide on each of NODES."""
+        for node in nodes:
+            for line in block:
+                if line.startswith("systemctl "):
+                    self.systemctl(node, *line.split()[1:])
+                else:
+                    node.run("sh", "-ec", line.replace("/etc/keepalived/keepalived.conf",
+                                                       str(self.file(node))))
+
+    def describe(self):
+        """Returns what a way back must restore."""
+        return [(self.file(node).read_text(), set(self.enabled[node]), node in self.haproxies,
+                 node in self.keepaliveds) for node in self.nodes]
 
     def run_checks(self, node, folder):
         """Stands in for lbtrafficd-check.socket."""
@@ -262,6 +327,8 @@ def test_failing_check_refuses(pair):
 
 def test_there_and_back(pair):
     master, backup = pair.master, pair.backup
+    scripts_off, stop, (take_over,), stop_haproxy = blocks(GUIDE, "Take over")
+    start_haproxy, (give_back,), start, restore = blocks(GUIDE, "Give back")
     await_text("the check", lambda: pair.type(command("Rehearse", "lbctl lb check")), "b1")
     wait_for("a clean status", lambda: "Problems" not in pair.type("lbctl status"))
     wait_for("a clean check", lambda: "offline" not in pair.type(f"lbctl lb check lan {WEB}"))
@@ -273,35 +340,54 @@ def test_there_and_back(pair):
         pair.start(master)
         pair.await_keepalived(master)
         pair.await_owners(master)
+        pair.start(backup)
+        wait_for("the scripts", lambda: pair.calls(master).count("notify_master") == 2)
+        wait_for("the scripts", lambda: pair.calls(backup).count("notify_backup") == 2)
+        before = pair.describe()
 
         step("the take-over")
-        with pair.waiting(command("Take over", "lbctl")) as log, pair.changing():
-            pair.stop(master)
+        pair.follow(scripts_off, backup, master)
+        n_calls = len(pair.calls(master))
+        pair.follow(stop, backup)
+        with pair.waiting(take_over) as log, pair.changing():
+            pair.follow(stop, master)
         assert log.read_text().count("is served by lbstate on n2") == 2
+        pair.follow(stop_haproxy, *pair.nodes)
         pair.type(command("Rehearse", "lbctl apply"))
         assert master.request("GET", "/internal/traffic/status").get("staged", []) == []
         wait_for("a clean status", lambda: pair.type("lbctl status --check"))
 
         step("the way back")
-        with pair.changing(), pair.waiting(command("Give back", "lbctl")) as log:
-            pair.start(master)
+        pair.follow(start_haproxy, *pair.nodes)
+        with pair.changing(), pair.waiting(give_back) as log:
+            pair.follow(start, master)
         assert log.read_text().count("the other program has it on n2") == 2
+        assert "notify_backup" in log.read_text()
         pair.await_keepalived(master)
-        pair.start(backup)
+        pair.follow(restore, master, backup)
+        wait_for("the scripts", lambda: pair.calls(backup).count("notify_backup") == 3)
+    assert pair.calls(master)[n_calls:] == ["notify_master"]
+    assert pair.describe() == before
 
 
 def test_way_back_without_quorum(pair):
     master, backup = pair.master, pair.backup
-    pair.stop(backup)
-    with pair.waiting(command("Take over", "lbctl")):
-        pair.stop(master)
+    scripts_off, stop, (take_over,), stop_haproxy = blocks(GUIDE, "Take over")
+    (_, cleanup), restore = blocks(GUIDE, "Go back without a quorum")
+    before = pair.describe()
+    pair.follow(scripts_off, backup, master)
+    pair.follow(stop, backup)
+    with pair.waiting(take_over):
+        pair.follow(stop, master)
+    pair.follow(stop_haproxy, *pair.nodes)
     backup.store.stop()
     for node in backup, master:
         node.traffic.stop()
-        node.run(pair.lab.build / "lbtrafficd",
-                 *command("Go back without a quorum", "lbtrafficd").split()[1:])
-    pair.start(master)
+        node.run(pair.lab.build / "lbtrafficd", *cleanup.split()[1:])
+    pair.follow(restore, master)
     pair.await_keepalived(master)
+    pair.follow(restore, backup)
     assert pair.visit(WEB).answer in ("b1", "b2")
     assert pair.visit(DATABASE).answer[0] == ":"
     assert "lbstate" not in master.run("nft", "list", "ruleset")
+    assert pair.describe() == before

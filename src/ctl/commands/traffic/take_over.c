@@ -38,7 +38,8 @@ static const struct direction to_lbstate = {
     .final = STAGE_NONE,
     .answered_by = "lbstate",
     .awaited = "lets go of",
-    .advice = "Stop and disable it now, on the backup machines first",
+    .advice = "That is the program that adds the address, such as keepalived. Stop and disable it "
+              "now, on the backup machines first. Keep HAProxy running until this command ends",
     .done = "is served by lbstate",
     .opposite = "give-back",
 };
@@ -47,7 +48,8 @@ static const struct direction to_other = {
     .final = STAGE_TRUE,
     .answered_by = "other",
     .awaited = "takes",
-    .advice = "Start it now, on the nodes in parentheses first",
+    .advice = "Start it now, on the nodes in parentheses first. keepalived starts as a backup, so "
+              "switch off its scripts notify_backup and notify there until this command ends",
     .done = "is staged, and the other program has it",
     .opposite = "take-over",
 };
