@@ -1,4 +1,5 @@
 """Staged records beside keepalived with use_vmac, and beside one that starts or stops wrongly."""
+import contextlib
 import socket
 import time
 
@@ -9,6 +10,7 @@ from lab import LIMIT_S, wait_for
 from needs import require
 from peers import Server, await_outcomes
 from staged import PAUSE_S, Keepalived, Pairs, await_lbctl, connecting, find_answering, lbctl
+from waiting import step
 
 ETH_P_LBSTATE = 0x88b5
 
@@ -133,3 +135,27 @@ def test_the_status_warns_if_nobody_answers_for_a_staged_address(site):
         stopped = time.monotonic()
     await_lbctl(n1, "status", "No machine answers")
     assert time.monotonic() - stopped >= 10
+
+
+@pytest.mark.parametrize("own, prefix, other", [
+    ("198.51.100.1", 24, "198.51.100.2"), ("2001:db8:7::1", 64, None)], ids=["ipv4", "ipv6"])
+def test_a_machines_own_address_is_not_taken_over(site, own, prefix, other):
+    """No program lets go of that address, so its clients would fail once HAProxy stops."""
+    n1, n2 = site.nodes
+    family = FAMILIES[":" in own]
+    with contextlib.ExitStack() as undo:
+        for each in filter(None, (own, other)):
+            n1.ip(f"address add {each}/{prefix} dev eth0" + (" nodad" if ":" in each else ""))
+            undo.callback(n1.ip, f"address delete {each}/{prefix} dev eth0")
+        n2.lbctl("network", "create", "own", "--type", "lan",
+                 f"{family}.routes={own}/{128 if ':' in own else 32}")
+        undo.callback(n2.lbctl, "network", "delete", "own")
+        n2.lbctl("address", "create", "own", own, "traffic.staged=true")
+        undo.callback(n2.lbctl, "address", "delete", "own", own)
+        for line in f"address check own {own}", "take-over own --timeout 1":
+            await_lbctl(n2, line, "exit=1", "this node's own address", "Add a VIP")
+        assert n2.lbctl("address", "get", "own", own, "traffic.staged") == "true\n"
+
+        step("with a parent, keepalived's VIP may be the only address in its subnet")
+        n2.lbctl("network", "set", "own", "parent=eth0")
+        await_lbctl(n2, f"address check own {own}", "exit=0", "another program of this node")

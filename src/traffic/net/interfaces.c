@@ -383,6 +383,20 @@ bool interfaces_have_address(const struct interfaces *interfaces, const struct i
     return find_address(&interfaces->now, address) != NULL;
 }
 
+bool interfaces_have_other_around(const struct interfaces *interfaces, const struct ip *address)
+{
+    for (size_t i = 0; i < interfaces->now.n_addresses; i++) {
+        const struct interface_address *other = &interfaces->now.addresses[i];
+
+        if (!other->is_secondary && ip_compare(&other->own, address) != 0 &&
+            ip_subnet_contains(&other->subnet, address) &&
+            interface_may_be_chosen(inventory_find(&interfaces->now, other->interface))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool interfaces_have_mac(const struct interfaces *interfaces, const struct mac *mac)
 {
     for (size_t i = 0; !mac_is_vrrp(mac) && i < interfaces->now.n_interfaces; i++) {

@@ -154,6 +154,10 @@ bool interfaces_is_broadcast(const struct interfaces *interfaces, const struct i
 
 bool interfaces_have_address(const struct interfaces *interfaces, const struct ip *address);
 
+/* True: an interface that lbtrafficd may choose has another primary address, whose subnet contains
+ * ADDRESS. So this machine stays in that subnet without ADDRESS. */
+bool interfaces_have_other_around(const struct interfaces *interfaces, const struct ip *address);
+
 /* A virtual router's MAC address doesn't count: its master may be another machine. */
 bool interfaces_have_mac(const struct interfaces *interfaces, const struct mac *mac);
 

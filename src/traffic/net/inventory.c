@@ -188,6 +188,7 @@ static int add_address(const struct nlmsghdr *message, void *data)
     address += inventory->n_addresses++;
     address->interface = interface->index;
     address->scope = header->ifa_scope;
+    address->is_secondary = (header->ifa_flags & IFA_F_SECONDARY) != 0;
     address->subnet = (struct ip_subnet){.address = ip, .prefix = header->ifa_prefixlen};
     address->own = ip;
     get_value(attribute_of(message, sizeof *header, IFA_LOCAL), address->own.bytes, size);

@@ -11,6 +11,7 @@ struct interface_address {
     struct ip_subnet subnet; /* For a point-to-point address, the peer's subnet. */
     int interface;
     uint32_t scope;
+    bool is_secondary; /* A further IPv4 address in its subnet, or a temporary IPv6 address. */
 };
 
 /* A snapshot of the interfaces. The arrays are zeroed before they are filled, so that two snapshots

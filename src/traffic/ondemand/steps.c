@@ -103,6 +103,17 @@ static void write_offer(const struct step *step, const struct vip *vip)
     say_topic(step, vip, FINDING_OFFER);
 }
 
+/* True: this node has the address of VIP, and is in its subnet only by that address. No program
+ * would let go of a machine's own address. And if one did, the VIP would have no interface. */
+static bool seems_own_address(const struct vip *vip)
+{
+    const struct route *route = NULL;
+
+    catalog_find(&vip->vips->catalog, &vip->address, &route);
+    return vip->conflict_check.terms.is_local && route != NULL && route_parent(route) == NULL &&
+           !interfaces_have_other_around(link_get_interfaces(vip->vips->link), &vip->address);
+}
+
 /* Says who has the staged address of VIP, for which this node doesn't answer. */
 static void write_other_owner(const struct step *step, const struct vip *vip,
                               const struct lookup *lookup)
@@ -110,7 +121,13 @@ static void write_other_owner(const struct step *step, const struct vip *vip,
     char macs[MACS_SIZE];
 
     format_macs(lookup, macs);
-    if (vip->conflict_check.terms.is_local) {
+    if (seems_own_address(vip)) {
+        say(step, FAILED,
+            "Keep the service running. Add a VIP: give the record a free address, and point the "
+            "clients to that. If keepalived does add this address, set the network's parent",
+            "It seems to be this node's own address, which stays when a service such as HAProxy "
+            "stops");
+    } else if (vip->conflict_check.terms.is_local) {
         say(step, OK, NULL, "The address is staged, and another program of this node has it");
     } else if (lookup->n_macs > 0) {
         say(step, OK, NULL, "The address is staged, and another machine has it: %s", macs);
