@@ -33,6 +33,7 @@ struct conversion {
     bool runs_check_scripts;
     bool loses_proxy_features; /* See struct convert_result. */
     bool replaces_haproxy;     /* HAProxy has frontends, and keeps none. */
+    bool serves_wildcard;      /* A load balancer has a port that HAProxy had at all addresses. */
 
     /* The table of VIPs. */
     struct vip_entry *vips[CONVERT_VIPS_MAX];

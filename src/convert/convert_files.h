@@ -100,6 +100,7 @@ struct convert_note {
     unsigned last_line; /* Above LINE: the note holds for a whole block. */
     const char *keyword;
     const char *text;
+    struct convert_note *repeat; /* The next statement with this note. It isn't in the list. */
     struct convert_note *next;
 };
 

@@ -272,7 +272,7 @@ static void add_frontend(struct conversion *c, struct bindings *all, struct dire
     if (wildcard_bind != NULL && (!f->is_bound || all->n_known_vips == 0)) {
         verdict_give(c, wildcard_bind, CONVERT_ERROR,
                      "It binds all %saddresses, and none is known as a VIP. Give --vip ADDRESS, or "
-                     "name keepalived's file, too.",
+                     "name keepalived's file, too. A machine's own address can't be a VIP.",
                      family);
     } else if (directive_find(c, section, "bind") == NULL) {
         verdict_give(c, section, CONVERT_LOST,
@@ -378,7 +378,13 @@ static void serve(struct conversion *c, struct bindings *all, const struct bindi
         if (f->pool->is_logged) {
             mark_as_logged(b);
         }
-        if (b->open_wildcard != NULL) {
+        c->serves_wildcard |= b->is_wildcard;
+        if (b->open_wildcard != NULL && b->vip->n_instances > 0) {
+            /* A client of one node has had no failover, so the clients are taken to use the VIP. */
+            verdict_give(c, b->bind, CONVERT_CARRIED,
+                         "keepalived's VIPs get this port. Without HAProxy, it is closed at "
+                         "localhost and at the nodes' own addresses.");
+        } else if (b->open_wildcard != NULL) {
             verdict_give(c, b->bind, CONVERT_LOST,
                          "Only VIPs get this port. Point clients of localhost or of a node's "
                          "address to a VIP. If they all use one, give --host %s=VIP.",

@@ -61,20 +61,6 @@ bool keepalived_notifies(const struct conversion *c, const struct vrrp_instance 
            directive_find(c, instance->group, KEEPALIVED_NOTIFY_KEYWORDS) != NULL;
 }
 
-static void name_call_at_take_over(struct conversion *c, struct directive *d)
-{
-    if (directive_is(d, "notify_stop")) {
-        verdict_give(
-            c, d, CONVERT_LOST,
-            "keepalived runs it at the take-over, although the node goes on serving. If it "
-            "stops a service, first remove this line on the nodes, and reload keepalived.");
-    } else if (directive_is(d, "notify")) {
-        verdict_note_once(c, d,
-                          "At the take-over, keepalived calls it with STOP. Then lbstate calls it "
-                          "with MASTER on the active node, and with BACKUP on a standby.");
-    }
-}
-
 /* OWNER is an instance, or a group with the PRIORITY 0. STATE is NULL for `notify`. */
 static void add_call(struct conversion *c, struct buffer *calls, const struct directive *owner,
                      const char *keyword, const char *state, unsigned priority)
@@ -94,7 +80,6 @@ static void add_call(struct conversion *c, struct buffer *calls, const struct di
         return;
     }
     keepalived_adapt_stops(c, d, &command);
-    name_call_at_take_over(c, d);
     if (state != NULL) {
         buffer_printf(calls, "[ \"$state\" != %s ] || ", state);
     }
@@ -288,6 +273,31 @@ static void add_files(struct conversion *c, struct notify_script *script)
                    conversion_printf(c, "%s%s%s", unit_head, c->options->prefix, unit_tail), false);
 }
 
+/* keepalived runs D, which may be NULL, while the node goes on serving. That holds also if no local
+ * file runs it. */
+static void name_call_in_migration(struct conversion *c, struct directive *d,
+                                   enum convert_verdict verdict, const char *when)
+{
+    if (d != NULL) {
+        verdict_give(c, d, verdict,
+                     "keepalived runs it %s, although the node goes on serving. If it stops or "
+                     "demotes a service, switch it off then, as doc/how-to/migrate.md shows.",
+                     when);
+    }
+}
+
+static void name_calls_in_migration(struct conversion *c)
+{
+    FOR_DIRECTIVES(owner, c->keepalived, "vrrp_instance, vrrp_sync_group") {
+        name_call_in_migration(c, directive_next(owner->children, "notify_stop"), CONVERT_LOST,
+                               "at the take-over");
+        name_call_in_migration(c, directive_next(owner->children, "notify_backup"), CONVERT_CARRIED,
+                               "at a give-back");
+        name_call_in_migration(c, directive_next(owner->children, "notify"), CONVERT_CARRIED,
+                               "with STOP at the take-over, and with BACKUP at a give-back");
+    }
+}
+
 /* Judges the programs that no file runs. */
 static void name_other_programs(struct conversion *c)
 {
@@ -371,6 +381,7 @@ void keepalived_add_notify(struct conversion *c)
         name_mails_of_servers(c);
     }
     name_other_programs(c);
+    name_calls_in_migration(c);
     /* For a real server, the alert is on by default. */
     if (!has_below(c->keepalived, "smtp_server") ||
         !has_below(c->keepalived, "notification_email") ||

@@ -40,7 +40,9 @@ enum action {
     ACTION_TEST,
     ACTION_STOP,
     ACTION_START,
-    ACTION_START_HAPROXY, /* It doesn't concern keepalived, and so hinders no copy. */
+    /* These don't concern keepalived, and so hinder no copy. */
+    ACTION_START_HAPROXY,
+    ACTION_USE_LOOPBACK,
     ACTION_MAX
 };
 
@@ -110,6 +112,7 @@ static enum action read_pipeline(char **rest)
     bool is_output = false;
     bool has_ended = false;
     bool excludes = false;
+    bool names_loopback = false;
 
     while (!has_ended && **rest != '\0' && **rest != '#') {
         char *text = *rest;
@@ -124,6 +127,9 @@ static enum action read_pipeline(char **rest)
         starts |= name_in_list(word, "start, restart, reload-or-restart, enable");
         read_haproxy_option(&call, previous, word, separator);
         only_tests |= strcmp(word, "-0") == 0;
+        names_loopback |=
+            !is_output && (strstr(text, "localhost") != NULL || strstr(text, "127.0.0.") != NULL ||
+                           strcmp(text, "::1") == 0);
         if (strcmp(previous, "-v") == 0 && action <= ACTION_TEST) {
             excludes |= strstr(text, "keepalived") != NULL;
         } else {
@@ -141,7 +147,7 @@ static enum action read_pipeline(char **rest)
         return ACTION_START_HAPROXY;
     }
     if (!names_keepalived) {
-        return excludes ? ACTION_EXCLUDE : ACTION_NONE;
+        return excludes ? ACTION_EXCLUDE : names_loopback ? ACTION_USE_LOOPBACK : ACTION_NONE;
     }
     return only_tests ? ACTION_TEST : action;
 }
@@ -157,7 +163,7 @@ static unsigned search(struct conversion *c, const char *text, unsigned *lines)
             const enum action action = read_pipeline(&line);
 
             lines[action] = lines[action] != 0 ? lines[action] : number;
-            if (first == 0 && action != ACTION_NONE && action != ACTION_START_HAPROXY) {
+            if (first == 0 && action != ACTION_NONE && action < ACTION_START_HAPROXY) {
                 first = number;
             }
         }
@@ -325,8 +331,8 @@ static void name_losses(struct conversion *c, struct directive *d, const struct 
     }
 }
 
-static void name_start_of_haproxy(struct conversion *c, struct directive *d,
-                                  const struct script *script)
+static void name_uses_of_haproxy(struct conversion *c, struct directive *d,
+                                 const struct script *script)
 {
     if (c->replaces_haproxy && script->lines[ACTION_START_HAPROXY] != 0) {
         /* Without the start, a check that tests HAProxy would fail on each node. */
@@ -337,6 +343,13 @@ static void name_start_of_haproxy(struct conversion *c, struct directive *d,
                      directive_is(d, KEEPALIVED_NOTIFY_KEYWORDS)
                          ? "that start"
                          : "this check from " LOCAL_CHECKS_KEY);
+    }
+    if (c->replaces_haproxy && c->serves_wildcard && script->lines[ACTION_USE_LOOPBACK] != 0 &&
+        !directive_is(d, KEEPALIVED_NOTIFY_KEYWORDS)) {
+        verdict_give(c, d, CONVERT_LOST,
+                     "%s names localhost, where HAProxy's ports close. If the check needs one of "
+                     "them, remove it from " LOCAL_CHECKS_KEY " before you disable HAProxy.",
+                     name_place(c, script, ACTION_USE_LOOPBACK));
     }
 }
 
@@ -404,7 +417,7 @@ bool keepalived_adapt_stops(struct conversion *c, struct directive *d,
     own.has_marker = strstr(xalloc_string(&line), CREATE_MARKER) != NULL;
     search(c, conversion_take(c, &line), own.lines);
     name_losses(c, d, &own, "it is no script");
-    name_start_of_haproxy(c, d, &own);
+    name_uses_of_haproxy(c, d, &own);
     if (c->stopping_script == NULL && (needs_check(&own) || needs_check(script))) {
         c->stopping_script = d;
     }
@@ -418,7 +431,7 @@ bool keepalived_adapt_stops(struct conversion *c, struct directive *d,
                      name, d->place.file);
         return false;
     }
-    name_start_of_haproxy(c, d, script);
+    name_uses_of_haproxy(c, d, script);
     obstacle = script->copy != NULL ? find_obstacle(c, d, command, name) : script->obstacle;
     if (script->copy == NULL || obstacle != NULL) {
         name_losses(c, d, script, obstacle);

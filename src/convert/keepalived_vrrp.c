@@ -466,9 +466,8 @@ static void name_missing_parent(struct conversion *c, const struct vip_list *ite
                      "until the network's `parent` names the interface.");
     } else if (guess == SUBNET_UNKNOWN && item->interface[0] != '\0') {
         verdict_give(c, item->entry, CONVERT_CARRIED,
-                     "Each node uses its interface in the VIP's subnet. If %s has no address "
-                     "there, make it the `parent` of the VIP's network.",
-                     item->interface);
+                     "Each node uses its interface in the VIP's subnet. If keepalived's interface "
+                     "has no address there, make it the `parent` of the VIP's network.");
     }
 }
 

@@ -203,7 +203,8 @@ static unsigned find_last_line(const struct directive *d)
 }
 
 /* A file that several nodes have is read for each of them. */
-static bool is_repeated(struct conversion *c, const struct directive *d, struct convert_note *note)
+static bool is_read_again(struct conversion *c, const struct directive *d,
+                          struct convert_note *note)
 {
     const char *key;
 
@@ -217,6 +218,26 @@ static bool is_repeated(struct conversion *c, const struct directive *d, struct 
     }
     conversion_put(c, &c->has_failed, key, note);
     return false;
+}
+
+/* Chains NOTE to the last one that says the same of such a statement. False: there is none. */
+static bool add_as_repeat(struct conversion *c, const struct directive *d,
+                          struct convert_note *note)
+{
+    /* The keyword of a VIP's line is its address. */
+    const char *kind = directive_is(d->parent, "virtual_ipaddress*") ? "" : note->keyword;
+    const char *key = conversion_printf(c, "%d %s %s", note->verdict, kind, note->text);
+    struct convert_note **last = conversion_get(c, &c->n_nodes, key);
+    const bool is_repeat = last != NULL;
+
+    if (is_repeat) {
+        (*last)->repeat = note;
+    } else {
+        last = conversion_alloc(c, sizeof(struct convert_note *));
+        conversion_put(c, &c->n_nodes, key, last);
+    }
+    *last = note;
+    return is_repeat;
 }
 
 /* Moves the notes below BLOCK to the END of a list, and returns its new end. */
@@ -233,10 +254,14 @@ static struct convert_note **finish_block(struct conversion *c, const struct dir
         for (struct convert_note *note = d->notes; note != NULL; note = note->next) {
             const bool is_on_option = note->keyword != d->keyword;
 
-            if ((note->verdict != CONVERT_NEEDLESS || d->verdict == CONVERT_NEEDLESS ||
-                 is_on_option) &&
-                !is_repeated(c, d, note)) {
-                note->last_line = note->verdict <= CONVERT_LOST ? find_last_line(d) : note->line;
+            if ((note->verdict == CONVERT_NEEDLESS && d->verdict != CONVERT_NEEDLESS &&
+                 !is_on_option) ||
+                is_read_again(c, d, note)) {
+                continue;
+            }
+            note->last_line = note->verdict <= CONVERT_LOST ? find_last_line(d) : note->line;
+            /* Only a comment lists the needless statements, and there each has its line. */
+            if (note->verdict == CONVERT_NEEDLESS || !add_as_repeat(c, d, note)) {
                 *end = note;
                 end = &note->next;
             }

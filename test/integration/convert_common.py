@@ -80,5 +80,6 @@ class Converter:
         assert {note[2] for note in notes} == {loss}
         converted = self(*arguments, f"--accept={loss}")
         for place, text, _ in notes:
-            assert re.search(rf"# {place[:-1]}(-\d+)?: lost: {re.escape(text)}\n", converted.output)
+            assert re.search(rf"# {place[:-1]}(-\d+)?: lost: {re.escape(text)}( Also at .*)?\n",
+                             converted.output)
         return converted

@@ -67,7 +67,7 @@ def test_a_whole_configuration(convert):
             {"name": "c", "target_address": "192.0.2.6", "state": "off", "backup": True}],
         "ports": [{"description": "in", "protocol": "tcp", "listen_port": port,
                    "target_backend": ["a", "b", "c"]} for port in ("80", "7000-7009")]}]
-    assert result.noted("lost") == ["listen", "bind", "bind"]
+    assert result.noted("lost") == ["listen"]
     assert result.noted("needless") == [
         "vrrp_script", "up", "authentication", "global", "mode", "cookie"]
     assert "# f1:8-10: lost: listen: This statistics page ends with HAProxy." in result.output
@@ -233,7 +233,7 @@ def test_a_frontend_that_needs_haproxy_keeps_it(convert, line):
     assert [record["kind"] for record in result.records] == ["address", "load-balancer"]
     assert result.config == {"healthcheck": "true", "healthcheck.port": "80",
                              "traffic.ports": "80,443"}
-    assert result.noted("stays").count("listen") == 2
+    assert re.search(r"# f0:1\S* stays: listen: HAProxy keeps .* Also at f0:6", result.output)
 
 
 def test_ports_keep_their_own_checks_and_order(convert):
@@ -483,6 +483,19 @@ def test_the_port_of_the_cluster_is_named(convert, bind, mode, verdicts):
     result = convert(INSTANCE % "", f"listen a\n bind {bind}\n mode {mode}\n server a 192.0.2.4")
     assert re.findall(r"f1:2: (\w+): bind: .*`lbctl cluster enable NAME ADDRESS:8444`",
                       result.output) == verdicts
+
+
+@pytest.mark.parametrize("more", ("", "virtual_ipaddress { 192.0.2.81 }"))
+def test_a_wildcard_beside_keepalived_is_no_loss(convert, more):
+    result = convert(INSTANCE % more, listen(host="*"))
+    assert result.noted("lost") == []
+    assert result.output.count("note: bind: keepalived's VIPs get this port") == 1
+
+
+def test_a_loss_of_several_statements_is_printed_once(convert):
+    result = convert("".join(listen(host="*", port=port) for port in (80, 81, 82)), f"--vip={VIP}")
+    assert re.findall(r"# (\S+) lost: bind: .*VIP\. (.*)", result.output) == [
+        ("f0:2:", "Also at f0:7, 12.")]
 
 
 def test_the_vip_of_a_wildcard_can_be_named(convert):

@@ -141,10 +141,13 @@ def meaning(result, text):
     backends = {backend.pop("name"): backend for backend in result.record.get("backends", ())}
     ports = {port["listen_port"]: sorted(repr(backends[name]) for name in port["target_backend"])
              for port in result.record.get("ports", ())}
-    notes = re.findall(r"(?m)^# f0:(\d+)\S* (lost|note): [^:]*: (.*)", result.output)
+    notes = re.findall(r"(?m)^# f0:(\S+): (lost|note): [^:]*: (.*?)(?: Also at f0:(.*))?$",
+                       result.output)
     return config, ports, {
-        (text.split("\n")[int(line) - 1] if note.startswith(("It gets", "A port has")) else "",
-         verdict, re.sub(r"line \d+", "", note)) for line, verdict, note in notes}
+        (line if note.startswith(("It gets", "A port has")) else "",
+         verdict, re.sub(r"line \d+", "", note)) for place, verdict, note, repeats in notes
+        for first, last in re.findall(r"(\d+)-?(\d*)", f"{place} {repeats}")
+        for line in text.split("\n")[int(first) - 1:int(last or first)]}
 
 
 @pytest.mark.parametrize("seed", range(12))

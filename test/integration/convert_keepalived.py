@@ -526,10 +526,24 @@ def test_only_a_check_without_a_weight_has_a_note_on_fault(convert, local, lines
     assert ("FAULT" in result.output) == is_named
 
 
-@pytest.mark.parametrize("keyword, verdict", (("notify_stop", "lost"), ("notify", "note")))
-def test_the_call_at_the_take_over_is_named(convert, local, keyword, verdict):
-    assert re.search(f"{verdict}: {keyword}: .* the take-over",
-                     convert(INSTANCE % f"{keyword} up", local).output)
+@pytest.mark.parametrize("has_files", (True, False))
+@pytest.mark.parametrize("keyword, notes", (
+    ("notify_stop", [("lost", "at the take-over")]),
+    ("notify_backup", [("note", "at a give-back")]),
+    ("notify", [("note", "with STOP at the take-over, and with BACKUP at a give-back")]),
+    ("notify_master", [])))
+def test_a_call_on_the_serving_node_is_named(convert, local, keyword, notes, has_files):
+    result = convert(INSTANCE % f"{keyword} up", local if has_files else "--accept=notify")
+    assert re.findall(rf"(\w+): {keyword}: keepalived runs it (.*), although",
+                      result.output) == notes
+
+
+def test_the_note_on_a_gateways_vips_is_printed_once(convert):
+    text = "".join(f"vrrp_instance v{i} {{\n interface vlan{i}\n virtual_ipaddress {{\n"
+                   f" 10.0.{i}.1/24\n 10.0.{i}.2/24\n }}\n}}\n" for i in range(3))
+    result = convert(("a", text), ("b", text))
+    assert re.findall(r"# (\S+) note: .* its interface in .* network\. (.*)", result.output) == [
+        ("f0:4:", "Also at f0:5, 11-12, 18-19, f1:4-5, 11-12, 18-19.")]
 
 
 @pytest.mark.parametrize("lines, is_lost", (

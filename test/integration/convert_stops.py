@@ -123,6 +123,20 @@ def test_a_start_of_haproxy_is_named(convert, etc, line, flags, is_named):
     assert (etc / "scripts/it").read_text() == f"{SHELL}touch {MARKER}\n{line}\n"
 
 
+@pytest.mark.parametrize("line, host, flags, is_named", (
+    ("curl -k https://localhost:80/", "*", (), True), (": </dev/tcp/127.0.0.1/80", "*", (), True),
+    ("curl http://[::1]/", "::", (), True),
+    ("curl localhost", "*", (f"--host=0.0.0.0={VIP}",), True),
+    ("curl localhost", VIP, (), False), ("curl localhost", "*", ("--keep-haproxy",), False),
+    ("echo localhost # 127.0.0.1", "*", (), False)))
+def test_a_check_through_haproxys_wildcard_is_named(convert, etc, line, host, flags, is_named):
+    result = convert(f"{SHELL}{STOP}\n{line}\n", flags=(*flags, PROXY.replace(VIP, host)),
+                     lines="notify_master /etc/it")
+    assert re.findall(r"lost: (\w+): (.*) names localhost", result.output) == [
+        ("up", "Line 3 of it")] * is_named
+    assert (etc / "scripts/it").read_text() == f"{SHELL}touch {MARKER}\n{line}\n"
+
+
 @pytest.mark.parametrize("command, message", (
     ("'@/a [b]' c", "note: up: Line 1"), ("/bin/sh @/it.sh", "note: up: Line 1"),
     ("sudo timeout 2 /bin/bash -e @/it.sh", "lost: up: Line 1"),

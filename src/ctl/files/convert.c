@@ -100,6 +100,29 @@ static int resolve_name(void *data, const char *name, struct buffer *addresses, 
     return rv == 0 ? ERROR_NONE : error_set(error, ERROR_IO, "%s", gai_strerror(rv));
 }
 
+/* Appends " Also at a.conf:7, 9-12, b.conf:7." for the notes from REPEAT on, which may be NULL. */
+static void append_repeats(struct buffer *out, const struct convert_note *repeat)
+{
+    for (const char *file = NULL; repeat != NULL; repeat = repeat->repeat) {
+        const unsigned first = repeat->line;
+
+        buffer_append_string(out, file == NULL ? " Also at " : " ");
+        if (file == NULL || strcmp(file, repeat->file) != 0) {
+            file = repeat->file;
+            buffer_printf(out, "%s:", file);
+        }
+        while (repeat->repeat != NULL && repeat->repeat->line == repeat->last_line + 1 &&
+               strcmp(repeat->repeat->file, file) == 0) {
+            repeat = repeat->repeat;
+        }
+        buffer_printf(out, "%u", first);
+        if (repeat->last_line > first) {
+            buffer_printf(out, "-%u", repeat->last_line);
+        }
+        buffer_append_char(out, repeat->repeat != NULL ? ',' : '.');
+    }
+}
+
 /* Prints the notes with VERDICT, each as one line after LEAD. */
 static void print_notes(FILE *out, const char *lead, const struct convert_result *result,
                         enum convert_verdict verdict)
@@ -118,6 +141,7 @@ static void print_notes(FILE *out, const char *lead, const struct convert_result
             buffer_printf(&line, "-%u", note->last_line);
         }
         buffer_printf(&line, ": %s: %.60s: %s", verdict_names[verdict], note->keyword, note->text);
+        append_repeats(&line, note->repeat);
         text_escape(&escaped, xalloc_string(&line), line.size);
         fprintf(out, "%s%s\n", lead, xalloc_string(&escaped));
     }
