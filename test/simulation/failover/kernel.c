@@ -139,6 +139,16 @@ static void add_bond_ports(struct inventory *inventory, unsigned link)
     }
 }
 
+static void add_address(struct inventory *inventory, struct ip_subnet address, int interface)
+{
+    inventory->addresses[inventory->n_addresses++] = (struct interface_address){
+        .own = address.address,
+        .subnet = address,
+        .interface = interface,
+        .scope = RT_SCOPE_UNIVERSE,
+    };
+}
+
 int inventory_read(struct inventory *inventory, struct error *error)
 {
     const struct node *node = running->node;
@@ -159,19 +169,15 @@ int inventory_read(struct inventory *inventory, struct error *error)
         interface->n_carrier_changes = own()->n_carrier_changes[link];
         interface->ipv4 = world_ip((enum network_id)link, 4, HOST_NODE + node->index);
         interface->ipv6 = world_ip((enum network_id)link, 6, HOST_NODE + node->index);
-        inventory->addresses[inventory->n_addresses++] = (struct interface_address){
-            interface->ipv4, {interface->ipv4, 24}, interface->index, RT_SCOPE_UNIVERSE};
-        inventory->addresses[inventory->n_addresses++] = (struct interface_address){
-            interface->ipv6, {interface->ipv6, 64}, interface->index, RT_SCOPE_UNIVERSE};
+        add_address(inventory, (struct ip_subnet){interface->ipv4, 24}, interface->index);
+        add_address(inventory, (struct ip_subnet){interface->ipv6, 64}, interface->index);
     }
     for (unsigned link = 0; link < world.n_links && world.has_bonds; link++) {
         add_bond_ports(inventory, link);
     }
     FOR_ADDRESSES(address) {
         if (node == staging_get_owner()) {
-            inventory->addresses[inventory->n_addresses++] =
-                (struct interface_address){address->ip, ip_host_subnet(&address->ip),
-                                           wire_interface(address->link), RT_SCOPE_UNIVERSE};
+            add_address(inventory, ip_host_subnet(&address->ip), wire_interface(address->link));
         }
     }
     qsort(inventory->addresses, inventory->n_addresses, sizeof *inventory->addresses,
