@@ -132,16 +132,20 @@ static int run_batch(const struct flow *flows, size_t n_flows, enum flow_action 
 {
     struct flow_operation *operations = calloc(n_flows, sizeof *operations);
     struct mnl_socket *socket = NULL;
-    int rv = operations == NULL ? error_no_memory(error) : nfnetlink_open(&socket, error);
+    int rv;
 
-    for (size_t i = 0; rv == ERROR_NONE && i < n_flows; i++) {
+    *ret_operations = operations;
+    if (operations == NULL) {
+        return error_no_memory(error);
+    }
+    for (size_t i = 0; i < n_flows; i++) {
         operations[i].action = (uint8_t)action;
         operations[i].flow = action == FLOW_LOOK_UP ? flow_batch_get_reply(&flows[i]) : flows[i];
         operations[i].flow.left_s = CLIENT_FLOW_S;
     }
+    rv = nfnetlink_open(&socket, error);
     rv = rv != ERROR_NONE ? rv : flow_batch_run(socket, operations, n_flows, error);
     nfnetlink_close(socket);
-    *ret_operations = operations;
     return rv;
 }
 
