@@ -1,4 +1,7 @@
-"""A check that only connects notices a dead program behind Docker's proxy."""
+"""Docker's published ports: a check notices a dead program, and idle connections survive a move."""
+import contextlib
+import time
+
 import pytest
 
 from lab import wait_for
@@ -17,6 +20,14 @@ while True:
 # Floating addresses, with the checked port and where Docker publishes it. Clients use port 80.
 FLOATING = {"192.0.2.81": (80, None), "192.0.2.82": (8002, "{own}:"), "192.0.2.83": (8003, "")}
 BALANCER = "192.0.2.80"
+ECHO = """import socketserver
+class Echo(socketserver.BaseRequestHandler):
+    def handle(self):
+        while data := self.request.recv(1):
+            self.request.send(data)
+socketserver.ThreadingTCPServer(("", 80), Echo).serve_forever()
+"""
+PROBED_S = 20  # By then a probe has come, and a flow that its answer has closed is gone.
 
 
 def start_container(machine):
@@ -99,3 +110,34 @@ def test_standby_follows_its_container(site, pair):
     for address in FLOATING:
         await_server(site, address, "n1")
     n1.run("lbctl status --check --wait --timeout 60; lbctl address check lan 192.0.2.81")
+
+
+def test_idle_connections_to_another_machines_container_survive_a_move(site, pair):
+    def echoes(connection):
+        connection.send(b"?")
+        return connection.recv(1) == b"?"
+
+    def connect():
+        connection = stack.enter_context(site.client.make_socket(address))
+        connection.settimeout(10)
+        connection.connect((address, 80))
+        assert echoes(connection)
+        return connection
+
+    n1, address = pair[0], "192.0.2.84"
+    server, = site.boot(1)
+    server.write("/usr/local/echo.py", ECHO)
+    server.run("""systemctl start docker; cd /; tar -c bin lib* | docker import - empty
+        docker run -d --stop-signal KILL -p 8000:80 -v /usr:/usr:ro \
+            empty python3 /usr/local/echo.py""")
+    wait_for("the container", lambda: [server.run("bash -c ': </dev/tcp/172.17.0.2/80'")])
+    n1.run(f"lbctl lb create lan {address} --port tcp:80 --backend {server.host.ipv4}:8000")
+    wait_for("the first move", lambda: [n1.run(f"lbctl lb move lan {address} n1")], pause_s=0.5)
+    # The clients' answers to the probes come after those of the container's host.
+    site.lab.switch.run("tc", "qdisc", "add", "dev", site.client.port, "root",
+                        *"tbf rate 200kbit burst 200 latency 3s".split())
+    with contextlib.ExitStack() as stack:
+        connections = [connect() for _ in range(30)]
+        n1.run(f"lbctl lb move lan {address} n2")
+        time.sleep(PROBED_S)
+        assert [echoes(each) for each in connections] == [True] * 30

@@ -4,6 +4,7 @@ kernels/ runs this file in its guests, too. They have no pytest, so it uses none
 """
 import contextlib
 import itertools
+import os
 import pathlib
 import select
 import signal
@@ -22,6 +23,8 @@ COPIED_S = 2  # A power cut loses no connection that is older.
 ANSWER_S = 30  # For a session that hangs. A lost segment is repeated much sooner.
 BUSY_PERIOD_S = 0.1
 GOES_ON = "goes on"
+# After each move. By default that covers the probes, and the end of a flow that a reset has closed.
+IDLE_S = int(os.environ.get("LBSTATE_IDLE_S", 20))
 
 
 class Ended(Exception):
@@ -65,15 +68,17 @@ class Service:
 
     protocol = "tcp"
 
-    def __init__(self, site, host):
+    def __init__(self, site, host, publisher=None):
+        """PUBLISHER is the host that publishes the port, if HOST is a container."""
         self.host, self.client, self.address = host, site.client, site.free_address()
         self.stack = site.lab.cleanup
         self.folder, self.user = unprivileged_folder(self.stack)
         self.start()
+        target = publisher or host
         site.write("POST", "networks/lan/load-balancers", {
-            "listen_address": self.address, "backends": [backend(host, target_port=self.port)],
+            "listen_address": self.address, "backends": [backend(target, target_port=self.port)],
             "ports": [{"protocol": self.protocol, "listen_port": self.port,
-                       "target_backend": [host.name]}]})
+                       "target_backend": [target.name]}]})
 
     def serve(self, label, *command):
         return self.stack.enter_context(running(self.host, label, self.port, *command))
@@ -334,3 +339,40 @@ def test_sessions_outlive_a_rolling_reboot_and_a_power_cut():
                     outcomes[event.__name__, name] = judge(check)
                     step(f"{name}: {outcomes[event.__name__, name]}")
         assert list(outcomes.values()) == [GOES_ON] * 8, outcomes
+
+
+def add_container(lab, publisher):
+    """Returns a container whose ports PUBLISHER publishes by NAT, as Docker does."""
+    bridge = lab.add_link("docker0")
+    container = lab.add_host("container", 2, bridge)
+    container.route(publisher.attach(bridge))
+    publisher.set_forwarding(True)
+    publisher.run("nft", "table ip docker { chain in { type nat hook prerouting priority dstnat;"
+                  f" iifname eth0 ip protocol tcp dnat to {container.ipv4}; }}; }}")
+    return container
+
+
+def test_idle_sessions_in_containers_outlive_two_moves_and_a_crash():
+    with running_lab() as lab, contextlib.ExitStack() as stack:
+        isolate_files(lab)
+        site = Site(lab, 2, default_failover=True)
+        site.add_network()
+        container = add_container(lab, site.backends[0])
+        services = [kind(site, container, site.backends[0]) for kind in (Ssh, Postgres, Redis)]
+
+        def move_to(node):
+            for each in services:
+                wait_for("the move", lambda: [
+                    site.node.lbctl("lb", "move", "lan", each.address, node.name)], pause_s=0.5)
+
+        n1, n2 = site.nodes
+        move_to(n1)
+        checks = {type(each).__name__: each.open(stack) for each in services}
+        for node in n2, n1:
+            move_to(node)
+            await_holding(node, services)
+            time.sleep(IDLE_S)
+        cut_power(site, services)
+        time.sleep(IDLE_S)
+        outcomes = {name: judge(check) for name, check in checks.items()}
+        assert set(outcomes.values()) == {GOES_ON}, outcomes
