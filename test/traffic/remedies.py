@@ -633,7 +633,7 @@ TEXTS_WITHOUT_ROW = {
         "ufw allow", "firewall-cmd", "at each boot: %s", "the NFLOG group 27746"],
     "it needs a router with BGP; offers.py pauses BIRD": ["Start BIRD or FRR"],
     "it concerns the program that has an address before a take-over": [
-        "Start the other program", "Stop that program"],
+        "Start the other program", "Stop that program", "Add a VIP"],
     "it concerns the backends or their service": [
         "Run on the backend", "Raise that MTU", "interface-automatic"],
     "it changes nothing on the host": [
