@@ -4,13 +4,14 @@ import time
 import pytest
 
 from fixture import CHECKED, running_site
-from holders import TAKEN, await_only, await_recorded, events, gather
+from holders import TAKEN, await_only, await_recorded, events, gather, translates
 from lab import wait_for
 from peers import Server
 
 FROM_NODE = {"traffic.source": "node"}
 BRIEF = {**CHECKED, **FROM_NODE, "healthcheck.timeout": "1"}
 REQUESTS_S = 2  # For several requests of a hand-over.
+PULLED_S = 5  # By then, a stand-in has pulled the tied addresses.
 
 
 @pytest.fixture(scope="module")
@@ -74,3 +75,33 @@ def test_checks_tell_a_dead_link_from_a_dead_backend(site):
         assert count_handovers(site) == n_before
         new.store.start()
         await_recorded(site, addresses)
+
+
+def test_a_group_goes_to_the_node_whose_link_works(site):
+    """A dead service makes the holder say all the time that some of its clients fail."""
+    inner = str(site.back.ipv4[200])
+    site.add_network("back", {"ipv4.routes": f"{inner}/32"})
+    outer = site.serve(site.backends[:1], config=FROM_NODE)
+    site.write("POST", "networks/back/forwards",
+               {"listen_address": inner, "config": {"traffic.with": outer}})
+    dead = site.create(site.backends[:1], target_port="9000", config=BRIEF)
+    wait_for("each node to try the dead service", lambda: all(
+        any(event["address"] == dead for event in events(node, "backends_fail_checks"))
+        for node in site.nodes))
+    old, new = gather(site, [outer], site.holder(dead))
+
+    print("The standby's link is dead, and keeps its carrier.")
+    new.on(site.back).cut_off()
+    wait_for("the stand-in", lambda: translates(new, inner))
+    time.sleep(PULLED_S)
+    assert [event for event in events(new, TAKEN) if event["address"] == outer] == []
+    new.on(site.back).plug_in()
+    assert await_recorded(site, [outer]) is old
+
+    print("The holder loses its carrier.")
+    old.on(site.back).pull_cable()
+    await_handover(site, [outer], new)
+    old.on(site.back).plug_in()
+    await_recorded(site, [outer])
+    site.write("DELETE", f"networks/back/forwards/{inner}")
+    site.write("DELETE", "networks/back")

@@ -19,7 +19,7 @@ struct tie_facts {
     bool is_taken;      /* This node stands in for the address, because its holder is silent. */
     /* This node stands in for the address and its link works, so it may take the tied ones, too. */
     bool pulls;
-    /* The same, but nobody answers this node on that link. The holder's link or its own may be dead. */
+    /* The same, but this node knows nobody else on that link. The holder's link or its own may be dead. */
     bool pulls_in_doubt;
     bool is_faulty; /* As for vips.on_fault. */
     /* Another stand-in keeps the address, or its holder is falling silent. So the address wouldn't

@@ -329,7 +329,7 @@ static struct tie_facts describe(const struct vip *vip)
             link_get_silence(vip->vips->link, group->pinged, &silence) &&
             silence.daemon_ms >= FAILOVER_PULL_MS) {
             facts.pulls = !silence.line.is_isolated;
-            facts.pulls_in_doubt = silence.line.is_isolated;
+            facts.pulls_in_doubt = silence.line.is_isolated && !silence.line.is_deserted;
         }
     } else if (vip->failover.successor != 0) {
         /* Another stand-in has the address. This node never pulls from a stand-in, so it gets the

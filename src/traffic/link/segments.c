@@ -391,7 +391,8 @@ struct line segments_get_line(const struct segments *segments, int interface, ui
 {
     const struct segment *segment = find(segments, interface);
     struct line line = {.is_split = segment != NULL && segment->fault == SEGMENT_SPLIT,
-                        .is_isolated = segments_is_isolated(segments, interface)};
+                        .is_isolated = segments_is_isolated(segments, interface),
+                        .is_deserted = segment != NULL && segment->fault == SEGMENT_DESERTED};
 
     for (size_t i = 0; segment != NULL && i < segment->n_daemons; i++) {
         const struct speaker *other = &segment->daemons[i].speaker;

@@ -26,6 +26,7 @@ struct line {
     bool is_behind;   /* The holder or another willing daemon has newer records than this node. */
     bool is_split;    /* Members on the link don't hear each other (SEGMENT_SPLIT). */
     bool is_isolated; /* Nobody on the link has answered this node for two seconds. */
+    bool is_deserted; /* The neighbours that it knew there have stopped, too (SEGMENT_DESERTED). */
 };
 
 struct segments {
