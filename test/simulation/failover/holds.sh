@@ -47,6 +47,7 @@ echo "$report" | grep -q ' calm give-backs$' || fail "no address was given back"
 
 report=$("$simulate" --tied --seeds 50) || fail "$report"
 report=$("$simulate" --tied --moves --seeds 20) || fail "$report"
+report=$("$simulate" --tied --staging --seeds 18) || fail "$report"
 
 # These seeds have found faults, or need rules of the protocol, that the first ones don't.
 rare="694 1849 5973 6046 6056 7420 7706 11222 14280 18586 20869 25100 26727 27286 27326 27495

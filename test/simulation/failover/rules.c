@@ -278,7 +278,7 @@ static void check_together(const struct address *address)
 {
     const struct node *node = facts_find_answerer(wire_router(address->link), address);
 
-    if (node == NULL) {
+    if (node == NULL || (staging_get_stage() == STAGE_YIELD && !store_is_answered(node))) {
         return;
     }
     FOR_GROUP(tied, store_head(), address) {
