@@ -237,3 +237,19 @@ def test_resets_are_repeated_for_a_backend_that_limits_its_answers(site):
         wait_for("the last reset", lambda: not b1.run(
             "ss", "-Htn", "state", "established", "sport", "9000"), COMMAND_PAUSE_S)
     b1.sysctl("net.ipv4.tcp_challenge_ack_limit", 2**31 - 1)
+
+
+def test_a_connection_counts_only_for_the_backend_of_its_protocol(site):
+    def count_open():
+        info = json.loads(site.node.lbctl("lb", "info", "lan", address, "--format", "json"))
+        return {each["name"]: each["open_connections"] for each in info["backends"]}
+
+    b1, address = site.backends[0], site.free_address()
+    site.write("POST", "networks/lan/load-balancers", {
+        "listen_address": address,
+        "backends": [backend(b1) | {"name": protocol} for protocol in ("tcp", "udp")],
+        "ports": [{"protocol": protocol, "listen_port": "80", "target_backend": [protocol]}
+                  for protocol in ("tcp", "udp")]})
+    await_answer(site.client, address, 80)
+    with Connections(site.client, [address], 80, 3):
+        wait_for("the count", lambda: count_open() == {"tcp": 3, "udp": 0}, COMMAND_PAUSE_S)

@@ -7,8 +7,9 @@
 #include <string.h>
 
 struct backend_count {
-    size_t backend;
     size_t count;
+    size_t is_left_out; /* No port gives the backend this count. */
+    size_t backend;
 };
 
 static int compare_pairs(const void *a, const void *b)
@@ -16,25 +17,30 @@ static int compare_pairs(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct backend_count));
 }
 
-static void add_pair(struct buffer *pairs, size_t backend, const struct counts *counts,
-                     const struct element *key)
+static void add_pair(struct buffer *pairs, size_t backend, bool is_left_out,
+                     const struct counts *counts, const struct element *key)
 {
     const struct count *count = counts_find(counts, key);
 
     if (count != NULL) {
-        const struct backend_count pair = {backend, (size_t)(count - counts->all)};
+        const struct backend_count pair = {(size_t)(count - counts->all), is_left_out, backend};
 
         buffer_append(pairs, &pair, sizeof pair);
     }
 }
 
-/* Adds each count to its backend's tally only once, though several ports may lead to a target. */
+/* Adds each count to its backend's tally only once, though several ports may lead to a target. A
+ * backend that is left out gets only a count to which no port leads. */
 static void add_counts(struct tally *tallies, struct backend_count *pairs, size_t n_pairs,
                        const struct counts *counts)
 {
+    const struct backend_count *first = pairs; /* Of those with the same count. */
+
     qsort(pairs, n_pairs, sizeof *pairs, compare_pairs);
     for (size_t i = 0; i < n_pairs; i++) {
-        if (i == 0 || compare_pairs(&pairs[i - 1], &pairs[i]) != 0) {
+        first = first->count == pairs[i].count ? first : &pairs[i];
+        if (first->is_left_out == pairs[i].is_left_out &&
+            (i == 0 || compare_pairs(&pairs[i - 1], &pairs[i]) != 0)) {
             tallies[pairs[i].backend].n_open += counts->all[pairs[i].count].n_open;
             tallies[pairs[i].backend].n_total += counts->all[pairs[i].count].n_total;
         }
@@ -72,14 +78,14 @@ struct tally *tally_backends(const struct vip *vip, const struct catalog_record 
                     .has_status[plan == vip->plan ? get_shown_status(vip->health, target->check)
                                                   : CHECK_UNKNOWN] = true;
             }
-            add_pair(&pairs, target->backend, counts, &key);
+            add_pair(&pairs, target->backend, false, counts, &key);
         }
     }
     for (size_t i = 0; tallies != NULL && i < service->n_backends; i++) {
         if (service->backends[i].is_left_out) {
             const struct element key = nat_backend_counter(service, &service->backends[i]);
 
-            add_pair(&pairs, service->backends[i].index, counts, &key);
+            add_pair(&pairs, service->backends[i].index, true, counts, &key);
         }
     }
     if (buffer_failed(&pairs)) {

@@ -244,8 +244,10 @@ bool nat_keeps_flow(const struct plan *plan, const struct flow *flow, bool *busy
     if (plan != NULL && plan->service->has_other_ports &&
         service_find_port(plan->service, flow->protocol, flow->port) == NULL) {
         /* The port is the node's. A translated flow is of a former listen port, or of Docker. */
-        return flow->is_translated ? is_established(flow) && !is_superseded_without_port(plan, flow)
-                                   : !comes_from_target(plan->service, flow);
+        return flow->is_translated
+                   ? is_established(flow) && !is_superseded_without_port(plan, flow) &&
+                         backend_keeps_connection(plan->service, flow, busy_backends)
+                   : !comes_from_target(plan->service, flow);
     }
     if (!flow->is_translated) {
         /* The flow began before this node held the address. Delete it, or it would never be

@@ -409,7 +409,9 @@ static void a_backend_keeps_its_connections_when_no_port_names_it(void **state)
     service.n_backends = 3;
     flow.address = service.address;
     flow.is_assured = true;
-    for (service.n_ports = 0; service.n_ports < 2; service.n_ports++) {
+    for (size_t i = 0; i < 3; i++) {
+        service.n_ports = i == 0;
+        service.has_other_ports = i == 1;
         for (enum target_state each = TARGET_ACTIVE; each <= TARGET_OFF; each++) {
             bool busy[3] = {false};
 
