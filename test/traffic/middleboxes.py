@@ -31,6 +31,8 @@ FIREWALLS = {
     "reject": f"{STATEFUL}; {SERVICE} accept; meta l4proto tcp reject with tcp reset",
     "reject-without-syn": f"{STATEFUL}; {SERVICE} tcp flags syn accept; reject with tcp reset",
 }
+# As a firewall that checks sequence numbers. It makes the node probe the backend.
+DROPS_PROBES = "tcp flags syn,ack / syn,ack tcp ackseq 2 drop"
 # With "nat", the end is a container: its host publishes its ports, or masquerades it, as Docker.
 BOXES = (*FIREWALLS, "nat")
 
@@ -66,6 +68,9 @@ def shared_site(keep):
     site.add_network()
     site.client_ends = [add_end(site, box, 40 + 2 * i, False) for i, box in enumerate(BOXES)]
     site.backend_ends = [add_end(site, box, 60 + 2 * i, True) for i, box in enumerate(BOXES)]
+    site.silent_client = site.lab.add_host("silent", 58)
+    site.silent_client.run("nft", "table inet box { chain in { type filter hook input priority 0;"
+                           f" {DROPS_PROBES}; }}; }}")
     for inner, _ in site.backend_ends:
         keep(Server(inner, 8080))
     return site
@@ -121,6 +126,8 @@ def test_no_probe_ends_a_living_connection(site, addresses, move):
     def scenario(stalls):
         old, new = prepare(site, addresses)
         with table(site, addresses) as (sessions, _):
+            for address in addresses:
+                sessions.open(address, host=site.silent_client)
             start = time.time()
             time.sleep(COPIED_S)
             move(site, addresses, old, new)
