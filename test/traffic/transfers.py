@@ -109,17 +109,21 @@ class Case:
 
 
 class Service(Server):
-    """Treats each request as the case that its first byte names."""
+    """Treats each request as the case that its first byte names.
 
-    def __init__(self, host, cases, has_changed):
-        self.host, self.cases, self.has_changed = host, cases, has_changed
+    The second byte says whether the case has changed. So a request of the time before is served,
+    however late it comes.
+    """
+
+    def __init__(self, host, cases):
+        self.host, self.cases = host, cases
         super().__init__(host, PORT)
 
     def serve(self, connection, peer):
         with contextlib.suppress(OSError, IndexError), connection:
             connection.settimeout(30)
             case = self.cases[connection.recv(1)[0]]
-            is_changed = self.has_changed.is_set() and case.only_at in (None, self.host)
+            is_changed = connection.recv(1)[0] and case.only_at in (None, self.host)
             (case.server if is_changed else answer)(connection)
 
 
@@ -128,11 +132,12 @@ def traffic(site, cases, has_changed):
     """Runs the services and their clients. Yields a function that waits for a number of rounds."""
     done, rounds = threading.Event(), threading.Semaphore(0)
 
-    def visit(host, number, act):
+    def visit(host, number, is_changed):
+        act = cases[number].client if is_changed else ask
         with contextlib.suppress(OSError), connect(
                 host, cases[number].address, PORT, timeout_s=1) as connection:
             if act is not None:
-                connection.send(bytes([number]), socket.MSG_MORE)
+                connection.send(bytes([number, is_changed]), socket.MSG_MORE)
                 act(connection)
 
     def repeat():
@@ -140,7 +145,7 @@ def traffic(site, cases, has_changed):
             for number, case in enumerate(cases):
                 is_changed = has_changed.is_set()
                 for host in is_changed and case.hosts or site.remotes:
-                    start_thread(visit, host, number, case.client if is_changed else ask)
+                    start_thread(visit, host, number, is_changed)
             rounds.release()
 
     def await_rounds(n):
@@ -151,7 +156,7 @@ def traffic(site, cases, has_changed):
 
     with contextlib.ExitStack() as stack:
         for host in (*site.nodes, *site.backends[:2]):
-            stack.enter_context(Service(host, cases, has_changed))
+            stack.enter_context(Service(host, cases))
         stack.callback(start_thread(repeat).join)
         stack.callback(done.set)
         yield await_rounds
