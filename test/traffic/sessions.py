@@ -272,6 +272,7 @@ def isolate_files(lab):
     for arguments in (("--make-rprivate", "/"), ("--bind", passwd, "/etc/passwd"),
                       ("-t", "tmpfs", "run", "/run")):
         subprocess.run(["mount", "-n", *arguments], check=True)
+    lab.cleanup.callback(subprocess.run, ["umount", "-nl", "/etc/passwd", "/run"], check=True)
 
 
 def await_clean_status(site):
