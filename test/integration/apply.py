@@ -531,8 +531,10 @@ def test_lists_keep_records_as_text(server):
         one, long = (peak_kib(server, "lb", "list", network, "--format", form)
                      for network in ("one", "long"))
         assert long - one < 600 * 100 * 500 / 1024, (form, one, long)
-    equal(json.loads(lbctl(0, server, "lb", "list", "long", "--format", "json")),
-          server.call("GET", "/1.0/networks/long/load-balancers?recursion=1"))
+    defaults = {"weight": 1, "state": "active", "backup": False}
+    equal(json.loads(lbctl(0, server, "lb", "list", "long", "--format", "json")), [
+        {**record, "backends": [backend | defaults for backend in record["backends"]]}
+        for record in server.call("GET", "/1.0/networks/long/load-balancers?recursion=1")])
 
 
 def test_concurrent_changes_stay(followers):

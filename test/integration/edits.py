@@ -1,5 +1,6 @@
 """Everyday edits with lbctl: what they store, and what they say about their side effects."""
 import json
+import os
 import re
 import select
 import subprocess
@@ -181,16 +182,80 @@ def test_a_host_behind_separate_ports(member, lb):
         f"{C}:8080,tcp:80,2", f"{C}:8443,tcp:443 udp:443,2"]
 
 
-def test_edit_names_the_state_that_a_new_name_loses(lb):
-    def rename(address, name, *warnings):
-        text = lb("show", "-f json").replace(f"{address}:8080", name)
-        lb("edit", "", *warnings, records=json.loads(text))
+def states(lb):
+    return rows(lb, "backend", "swb")
+
+
+def test_edit_names_the_state_that_a_new_name_loses(member, lb):
+    def rename(record, old, new, *warnings):
+        lb("edit", "", *warnings, records=json.loads(json.dumps(record).replace(old, new)))
+
+    def without_states():
+        return member.get(f"/1.0/networks/lan/load-balancers/{VIP}")
 
     lb("create", WEB)
     lb("backend set", f"{A} weight=3")
     lb("backend disable", A)
-    rename(B, "b")
-    rename(A, "a", f'unlike the former "{A}:8080" (disabled, weight 3)')
+    rename(without_states(), f"{B}:8080", "b")
+    rename(stored(lb), f"{A}:8080", "first")
+    assert states(lb) == ["disabled,3,NO", "active,1,NO"]
+    rename(without_states(), "first", "a", 'unlike the former "first" (disabled, weight 3)')
+
+
+@pytest.mark.parametrize("options", ["", "-f yaml", "-f json"])
+def test_what_show_prints_restores_the_backends(lb, options):
+    lb("create", WEB)
+    lb("backend set", f"{A} weight=3 backup=true")
+    lb("backend drain", A)
+    record, shown = stored(lb), yaml.safe_load(lb("show", options))
+    lb("delete")
+    lb("create", records=shown)
+    assert states(lb) == ["drained,3,YES", "active,1,NO"]
+    lb("backend set", f"{A} weight=5 backup=false")
+    lb("backend enable", A)
+    lb("edit", records=shown)
+    assert stored(lb) == record
+
+
+def test_edit_keeps_the_fields_that_its_input_lacks(member, lb):
+    def edit(first, second, *messages, code=0):
+        record = member.get(f"/1.0/networks/lan/load-balancers/{VIP}")
+        record["backends"] = [record["backends"][0] | first, record["backends"][1] | second]
+        lb("edit", "", *messages, code=code, records=record)
+        return states(lb)
+
+    lb("create", WEB)
+    lb("backend set", f"{A} weight=3 backup=true")
+    lb("backend disable", A)
+    assert edit({}, {}) == ["disabled,3,YES", "active,1,NO"]
+    assert edit({}, {"weight": 7}) == ["disabled,3,YES", "active,7,NO"]
+    assert edit({"backup": False}, {"state": "off"}) == ["disabled,3,NO", "disabled,7,NO"]
+    for wrong in {"weight": 0}, {"weight": 1001}, {"state": "drained"}:
+        assert edit({"weight": 9}, wrong, f"backends[1].{next(iter(wrong))}", code=1) == [
+            "disabled,3,NO", "disabled,7,NO"]
+
+
+def test_the_editor_has_the_fields_and_undoes_no_drain(member, lb, tmp_path):
+    def edit(script):
+        editor = tmp_path / "editor"
+        editor.write_text(f"#!/bin/sh\n{script}\n")
+        editor.chmod(0o755)
+        screen, terminal = os.openpty()
+        with open(screen), open(terminal) as keys:
+            return subprocess.run(
+                [*program, "lb", "edit", *LB.split()], stdin=keys, capture_output=True, text=True,
+                env={**os.environ, "VISUAL": str(editor), "TMPDIR": str(tmp_path)})
+
+    program = [CURRENT.lbctl, "--socket", member.socket]
+    lb("create", WEB)
+    lb("backend set", f"{A} weight=3 backup=true")
+    assert edit("sed -i 's/weight: 3/weight: 4/; /backup: true/d; s/backup: false/backup: true/'"
+                ' "$1"').returncode == 0
+    assert states(lb) == ["active,4,YES", "active,1,YES"]
+    result = edit(f"{' '.join(program)} lb backend disable {LB} {B}\n"
+                  "sed -i 's/weight: 4/weight: 5/' \"$1\"")
+    assert result.returncode == 1 and "Another client changed the record" in result.stderr, result
+    assert states(lb) == ["active,4,YES", "disabled,1,YES"]
 
 
 def test_the_ports_of_a_forward(member):

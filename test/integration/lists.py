@@ -9,6 +9,7 @@ import subprocess
 import termios
 
 import pytest
+import yaml
 
 from cluster import CURRENT, running_cluster, wait_for
 from records import UPLINK, expect
@@ -16,6 +17,7 @@ from records import UPLINK, expect
 SUBNET_V6 = "fd42:1234:5678:9abc::1/64"
 LISTEN_V6 = "2001:db8:5:1234:5678:9abc:def0:10"
 TARGET_V6 = "fd42:1234:5678:9abc::11"
+DEFAULTS = {"weight": 1, "state": "active", "backup": False}
 
 
 def lbctl(member, line):
@@ -87,8 +89,9 @@ def test_other_formats_keep_their_columns(member):
     expect(lbctl(member, "forward list ovn0 -f csv"), "198.18.100.200,,10.100.100.13,1\n")
     expect(lbctl(member, "lb list ovn0 -f compact").split()[:5],
            ["LISTEN", "ADDRESS", "DESCRIPTION", "PORTS", "198.18.100.100"])
-    expect(json.loads(lbctl(member, "lb list ovn0 -f json")),
-           member.get("/1.0/networks/ovn0/load-balancers?recursion=1"))
+    expect(json.loads(lbctl(member, "lb list ovn0 -f json")), [
+        {**record, "backends": [backend | DEFAULTS for backend in record["backends"]]}
+        for record in member.get("/1.0/networks/ovn0/load-balancers?recursion=1")])
 
 
 def test_no_address_is_split(cluster, member):
@@ -131,18 +134,29 @@ def test_a_lan_shows_its_routes(member):
 
 def test_states_and_weights_are_shown(member):
     lb = "lan 203.0.113.80"
-    for_programs = [f"lb show {lb} -f yaml", f"lb show {lb} -f json", "lb list lan -f json",
-                    "lb list lan -f csv -c lb"]
     lbctl(member, f'lb create {lb} --port tcp:80 --description "state": --backend '
           + " --backend ".join(f"203.0.113.{i}" for i in range(1, 11)))
-    before = [lbctl(member, line) for line in for_programs]
+    cells = lbctl(member, "lb list lan -f csv -c lb")
+    plain = member.get("/1.0/networks/lan/load-balancers/203.0.113.80")
+    expect(yaml.safe_load(lbctl(member, f"lb show {lb}")), plain)
     assert "Weighted" not in lbctl(member, "status") and "#" not in lbctl(member, f"lb show {lb}")
     for change in ("drain {} 203.0.113.1", "disable {} 203.0.113.2", "weight {} 203.0.113.2 5",
                    "weight {} 203.0.113.3 777", "drain {} 203.0.113.10"):
         lbctl(member, "lb backend " + change.format(lb))
     marks = {1: "drained", 2: "disabled, weight 5", 3: "weight 777", 10: "drained"}
 
-    expect([lbctl(member, line) for line in for_programs], before)
+    fields = {1: {"state": "drain"}, 2: {"weight": 5, "state": "off"}, 3: {"weight": 777},
+              10: {"state": "drain"}}
+
+    def record(defaults):
+        return {**plain, "backends": [backend | defaults | fields.get(i, {})
+                                      for i, backend in enumerate(plain["backends"], 1)]}
+
+    expect(lbctl(member, "lb list lan -f csv -c lb"), cells)
+    expect(yaml.safe_load(lbctl(member, f"lb show {lb} -f yaml")), record({}))
+    expect(json.loads(lbctl(member, f"lb show {lb} -f json")), record(DEFAULTS))
+    for options in "-f json", "-f yaml", "-f json --problems":
+        expect(yaml.safe_load(lbctl(member, f"lb list lan {options}")), [record(DEFAULTS)])
     info = json.loads(lbctl(member, f"lb info {lb} -f json --timeout 60"))
     expect([(row["state"], row["weight"]) for row in info.pop("backends")
             if row["name"] == "203.0.113.2"], [("off", 5)])
@@ -150,7 +164,8 @@ def test_states_and_weights_are_shown(member):
     expect(info, {"backend_health": None, "served": True, "holder": None, "health": None,
                   "connections_unknown": "The address has no holder"})
     shown = lbctl(member, f"lb show {lb}")
-    expect(shown, before[0] + "".join(f"# Backend 203.0.113.{i}: {marks[i]}\n" for i in marks))
+    expect(shown, lbctl(member, f"lb show {lb} -f yaml") +
+           "".join(f"# Backend 203.0.113.{i}: {marks[i]}\n" for i in marks))
     subprocess.run([CURRENT.lbctl, "--socket", member.socket, "lb", "edit", *lb.split()],
                    input=shown, text=True, check=True)
     expect(lbctl(member, f"lb show {lb}"), shown)
@@ -180,6 +195,7 @@ def test_states_are_shown_beyond_the_first_page(member):
         operations = [create(first + i) for i in range(550)]
         expect(member.request("POST", "/2.0/transactions", {"operations": operations})[0], 200)
     expect(lbctl(member, "lb list ovn0").count("10.100.100.11 (drained)"), 1100)
+    expect(lbctl(member, "lb list ovn0 -f json").count('"state":"drain"'), 1100)
     status = json.loads(lbctl(member, "status -f json --timeout 60"))
     expect((status["inactive_backends"], len(status["inactive"])), (1103, 100))
 

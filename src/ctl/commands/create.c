@@ -1,5 +1,7 @@
 #include "ctl/commands/create.h"
 
+#include "base/xalloc.h"
+#include "ctl/commands/frontends/backend_state.h"
 #include "ctl/commands/record_input.h"
 #include "ctl/io/text.h"
 #include "ctl/io/xjson.h"
@@ -54,6 +56,21 @@ static void warn_of_other_type(struct ctl *ctl, const struct input *input, const
     }
 }
 
+/* PATH is that of the collection in /1.0. */
+static int post(struct ctl *ctl, const char *path, const struct file_kind *kind,
+                const struct input *input, json_t *record, struct lbstate_error *error)
+{
+    struct buffer chosen = {0};
+    int rv;
+
+    buffer_printf(&chosen, "%s%s", backend_state_needs_v2(record) ? "/2.0" : "/1.0",
+                  path + strlen("/1.0"));
+    rv = record_input_send(ctl, input, kind, "POST", xalloc_string(&chosen), NULL, record, NULL,
+                           error);
+    buffer_close(&chosen);
+    return rv;
+}
+
 int create_record(struct ctl *ctl, const char *path, const struct file_kind *kind,
                   record_change complete, struct lbstate_error *error)
 {
@@ -72,7 +89,7 @@ int create_record(struct ctl *ctl, const char *path, const struct file_kind *kin
     }
     if (rv == LBSTATE_OK) {
         warn_of_other_type(ctl, &input, record);
-        rv = record_input_send(ctl, &input, kind, "POST", path, NULL, record, NULL, error);
+        rv = post(ctl, path, kind, &input, record, error);
     }
     json_decref(record);
     input_close(&input);

@@ -3,6 +3,7 @@
 #include "base/xalloc.h"
 #include "ctl/advice.h"
 #include "ctl/commands/frontends/backend_state.h"
+#include "ctl/commands/frontends/load_balancer.h"
 #include "ctl/commands/mention.h"
 #include "ctl/commands/record_input.h"
 #include "ctl/io/editor.h"
@@ -14,6 +15,21 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+/* The record that an edit replaces. */
+struct original {
+    char *path;
+    json_t *record; /* NULL: it wasn't read. */
+    char *etag;
+    bool is_v2; /* The other members are those of /2.0. */
+};
+
+static void close_original(struct original *original)
+{
+    free(original->path);
+    json_decref(original->record);
+    free(original->etag);
+}
 
 /* An IPv6 address has many spellings. */
 static bool is_same_name(const char *a, const char *b)
@@ -58,15 +74,27 @@ static json_t *new_backends_only_in(const json_t *lb, const json_t *other)
     return only;
 }
 
-/* The text has no weights and states, and the daemon keeps them by name. Adds the backends to LOST
- * that have some, and whose names RECORD replaces. */
+/* True: RECORD has a backend that BEFORE lacks, and gives it no weight, state or backup. */
+static bool adds_plain_backend(const json_t *before, const json_t *record)
+{
+    json_t *added = new_backends_only_in(record, before);
+    bool adds = false;
+
+    for (void *i = json_object_iter(added); i != NULL; i = json_object_iter_next(added, i)) {
+        adds |= !backend_state_has_field(json_object_iter_value(i));
+    }
+    json_decref(added);
+    return adds;
+}
+
+/* Weights and states that the text lacks are kept by name. Adds the backends to LOST that have some,
+ * and whose names RECORD replaces. */
 static int find_lost_states(struct ctl *ctl, const json_t *before, const json_t *record,
                             struct mention *lost, struct lbstate_error *error)
 {
     json_t *removed = new_backends_only_in(before, record);
-    json_t *added = new_backends_only_in(record, before);
     json_t *marked = NULL;
-    int rv = json_object_size(removed) > 0 && json_object_size(added) > 0
+    int rv = json_object_size(removed) > 0 && adds_plain_backend(before, record)
                  ? backend_state_of_load_balancer(ctl, &marked, error)
                  : LBSTATE_OK;
 
@@ -77,31 +105,44 @@ static int find_lost_states(struct ctl *ctl, const json_t *before, const json_t 
         }
     }
     json_decref(marked);
-    json_decref(added);
     json_decref(removed);
     return rv;
 }
 
-/* Sends RECORD, which was made of INPUT. Without BEFORE, it first gets that for the warnings. */
-static int replace(struct ctl *ctl, const char *path, const struct file_kind *kind,
-                   const struct input *input, const json_t *before, json_t *record,
-                   const char *etag, struct lbstate_error *error)
-{
-    const bool compares = kind->is_in_network && advice_is_wanted(ctl);
-    struct mention lost = {0};
-    json_t *stored = NULL;
-    int rv = LBSTATE_OK;
+/* What the user has written. */
+struct edit {
+    const struct file_kind *kind;
+    struct input input;
+    json_t *record; /* Made of INPUT. */
+};
 
+/* If ORIGINAL wasn't read, it first gets that for the warnings. */
+static int replace(struct ctl *ctl, const struct edit *edit, const struct original *original,
+                   struct lbstate_error *error)
+{
+    const bool compares = edit->kind->is_in_network && advice_is_wanted(ctl);
+    json_t *before = json_incref(original->record);
+    json_t *record = original->is_v2 ? json_deep_copy(edit->record) : json_incref(edit->record);
+    struct mention lost = {0};
+    int rv = record != NULL ? LBSTATE_OK : client_no_memory(error);
+
+    /* Unlike /1.0, /2.0 would reset what the text lacks. */
+    if (original->is_v2) {
+        json_t *marked = backend_state_new_marked(before);
+
+        backend_state_copy(record, marked);
+        json_decref(marked);
+    }
     if (compares && before == NULL) {
-        rv = record_get(ctl, path, &stored, NULL, error);
-        before = stored;
+        rv = record_get(ctl, original->path, &before, NULL, error);
     }
     if (compares && rv == LBSTATE_OK) {
         rv = find_lost_states(ctl, before, record, &lost, error);
     }
     /* The PUT reports a refusal in its own words. */
     if (rv == LBSTATE_OK || rv == LBSTATE_REFUSED) {
-        rv = record_input_send(ctl, input, kind, "PUT", path, before, record, etag, error);
+        rv = record_input_send(ctl, &edit->input, edit->kind, "PUT", original->path, before, record,
+                               original->etag, error);
     }
     if (rv == LBSTATE_OK) {
         mention_warn(ctl, &lost,
@@ -110,33 +151,51 @@ static int replace(struct ctl *ctl, const char *path, const struct file_kind *ki
                      ". `lbctl lb backend set` renames a backend without that loss");
     }
     buffer_close(&lost.text);
-    json_decref(stored);
+    json_decref(record);
+    json_decref(before);
     return rv;
 }
 
-/* Reads FILE and sends the record. BEFORE and ETAG are those of the editor's text, or NULL. */
-static int put(struct ctl *ctl, const char *path, const struct file_kind *kind, const char *file,
-               const json_t *before, const char *etag, struct lbstate_error *error)
+/* A record_attempt for a load balancer. DATA is a struct edit. */
+static int replace_in_v2(struct ctl *ctl, void *data, struct lbstate_error *error)
 {
-    struct input input;
-    json_t *record;
-    int rv = record_input_read(ctl, file, kind, &input, error);
+    struct original original = {.is_v2 = true};
+    int rv = load_balancer_path_v2(ctl, &original.path, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = record_get(ctl, original.path, &original.record, &original.etag, error);
+    }
+    if (rv == LBSTATE_OK) {
+        rv = replace(ctl, data, &original, error);
+    }
+    close_original(&original);
+    return rv;
+}
+
+/* Reads FILE and sends the record. */
+static int put(struct ctl *ctl, const struct original *original, const struct file_kind *kind,
+               const char *file, struct lbstate_error *error)
+{
+    struct edit edit = {.kind = kind};
+    int rv = record_input_read(ctl, file, kind, &edit.input, error);
 
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    if (input.json == NULL) {
+    if (edit.input.json == NULL) {
         return client_fail(error, LBSTATE_INVALID, RECORD_INPUT_EMPTY);
     }
-    rv = record_input_body(&input, kind, &record, error);
+    rv = record_input_body(&edit.input, kind, &edit.record, error);
     if (rv == LBSTATE_OK) {
         if (kind->name_field != NULL) {
-            warn_of_other_name(ctl, &input, kind);
+            warn_of_other_name(ctl, &edit.input, kind);
         }
-        rv = replace(ctl, path, kind, &input, before, record, etag, error);
-        json_decref(record);
+        rv = !original->is_v2 && backend_state_needs_v2(edit.record)
+                 ? record_repeat(ctl, replace_in_v2, &edit, error)
+                 : replace(ctl, &edit, original, error);
+        json_decref(edit.record);
     }
-    input_close(&input);
+    input_close(&edit.input);
     return rv;
 }
 
@@ -163,9 +222,8 @@ static bool ask(struct ctl *ctl, const struct lbstate_error *error)
 }
 
 /* Runs the editor on FILE until the record was put, or the user stops. */
-static int edit_file(struct ctl *ctl, const char *path, const struct file_kind *kind,
-                     const char *file, const char *shown, const json_t *before, const char *etag,
-                     struct lbstate_error *error)
+static int edit_file(struct ctl *ctl, const struct original *original, const struct file_kind *kind,
+                     const char *file, const char *shown, struct lbstate_error *error)
 {
     for (;;) {
         bool is_changed;
@@ -178,7 +236,7 @@ static int edit_file(struct ctl *ctl, const char *path, const struct file_kind *
             fputs("Nothing was changed\n", ctl->err);
             return LBSTATE_OK;
         }
-        rv = put(ctl, path, kind, file, before, etag, error);
+        rv = put(ctl, original, kind, file, error);
         if (rv == LBSTATE_OK || !is_curable(error) || !ask(ctl, error)) {
             return rv;
         }
@@ -204,44 +262,64 @@ static int end_file(const char *file, int rv, struct lbstate_error *error)
     return rv;
 }
 
-static int edit_on_terminal(struct ctl *ctl, const char *path, const struct file_kind *kind,
-                            const char *notes, struct lbstate_error *error)
+/* Reads ORIGINAL, which has its path in /1.0. A load balancer comes from /2.0 if that is served, because
+ * only that ETag changes with a backend's weight or state. */
+static int read_original(struct ctl *ctl, const struct file_kind *kind, struct original *original,
+                         struct lbstate_error *error)
 {
-    char file[EDITOR_PATH_SIZE];
-    struct buffer text = {0};
-    json_t *record;
-    char *etag;
-    int rv = record_get(ctl, path, &record, &etag, error);
+    int rv = kind == &file_kinds[FILE_KIND_LOAD_BALANCER]
+                 ? backend_state_get(ctl, &original->record, &original->etag, error)
+                 : LBSTATE_OK;
 
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    fields_keep(record, kind->fields);
+    if (original->record == NULL) {
+        return record_get(ctl, original->path, &original->record, &original->etag, error);
+    }
+    json_object_del(original->record, "revision");
+    json_object_del(original->record, "owner");
+    backend_state_add_defaults(original->record);
+    original->is_v2 = true;
+    free(original->path);
+    original->path = NULL;
+    return load_balancer_path_v2(ctl, &original->path, error);
+}
+
+static int edit_on_terminal(struct ctl *ctl, struct original *original,
+                            const struct file_kind *kind, const char *notes,
+                            struct lbstate_error *error)
+{
+    char file[EDITOR_PATH_SIZE];
+    struct buffer text = {0};
+    int rv = read_original(ctl, kind, original, error);
+
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    fields_keep(original->record, kind->fields);
     buffer_append_string(&text, notes);
     buffer_append_char(&text, '\n');
-    yaml_write(&text, record);
+    yaml_write(&text, original->record);
     rv = editor_file(xalloc_string(&text), text.size, file, error);
     if (rv == LBSTATE_OK) {
-        rv = edit_file(ctl, path, kind, file, text.data, record, etag, error);
+        rv = edit_file(ctl, original, kind, file, text.data, error);
         rv = end_file(file, rv, error);
     }
     buffer_close(&text);
-    json_decref(record);
-    free(etag);
     return rv;
 }
 
 int edit_record(struct ctl *ctl, record_path make_path, const struct file_kind *kind,
                 const char *notes, struct lbstate_error *error)
 {
-    char *path;
-    int rv = make_path(ctl, &path, error);
+    struct original original = {0};
+    int rv = make_path(ctl, &original.path, error);
 
-    if (rv != LBSTATE_OK) {
-        return rv;
+    if (rv == LBSTATE_OK) {
+        rv = ctl_is_terminal(ctl->in) ? edit_on_terminal(ctl, &original, kind, notes, error)
+                                      : put(ctl, &original, kind, "-", error);
     }
-    rv = ctl_is_terminal(ctl->in) ? edit_on_terminal(ctl, path, kind, notes, error)
-                                  : put(ctl, path, kind, "-", NULL, NULL, error);
-    free(path);
+    close_original(&original);
     return rv;
 }

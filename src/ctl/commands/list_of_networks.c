@@ -26,6 +26,7 @@ struct parts {
     struct part *first;
     struct part **end; /* Where the next part is linked. */
     bool needs_states;
+    bool is_whole; /* The format has whole records, and no columns. */
     struct backend_survey survey;
     const char *network; /* NULL: each record names its own. */
     bool wants_problems; /* The other records are left out. */
@@ -142,10 +143,14 @@ static int next_record(void *data, json_t **ret_record, struct lbstate_error *er
         const char *network =
             parts->network != NULL ? parts->network : member_text(*ret_record, "network");
 
-        if (list_traffic_add(&parts->traffic, network, *ret_record) || !parts->wants_problems) {
+        if (list_traffic_add(&parts->traffic, network, *ret_record, !parts->is_whole) ||
+            !parts->wants_problems) {
             break;
         }
         json_decref(*ret_record);
+    }
+    if (rv == LBSTATE_OK && parts->is_whole) {
+        backend_state_add_defaults(*ret_record);
     }
     return rv;
 }
@@ -248,7 +253,7 @@ static int get_traffic(struct ctl *ctl, struct parts *parts, bool has_columns,
     int rv = LBSTATE_OK;
 
     for (const struct part *part = parts->first; part != NULL; part = part->next) {
-        has_drain |= backend_state_has_drain(part->states);
+        has_drain |= !parts->is_whole && backend_state_has_drain(part->states);
     }
     if (has_drain || is_wanted) {
         rv = list_traffic_open(ctl, &parts->traffic, parts->network, has_drain, error);
@@ -281,11 +286,14 @@ int list_of_networks(struct ctl *ctl, const char *kind, const struct list_column
 {
     const char *network = arguments_word(ctl->arguments, 0);
     bool all_projects = ctl->arguments->values[OPTION_ALL_PROJECTS] != NULL;
-    /* Only the default table shows states. The other formats are for programs, and have what Incus
-     * has. */
+    const bool is_whole = !list_has_columns(ctl);
+    /* Of the formats with columns, only the default table shows states. The others have Incus' cells. */
     struct parts parts = {.end = &parts.first,
-                          .needs_states = list_is_grid(ctl) &&
-                                          shows(ctl, columns, defaults, list_write_backends),
+                          .needs_states =
+                              is_whole ? strcmp(kind, "load-balancers") == 0
+                                       : list_is_grid(ctl) &&
+                                             shows(ctl, columns, defaults, list_write_backends),
+                          .is_whole = is_whole,
                           .network = network,
                           .wants_problems = ctl->arguments->values[OPTION_PROBLEMS] != NULL};
     const bool shows_traffic = shows(ctl, columns, defaults, list_write_holder) ||

@@ -38,7 +38,7 @@ int record_decode(const struct lbstate_response *response, json_type type, json_
 int record_decode_list(const struct lbstate_response *response, json_t **ret_records,
                        struct lbstate_error *error)
 {
-    json_t *records;
+    json_t *records = NULL;
     int rv = record_decode(response, JSON_ARRAY, &records, error);
 
     if (rv != LBSTATE_OK) {
@@ -118,7 +118,7 @@ void record_mention_local(struct ctl *ctl, bool is_on)
 int record_list(struct ctl *ctl, const char *path, json_t **ret_records,
                 struct lbstate_error *error)
 {
-    struct lbstate_response response;
+    struct lbstate_response response = {0};
     int rv = record_read(ctl, NULL, path, &response, error);
 
     if (rv == LBSTATE_OK) {
@@ -131,7 +131,7 @@ int record_list(struct ctl *ctl, const char *path, json_t **ret_records,
 int record_get(struct ctl *ctl, const char *path, json_t **ret_record, char **ret_etag,
                struct lbstate_error *error)
 {
-    struct lbstate_response response;
+    struct lbstate_response response = {0};
     int rv = record_read(ctl, NULL, path, &response, error);
 
     if (rv != LBSTATE_OK) {
@@ -146,8 +146,7 @@ int record_get(struct ctl *ctl, const char *path, json_t **ret_record, char **re
     return rv;
 }
 
-/* Gets the record for a command that prints it in the format that --format names. */
-static int get_to_print(struct ctl *ctl, record_path make_path, json_t **ret_record,
+int record_get_to_print(struct ctl *ctl, record_path make_path, json_t **ret_record,
                         struct lbstate_error *error)
 {
     char *path;
@@ -166,8 +165,8 @@ static int get_to_print(struct ctl *ctl, record_path make_path, json_t **ret_rec
 
 int record_show(struct ctl *ctl, record_path make_path, struct lbstate_error *error)
 {
-    json_t *record;
-    int rv = get_to_print(ctl, make_path, &record, error);
+    json_t *record = NULL;
+    int rv = record_get_to_print(ctl, make_path, &record, error);
 
     if (rv == LBSTATE_OK) {
         rv = format_record(ctl, record, error);
@@ -180,7 +179,7 @@ int record_info(struct ctl *ctl, record_path make_path, record_print print,
                 struct lbstate_error *error)
 {
     enum format format = ctl->arguments->format;
-    json_t *record;
+    json_t *record = NULL;
     char *path;
     int rv = make_path(ctl, &path, error);
 
@@ -325,8 +324,8 @@ static int show_key(struct ctl *ctl, const json_t *record, const char *key,
 int record_show_key(struct ctl *ctl, record_path make_path, size_t key_word,
                     struct lbstate_error *error)
 {
-    json_t *record;
-    int rv = get_to_print(ctl, make_path, &record, error);
+    json_t *record = NULL;
+    int rv = record_get_to_print(ctl, make_path, &record, error);
 
     if (rv == LBSTATE_OK) {
         rv = show_key(ctl, record, ctl->arguments->words[key_word], error);

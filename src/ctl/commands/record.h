@@ -41,6 +41,10 @@ int record_send(struct ctl *ctl, const char *method, const char *path, const jso
 /* Makes the path of the record that the words in CTL name. RET_PATH is for free(). */
 typedef int (*record_path)(struct ctl *ctl, char **ret_path, struct lbstate_error *error);
 
+/* Checks --format, and gets the record for a command that prints it. RET_RECORD is for json_decref(). */
+int record_get_to_print(struct ctl *ctl, record_path make_path, json_t **ret_record,
+                        struct lbstate_error *error);
+
 /* Gets the record and prints it. */
 int record_show(struct ctl *ctl, record_path make_path, struct lbstate_error *error);
 
@@ -70,8 +74,14 @@ int record_rename(struct ctl *ctl, record_path make_path, const char *kind,
  * records. */
 typedef int (*record_change)(struct ctl *ctl, json_t *record, struct lbstate_error *error);
 
-/* Gets the record, changes it, and puts it back. If another client changed the record in between,
- * starts again, until the time of --timeout is up. */
+/* One read of a record, and one write with its ETag. */
+typedef int (*record_attempt)(struct ctl *ctl, void *data, struct lbstate_error *error);
+
+/* Repeats ATTEMPT while another client changes the record between its read and its write, until the
+ * time of --timeout is up. */
+int record_repeat(struct ctl *ctl, record_attempt attempt, void *data, struct lbstate_error *error);
+
+/* Gets the record, changes it, and puts it back. It repeats that as record_repeat() does. */
 int record_modify(struct ctl *ctl, record_path make_path, record_change change,
                   struct lbstate_error *error);
 

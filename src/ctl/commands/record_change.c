@@ -71,9 +71,16 @@ static int put(struct ctl *ctl, const char *path, const json_t *before, const js
     return rv;
 }
 
-static int modify_once(struct ctl *ctl, const char *path, record_change change,
-                       struct lbstate_error *error)
+struct modification {
+    char *path;
+    record_change change;
+};
+
+/* A record_attempt. */
+static int modify_once(struct ctl *ctl, void *data, struct lbstate_error *error)
 {
+    const struct modification *modification = data;
+    const char *path = modification->path;
     json_t *before;
     json_t *record;
     char *etag;
@@ -83,7 +90,7 @@ static int modify_once(struct ctl *ctl, const char *path, record_change change,
         return rv;
     }
     record = xalloc_check(json_deep_copy(before));
-    rv = change(ctl, record, error);
+    rv = modification->change(ctl, record, error);
     if (rv == LBSTATE_OK) {
         rv = put(ctl, path, before, record, etag, error);
     }
@@ -103,28 +110,34 @@ static void back_off(unsigned n_attempts)
     (void)poll(NULL, 0, (int)(longest_ms / 2 + draw % (longest_ms / 2)));
 }
 
-int record_modify(struct ctl *ctl, record_path make_path, record_change change,
-                  struct lbstate_error *error)
+int record_repeat(struct ctl *ctl, record_attempt attempt, void *data, struct lbstate_error *error)
 {
     const uint64_t deadline_us = arguments_deadline_us(ctl->arguments);
-    char *path;
-    int rv = make_path(ctl, &path, error);
+    int rv = attempt(ctl, data, error);
 
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
-    rv = modify_once(ctl, path, change, error);
     for (unsigned n_attempts = 1;
          is_changed_by_others(rv, error) && clock_monotonic_us() < deadline_us; n_attempts++) {
         back_off(n_attempts);
-        rv = modify_once(ctl, path, change, error);
+        rv = attempt(ctl, data, error);
     }
-    free(path);
     if (is_changed_by_others(rv, error)) {
         return client_fail(
             error, LBSTATE_REFUSED,
             "Nothing was changed, because other clients keep changing this record. Try "
             "again, or allow more time with --timeout");
+    }
+    return rv;
+}
+
+int record_modify(struct ctl *ctl, record_path make_path, record_change change,
+                  struct lbstate_error *error)
+{
+    struct modification modification = {.change = change};
+    int rv = make_path(ctl, &modification.path, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = record_repeat(ctl, modify_once, &modification, error);
+        free(modification.path);
     }
     return rv;
 }

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* For the path of a field of a table. */
+/* For the name of a field. */
 #define PATH_SIZE 96
 
 /* The start of a field in the problem of a transaction. */
@@ -64,12 +64,12 @@ int record_input_read(struct ctl *ctl, const char *file, const struct file_kind 
     return LBSTATE_OK;
 }
 
-static int fill(const struct input *input, const char *path, const json_t *record,
-                const struct field *fields, json_t *body, struct lbstate_error *error);
+static int fill(const json_t *record, const struct field *fields, json_t *body,
+                struct lbstate_error *error);
 
 /* Adds VALUE, which may be NULL, to BODY. Callers change the collections, so those are copies. */
-static int add_field(const struct input *input, const char *path, json_t *value,
-                     const struct field *field, json_t *body, struct lbstate_error *error)
+static int add_field(json_t *value, const struct field *field, json_t *body,
+                     struct lbstate_error *error)
 {
     json_t *copy;
     int rv = LBSTATE_OK;
@@ -92,35 +92,24 @@ static int add_field(const struct input *input, const char *path, json_t *value,
     }
     for (size_t i = 0;
          field->type == FIELD_RECORD_LIST && rv == LBSTATE_OK && i < json_array_size(value); i++) {
-        char inner[PATH_SIZE];
-
-        snprintf(inner, sizeof inner, "%s%s[%zu].", path, field->name, i);
         rv = json_array_append_new(copy, json_object()) == 0
-                 ? fill(input, inner, json_array_get(value, i), field->fields,
-                        json_array_get(copy, i), error)
+                 ? fill(json_array_get(value, i), field->fields, json_array_get(copy, i), error)
                  : client_no_memory(error);
     }
     return rv;
 }
 
-/* PATH is that of RECORD within INPUT, and ends with a dot unless it is "". */
-static int fill(const struct input *input, const char *path, const json_t *record,
-                const struct field *fields, json_t *body, struct lbstate_error *error)
+static int fill(const json_t *record, const struct field *fields, json_t *body,
+                struct lbstate_error *error)
 {
     int rv = LBSTATE_OK;
 
     for (const struct field *field = fields; rv == LBSTATE_OK && field->name != NULL; field++) {
         json_t *value = json_object_get(record, field->name);
 
-        if (field->use == FIELD_API_2 && value != NULL) {
-            char inner[PATH_SIZE];
-
-            snprintf(inner, sizeof inner, "%s%s", path, field->name);
-            rv = input_fail(input, inner, error,
-                            "This command can't set the field. Use `lbctl apply` or `lbctl "
-                            "load-balancer backend`");
-        } else if (field->use == FIELD_EDITED && field->type != FIELD_IGNORED) {
-            rv = add_field(input, path, value, field, body, error);
+        if ((field->use == FIELD_API_2 && value != NULL) ||
+            (field->use == FIELD_EDITED && field->type != FIELD_IGNORED)) {
+            rv = add_field(value, field, body, error);
         }
     }
     return rv;
@@ -130,8 +119,7 @@ int record_input_body(const struct input *input, const struct file_kind *kind, j
                       struct lbstate_error *error)
 {
     json_t *body = json_object();
-    int rv = body != NULL ? fill(input, "", input->json, kind->fields, body, error)
-                          : client_no_memory(error);
+    int rv = body != NULL ? fill(input->json, kind->fields, body, error) : client_no_memory(error);
 
     if (rv != LBSTATE_OK) {
         json_decref(body);

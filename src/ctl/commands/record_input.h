@@ -13,8 +13,8 @@
 int record_input_read(struct ctl *ctl, const char *file, const struct file_kind *kind,
                       struct input *ret_input, struct lbstate_error *error);
 
-/* Makes the body of a PUT or POST of /1.0, for json_decref(): all edited fields in their order.
- * Those that INPUT lacks are empty, but a flag is left out. */
+/* Makes the body of a PUT or POST, for json_decref(): all edited fields in their order. Those that
+ * INPUT lacks are empty, but a flag and a field of /2.0 are left out. */
 int record_input_body(const struct input *input, const struct file_kind *kind, json_t **ret_body,
                       struct lbstate_error *error);
 

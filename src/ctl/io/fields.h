@@ -23,7 +23,7 @@ enum field_type {
 enum field_use {
     FIELD_EDITED,
     FIELD_FIXED, /* They don't send it: the command line or the daemon sets it. */
-    FIELD_API_2  /* They refuse it, because they write through /1.0, which lacks it. */
+    FIELD_API_2  /* /1.0 lacks it, so an input that has it is written through /2.0. */
 };
 
 struct field {

@@ -1,6 +1,7 @@
 #include "ctl/commands/frontends/backend_state.h"
 
 #include "base/json_read.h"
+#include "base/record_diff.h"
 #include "base/xalloc.h"
 #include "ctl/commands/frontends/load_balancer.h"
 #include "ctl/commands/traffic/drain_progress.h"
@@ -13,6 +14,9 @@
 
 /* For the status the daemon scans all load balancers. A shorter list is cheaper to read twice. */
 #define SURVEY_SIZE_MIN ((size_t)128 * 1024)
+
+static const struct field state_fields[] = {
+    {.name = "weight"}, {.name = "state"}, {.name = "backup"}, {0}};
 
 const char *backend_state_word(const json_t *backend)
 {
@@ -61,10 +65,76 @@ void backend_state_append(struct buffer *out, const char *before, const json_t *
     buffer_append_string(out, after);
 }
 
+bool backend_state_has_field(const json_t *backend)
+{
+    const struct field *field = state_fields;
+
+    while (field->name != NULL && json_object_get(backend, field->name) == NULL) {
+        field++;
+    }
+    return field->name != NULL;
+}
+
+bool backend_state_needs_v2(const json_t *lb)
+{
+    const json_t *backends = json_object_get(lb, "backends");
+    bool needs = false;
+
+    for (size_t i = 0; !needs && i < json_array_size(backends); i++) {
+        needs = backend_state_has_field(json_array_get(backends, i));
+    }
+    return needs;
+}
+
+void backend_state_copy(json_t *lb, const json_t *others)
+{
+    const json_t *backends = json_object_get(lb, "backends");
+
+    for (size_t i = 0; others != NULL && i < json_array_size(backends); i++) {
+        json_t *backend = json_array_get(backends, i);
+        const json_t *other = json_object_get(others, member_text(backend, "name"));
+
+        for (const struct field *field = state_fields; field->name != NULL; field++) {
+            json_t *value = json_object_get(other, field->name);
+
+            if (json_object_get(backend, field->name) == NULL &&
+                !record_diff_is_default(field->name, value)) {
+                xjson_set(backend, field->name, json_incref(value));
+            }
+        }
+    }
+}
+
+/* Also moves the field NAME to the end, so that all backends have their fields in one order. */
+static void complete(json_t *backend, const char *name, json_t *default_value)
+{
+    json_t *value = json_object_get(backend, name);
+
+    value = json_incref(value != NULL ? value : default_value);
+    json_decref(default_value);
+    json_object_del(backend, name);
+    xjson_set(backend, name, value);
+}
+
+void backend_state_add_defaults(json_t *lb)
+{
+    const json_t *backends = json_object_get(lb, "backends");
+
+    for (size_t i = 0; i < json_array_size(backends); i++) {
+        json_t *backend = json_array_get(backends, i);
+
+        if (json_is_object(backend)) {
+            complete(backend, "weight", xalloc_check(json_integer(1)));
+            complete(backend, "state", xalloc_check(json_string("active")));
+            complete(backend, "backup", json_false());
+        }
+    }
+}
+
 /* Gets the object at PATH of /2.0. *RET_OBJECT is NULL if the daemon or the cluster is too old for
- * /2.0, or if the record was deleted since the caller read it. */
+ * /2.0, or if the record was deleted since the caller read it. RET_ETAG may be NULL. */
 static int get(struct ctl *ctl, const char *project, const char *path, json_t **ret_object,
-               struct lbstate_error *error)
+               char **ret_etag, struct lbstate_error *error)
 {
     struct lbstate_response response;
     int rv = record_read(ctl, project, path, &response, error);
@@ -79,6 +149,10 @@ static int get(struct ctl *ctl, const char *project, const char *path, json_t **
     *ret_object = NULL;
     if (rv == LBSTATE_OK) {
         rv = record_decode(&response, JSON_OBJECT, ret_object, error);
+        if (rv == LBSTATE_OK && ret_etag != NULL) {
+            *ret_etag = response.etag;
+            response.etag = NULL;
+        }
         lbstate_response_close(&response);
     } else if (rv == LBSTATE_REFUSED &&
                (error->http_status == 404 || (error->http_status == 503 && serves_v1))) {
@@ -102,19 +176,26 @@ json_t *backend_state_new_marked(const json_t *lb)
     return marked;
 }
 
+int backend_state_get(struct ctl *ctl, json_t **ret_lb, char **ret_etag,
+                      struct lbstate_error *error)
+{
+    char *path;
+    int rv = load_balancer_path_v2(ctl, &path, error);
+
+    if (rv == LBSTATE_OK) {
+        rv = get(ctl, NULL, path, ret_lb, ret_etag, error);
+        free(path);
+    }
+    return rv;
+}
+
 int backend_state_of_load_balancer(struct ctl *ctl, json_t **ret_backends,
                                    struct lbstate_error *error)
 {
     struct traffic_reader reader = {.ctl = ctl, .collection = "load-balancers"};
-    json_t *lb;
-    char *path;
-    int rv = load_balancer_path_v2(ctl, &path, error);
+    json_t *lb = NULL;
+    int rv = backend_state_get(ctl, &lb, NULL, error);
 
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
-    rv = get(ctl, NULL, path, &lb, error);
-    free(path);
     if (rv == LBSTATE_OK) {
         drain_progress_read(&reader, NULL, json_object_get(lb, "backends"),
                             drain_progress_deadline_us(ctl));
@@ -132,10 +213,7 @@ static json_t *new_packed(json_t *marked)
     char *text;
 
     for (void *i = json_object_iter(marked); i != NULL; i = json_object_iter_next(marked, i)) {
-        static const struct field kept[] = {
-            {.name = "state"}, {.name = "weight"}, {.name = "backup"}, {0}};
-
-        fields_keep(json_object_iter_value(i), kept);
+        fields_keep(json_object_iter_value(i), state_fields);
     }
     text = json_text(marked, JSON_COMPACT);
     packed = json_string(text);
@@ -169,7 +247,7 @@ static int add_pages(struct ctl *ctl, const char *project, const char *base, jso
     while (rv == LBSTATE_OK && has_more) {
         json_t *page = NULL;
 
-        rv = get(ctl, project, xalloc_string(&path), &page, error);
+        rv = get(ctl, project, xalloc_string(&path), &page, NULL, error);
         add_page(states, page);
         has_more = member_text(page, "next")[0] != '\0';
         buffer_reset(&path);
@@ -221,7 +299,7 @@ int backend_survey_add(struct ctl *ctl, struct backend_survey *survey, size_t si
     if (was_asked || survey->listed_size < SURVEY_SIZE_MIN) {
         return LBSTATE_OK;
     }
-    rv = get(ctl, NULL, "/internal/traffic/status", &survey->status, error);
+    rv = get(ctl, NULL, "/internal/traffic/status", &survey->status, NULL, error);
     return rv == LBSTATE_REFUSED ? LBSTATE_OK : rv;
 }
 
@@ -258,15 +336,7 @@ void backend_state_add(json_t *lb, const json_t *states)
     json_t *marked = packed[0] != '\0'
                          ? xalloc_check(json_read(packed, strlen(packed), JSON_ALLOW_NUL, NULL))
                          : NULL;
-    const json_t *backends = json_object_get(lb, "backends");
 
-    for (size_t i = 0; marked != NULL && i < json_array_size(backends); i++) {
-        json_t *backend = json_array_get(backends, i);
-        json_t *same = json_object_get(marked, member_text(backend, "name"));
-
-        if (same != NULL && json_object_update_missing(backend, same) != 0) {
-            xalloc_die();
-        }
-    }
+    backend_state_copy(lb, marked);
     json_decref(marked);
 }

@@ -1,6 +1,6 @@
-/* backend_state.h - shows people that a backend is drained, disabled, weighted or a backup.
+/* backend_state.h - the marks of a backend: that it is drained, disabled, weighted or a backup.
  *
- * Only /2.0 has these marks of a backend. A cluster that doesn't serve /2.0 yet has
+ * Only /2.0 has their fields: weight, state and backup. A cluster that doesn't serve /2.0 yet has
  * none, so that is no error here. Other errors are those of lbstate_call(). */
 #ifndef LBSTATE_CTL_BACKEND_STATE_H
 #define LBSTATE_CTL_BACKEND_STATE_H
@@ -20,6 +20,24 @@ bool backend_state_is_marked(const json_t *backend);
  * the member "draining" of drain_progress.h, it is "draining (3 open)"; a count that is null or 0 is left out. */
 void backend_state_append(struct buffer *out, const char *before, const json_t *backend,
                           const char *after);
+
+/* True: BACKEND has one of the three fields, with whatever value. */
+bool backend_state_has_field(const json_t *backend);
+
+/* True: some backend of LB has one, so only /2.0 can store LB. */
+bool backend_state_needs_v2(const json_t *lb);
+
+/* Gives each backend of LB the fields that it lacks from the backend of OTHERS with its name. OTHERS is
+ * a result of backend_state_new_marked(), or NULL. A default value is left out. */
+void backend_state_copy(json_t *lb, const json_t *others);
+
+/* Gives each backend of LB the default values of the fields that it lacks. */
+void backend_state_add_defaults(json_t *lb);
+
+/* Gets the load balancer that the first two words name from /2.0. *RET_LB is for json_decref(); NULL:
+ * /2.0 doesn't have it. RET_ETAG is as for record_get(). */
+int backend_state_get(struct ctl *ctl, json_t **ret_lb, char **ret_etag,
+                      struct lbstate_error *error);
 
 /* Returns the marked backends of LB, a record of /2.0 or NULL, by name. */
 json_t *backend_state_new_marked(const json_t *lb);

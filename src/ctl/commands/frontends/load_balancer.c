@@ -25,13 +25,16 @@ static const char edit_notes[] =
     "### - name: web1\n"
     "###   target_address: 10.10.10.11\n"
     "###   target_port: 8080\n"
+    "###   weight: 2\n"
     "### ports:\n"
     "### - protocol: tcp\n"
     "###   listen_port: 80,443,8000-8010\n"
     "###   target_backend:\n"
     "###   - web1\n"
     "###\n"
-    "### listen_address and location can't be changed.\n";
+    "### A backend's state is active, drain or off. If you delete the line with its weight,\n"
+    "### state or backup, that value stays as it is.\n"
+    "### listen_address can't be changed.\n";
 
 static void write_ports(struct buffer *out, const json_t *lb)
 {
@@ -68,33 +71,60 @@ int verb_load_balancer_list(struct ctl *ctl, struct lbstate_error *error)
     return list_of_networks(ctl, "load-balancers", columns, defaults, error);
 }
 
-/* The states follow as comments, so that the YAML stays that of Incus, which `edit` takes. */
-static int print_with_states(struct ctl *ctl, const json_t *lb, struct lbstate_error *error)
+/* Comments also say how far a drain has got. */
+static int print_comments(struct ctl *ctl, json_t *marked, struct lbstate_error *error)
 {
     struct buffer comments = {0};
-    json_t *marked = NULL;
-    int rv = json_array_size(json_object_get(lb, "backends")) > 0
-                 ? backend_state_of_load_balancer(ctl, &marked, error)
-                 : LBSTATE_OK;
 
-    if (rv == LBSTATE_OK) {
-        rv = format_record(ctl, lb, error);
-    }
-    for (void *i = json_object_iter(marked); rv == LBSTATE_OK && i != NULL;
-         i = json_object_iter_next(marked, i)) {
+    for (void *i = json_object_iter(marked); i != NULL; i = json_object_iter_next(marked, i)) {
         buffer_append_string(&comments, "# Backend ");
         traffic_text_member(&comments, json_object_iter_value(i), "name");
         backend_state_append(&comments, ": ", json_object_iter_value(i), "\n");
     }
-    json_decref(marked);
-    return rv == LBSTATE_OK ? traffic_text_print(ctl, &comments, error) : rv;
+    return traffic_text_print(ctl, &comments, error);
 }
 
+/* Gets the marked backends of LB. Only the comments need to ask the holder. */
+static int get_marked(struct ctl *ctl, const json_t *lb, json_t **ret_marked,
+                      struct lbstate_error *error)
+{
+    json_t *stored = NULL;
+    int rv;
+
+    if (json_array_size(json_object_get(lb, "backends")) == 0) {
+        return LBSTATE_OK;
+    }
+    if (ctl->arguments->format == FORMAT_DEFAULT) {
+        return backend_state_of_load_balancer(ctl, ret_marked, error);
+    }
+    rv = backend_state_get(ctl, &stored, NULL, error);
+    *ret_marked = backend_state_new_marked(stored);
+    json_decref(stored);
+    return rv;
+}
+
+/* YAML lacks the default values. So a client that refuses these fields, as lbctl 0.6.0 does, takes each
+ * record that it can store without a loss. */
 int verb_load_balancer_show(struct ctl *ctl, struct lbstate_error *error)
 {
-    return ctl->arguments->format == FORMAT_DEFAULT
-               ? record_info(ctl, load_balancer_path, print_with_states, error)
-               : record_show(ctl, load_balancer_path, error);
+    json_t *marked = NULL;
+    json_t *lb = NULL;
+    int rv = record_get_to_print(ctl, load_balancer_path, &lb, error);
+
+    rv = rv != LBSTATE_OK ? rv : get_marked(ctl, lb, &marked, error);
+    if (rv == LBSTATE_OK) {
+        backend_state_copy(lb, marked);
+        if (ctl->arguments->format == FORMAT_JSON) {
+            backend_state_add_defaults(lb);
+        }
+        rv = format_record(ctl, lb, error);
+    }
+    if (rv == LBSTATE_OK && ctl->arguments->format == FORMAT_DEFAULT) {
+        rv = print_comments(ctl, marked, error);
+    }
+    json_decref(marked);
+    json_decref(lb);
+    return rv;
 }
 
 int verb_load_balancer_get(struct ctl *ctl, struct lbstate_error *error)

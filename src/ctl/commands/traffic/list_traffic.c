@@ -246,7 +246,8 @@ static void describe_problem(struct buffer *out, const json_t *problem)
                                                               : "problem");
 }
 
-bool list_traffic_add(const struct list_traffic *traffic, const char *network, json_t *lb)
+bool list_traffic_add(const struct list_traffic *traffic, const char *network, json_t *lb,
+                      bool has_columns)
 {
     const struct inventory *inventory = &traffic->inventory;
     const struct inventory_entry *entry =
@@ -260,7 +261,7 @@ bool list_traffic_add(const struct list_traffic *traffic, const char *network, j
 
     if (entry == NULL || entry->lb == NULL) {
         /* Only a holder's report makes a backend drained. */
-        drain_progress_doubt(json_object_get(lb, "backends"));
+        drain_progress_doubt(has_columns ? json_object_get(lb, "backends") : NULL);
         return false;
     }
     has_problem = describe_holder(&holder, entry);
@@ -270,7 +271,7 @@ bool list_traffic_add(const struct list_traffic *traffic, const char *network, j
         describe_problem(&health, problem);
         has_problem = true;
     }
-    if (list_has_columns(inventory->ctl)) {
+    if (has_columns) {
         xjson_set(lb, "holder", json_string(xalloc_string(&holder)));
         xjson_set(lb, "health", json_string(xalloc_string(&health)));
         add_drains(lb, json_array_get(traffic->draining, (size_t)(entry - inventory->entries)));

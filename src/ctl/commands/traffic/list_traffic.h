@@ -21,12 +21,17 @@ int list_traffic_open(struct ctl *ctl, struct list_traffic *traffic, const char 
  * client may not read the status. */
 void list_traffic_read_problems(struct list_traffic *traffic);
 
+/* The same for the problems that name a backend, and without a warning. The stored health doesn't show
+ * that a backend is diverted. */
+void list_traffic_read_backend_problems(struct list_traffic *traffic);
+
 void list_traffic_close(struct list_traffic *traffic);
 
-/* Adds the members that the columns need to LB, a record of the list in NETWORK, unless the format has
- * no columns. True: LB has a problem, that is no holder that works, a port without a usable backend, an
+/* Adds the members that the columns need to LB, a record of the list in NETWORK, if the format
+ * HAS_COLUMNS. True: LB has a problem, that is no holder that works, a port without a usable backend, an
  * active backend that fails its check, or a problem of the status. */
-bool list_traffic_add(const struct list_traffic *traffic, const char *network, json_t *lb);
+bool list_traffic_add(const struct list_traffic *traffic, const char *network, json_t *lb,
+                      bool has_columns);
 
 /* The columns. */
 void list_write_holder(struct buffer *out, const json_t *lb);

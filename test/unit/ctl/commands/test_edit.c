@@ -53,13 +53,6 @@ static void missing_fields_become_empty(void **state)
     assert_non_null(strstr(fake_daemon_request(incus.daemon, 3), "\"\",\"snat\":true},{"));
     assert_non_null(strstr(fake_daemon_request(incus.daemon, 3), "\"target_address\":\"\"}]}"));
 
-    assert_int_equal(lbctl_with("backends:\n- name: a\n  weight: 2\n", socket, "lb", "edit", "ovn0",
-                                "192.0.2.1"),
-                     2);
-    assert_string_equal(
-        ctl_printed.err,
-        "Error: standard input:3: backends[0].weight: This command can't set the field. "
-        "Use `lbctl apply` or `lbctl load-balancer backend`\n");
     assert_int_equal(lbctl_with("{}\n---\n{}\n", socket, "network", "edit", "ovn0"), 2);
     assert_string_equal(ctl_printed.err, "Error: standard input:3: This command takes one "
                                          "document. For several, use `lbctl apply`\n");
@@ -273,7 +266,7 @@ static void an_editor_changes_a_record(void **state)
     assert_int_equal(run_on_terminal(fake_daemon_socket(incus.daemon), "", &err), 0);
     assert_string_equal(err, "Nothing was changed\n");
     free(err);
-    assert_int_equal(fake_daemon_n_requests(incus.daemon), 3);
+    assert_int_equal(fake_daemon_n_requests(incus.daemon), 5);
     assert_int_equal(n_files(), 0);
     unsetenv("VISUAL");
     /* Ctrl+C, which was for the editor, ends lbctl again. */
@@ -373,7 +366,7 @@ static void refuse_once(void *data, const struct fake_request *request, struct f
     struct refusing *refusing = data;
 
     if (strcmp(request->method, "GET") == 0) {
-        answer->body = fake_sync(lb_text);
+        answer->body = strdup(lb_text); /* /2.0 has no envelope. */
         snprintf(answer->etag, sizeof answer->etag, "\"e1\"");
     } else if (refusing->n_puts++ == 0) {
         fake_error(answer, refusing->status, "It doesn't fit");
@@ -430,8 +423,8 @@ static void a_text_that_is_too_long_goes_back_to_the_editor(void **state)
     assert_int_equal(run_on_terminal(fake_daemon_socket(incus.daemon), "\n", &err), 0);
     assert_non_null(strstr(err, "Press enter to open the editor again"));
     free(err);
-    assert_int_equal(fake_daemon_n_requests(incus.daemon), 2);
-    assert_string_equal(fake_daemon_request(incus.daemon, 1),
+    assert_int_equal(fake_daemon_n_requests(incus.daemon), 3);
+    assert_string_equal(fake_daemon_request(incus.daemon, 2),
                         "PUT " LB " {\"description\":\"short\",\"config\":{},\"backends\":[],"
                         "\"ports\":[]}");
     assert_int_equal(n_files(), 0);

@@ -9,6 +9,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* JSON begins with ctl_record_text, whose backend has gained the fields of /2.0. */
+static void assert_whole_record(const char *json)
+{
+    static const char gained[] = ",\"weight\":1,\"state\":\"active\",\"backup\":false";
+    const char *rest = strstr(ctl_record_text, "}],\"ports\"");
+    const size_t size = (size_t)(rest - ctl_record_text);
+
+    assert_memory_equal(json, ctl_record_text, size);
+    assert_memory_equal(json + size, gained, strlen(gained));
+    assert_memory_equal(json + size + strlen(gained), rest, strlen(rest));
+}
+
 static void lists_and_records_are_shown(void **state)
 {
     struct fake_incus incus = {0};
@@ -38,9 +50,9 @@ static void lists_and_records_are_shown(void **state)
         "+----------------+-------------+-------+---------------+----------------+\n");
     assert_int_equal(lbctl(socket, "lb", "list", "ovn0", "-f", "json"), 0);
     assert_int_equal(ctl_printed.out[0], '[');
-    assert_memory_equal(ctl_printed.out + 1, ctl_record_text, strlen(ctl_record_text));
+    assert_whole_record(ctl_printed.out + 1);
     assert_int_equal(lbctl(socket, "lb", "show", "ovn0", "192.0.2.1", "--format=json"), 0);
-    assert_memory_equal(ctl_printed.out, ctl_record_text, strlen(ctl_record_text));
+    assert_whole_record(ctl_printed.out);
     assert_int_equal(lbctl(socket, "network", "show", "ovn0"), 0);
     assert_string_equal(ctl_printed.out, "config:\n"
                                          "  ipv4.address: 10.10.10.1/24\n"
@@ -56,7 +68,7 @@ static void lists_and_records_are_shown(void **state)
                                          "- none\n"
                                          "project: default\n");
     assert_int_equal(lbctl(socket, "--project", "p x", "lb", "list", "a/b"), 0);
-    assert_body(&incus, 7, "GET /1.0/networks/a%2Fb/load-balancers?recursion=1&project=p%20x ");
+    assert_body(&incus, 9, "GET /1.0/networks/a%2Fb/load-balancers?recursion=1&project=p%20x ");
     stop(&incus);
 }
 
