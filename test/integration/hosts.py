@@ -490,6 +490,31 @@ def test_health_is_listed(server, keep_for_test):
     equal(lbctl(server, "lb backend drain lan 203.0.113.6 b --quiet"), ("", ""))
 
 
+def test_a_diversion_is_listed(server):
+    def listed(line):
+        return lbctl(server, line, path=path)[0]
+
+    def problem(address, **fields):
+        return {"severity": "warning", **fields,
+                "places": [{"project": "default", "network": "lan", "listen_address": address}]}
+
+    addresses = "203.0.113.1", "203.0.113.2"
+    transact(server, [balancer(address, backend("a", H4), backend("b", H5),
+                               config={"healthcheck": "true"}) for address in addresses])
+    answers = {
+        "/connections/": {"connections": [], "diverted": {addresses[0]: ["a"]}},
+        "/traffic/status": {"problems": [problem(addresses[0], backend=H4), problem(addresses[1])]}}
+    with holding(server), interrupted(server, answers=answers) as path:
+        for address in addresses:
+            report(server, address, [target(H4, "online"), target(H5, "online")])
+        equal(listed("host list -f csv -c aH"), f'{H4},"online, 1 diverted"\n{H5},online\n')
+        equal(listed(f"host list {H4} -f csv -c H"), '"online, diverted"\nonline\n')
+        equal([(use["health"], use.get("diverted"), use["backends"][0].get("diverted"))
+               for use in json.loads(listed(f"host list {H4} -f json"))],
+              [({"online": 1}, 1, True), ({"online": 1}, None, None)])
+        equal(listed("lb list lan -f csv -c H"), "online; warning in `lbctl status`\nonline\n")
+
+
 def test_each_live_member_behind_bgp_counts(server):
     def counted(n):
         return {"revision": 1 << 40, "read_ms": 1, "next": "",

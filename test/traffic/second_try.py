@@ -123,13 +123,17 @@ def count_repetitions(host, address, port=80):
         return get_repetitions(client)
 
 
-def count_second_tries(site, address):
-    """Returns the metric for each cause."""
+def read_metrics(site):
     with connect(site.node, "127.0.0.1", METRICS_PORT) as client:
         client.sendall(b"GET /metrics HTTP/1.0\r\n\r\n")
-        return {cause: int(n) for cause, n in re.findall(
-            rf'^lbtraffic_second_tries_total\{{.*"{address}",cause="(.*)"\}} (.*)$',
-            client.makefile().read(), re.MULTILINE)}
+        return client.makefile().read()
+
+
+def count_second_tries(site, address):
+    """Returns the metric for each cause."""
+    return {cause: int(n) for cause, n in re.findall(
+        rf'^lbtraffic_second_tries_total\{{.*"{address}",cause="(.*)"\}} (.*)$',
+        read_metrics(site), re.MULTILINE)}
 
 
 def get_problems(site):
@@ -185,6 +189,11 @@ def test_no_client_fails(site, name):
         rows = figures["backends"]
         assert [(row["health"], row.get("diverted")) for row in rows] == [
             ("online", True), ("online", None), ("online", None)]
+        uses = json.loads(site.node.lbctl("host", "list", b1.ipv4, "-f", "json"))
+        assert [use.get("diverted") for use in uses
+                if use["listen_address"] == addresses[0]] == [1], uses
+        assert re.findall(rf'^lbtraffic_backend_diverted\{{.*"{addresses[0]}".*\}} (.*)$',
+                          read_metrics(site), re.MULTILINE) == ["1", "0", "0"]
 
     survive(site, lambda: fault(site, b1), site.client, addresses, site.backends,
             while_dead=check_reports)

@@ -245,10 +245,10 @@ static bool shows(const struct ctl *ctl, const struct list_column *columns, cons
 }
 
 /* It reads all records once more, so only a list that needs it does so. */
-static int get_traffic(struct ctl *ctl, struct parts *parts, bool has_columns,
+static int get_traffic(struct ctl *ctl, struct parts *parts, bool shows_holder, bool shows_health,
                        struct lbstate_error *error)
 {
-    const bool is_wanted = has_columns || parts->wants_problems;
+    const bool is_wanted = shows_holder || shows_health || parts->wants_problems;
     bool has_drain = false;
     int rv = LBSTATE_OK;
 
@@ -260,6 +260,8 @@ static int get_traffic(struct ctl *ctl, struct parts *parts, bool has_columns,
     }
     if (rv == LBSTATE_OK && parts->wants_problems) {
         list_traffic_read_problems(&parts->traffic);
+    } else if (rv == LBSTATE_OK && shows_health) {
+        list_traffic_read_backend_problems(&parts->traffic);
     }
     /* A member that has too many watchers still lists its records. */
     return rv == LBSTATE_REFUSED && !is_wanted ? LBSTATE_OK : rv;
@@ -296,8 +298,8 @@ int list_of_networks(struct ctl *ctl, const char *kind, const struct list_column
                           .is_whole = is_whole,
                           .network = network,
                           .wants_problems = ctl->arguments->values[OPTION_PROBLEMS] != NULL};
-    const bool shows_traffic = shows(ctl, columns, defaults, list_write_holder) ||
-                               shows(ctl, columns, defaults, list_write_health);
+    const bool shows_holder = shows(ctl, columns, defaults, list_write_holder);
+    const bool shows_health = shows(ctl, columns, defaults, list_write_health);
     const struct list_source source = {rewind_parts, next_record, &parts};
     struct buffer letters = {0};
     int rv;
@@ -314,7 +316,7 @@ int list_of_networks(struct ctl *ctl, const char *kind, const struct list_column
                              : get_all(ctl, kind, &parts, error);
         record_mention_local(ctl, false);
     }
-    rv = rv != LBSTATE_OK ? rv : get_traffic(ctl, &parts, shows_traffic, error);
+    rv = rv != LBSTATE_OK ? rv : get_traffic(ctl, &parts, shows_holder, shows_health, error);
     if (rv != LBSTATE_OK) {
         close_parts(&parts);
         return rv;

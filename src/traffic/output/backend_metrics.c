@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-enum family { STATE, WEIGHT, BACKUP, HEALTH, OPEN, TOTAL, N_FAMILIES };
+enum family { STATE, WEIGHT, BACKUP, HEALTH, DIVERTED, OPEN, TOTAL, N_FAMILIES };
 
 static const struct {
     const char *name;
@@ -20,6 +20,8 @@ static const struct {
     {"lbtraffic_backend_backup", PROMETHEUS_GAUGE, NULL, "1 if the backend is a backup server."},
     {"lbtraffic_backend_health", PROMETHEUS_GAUGE, "health",
      "Always 1; the health label is online, degraded, offline, unknown or unchecked."},
+    {"lbtraffic_backend_diverted", PROMETHEUS_GAUGE, NULL,
+     "1 if the backend gets no new connections on some port, although it isn't offline there."},
     {"lbtraffic_backend_open_connections", PROMETHEUS_GAUGE, NULL,
      "Open connections to the backend."},
     {"lbtraffic_backend_connections_total", PROMETHEUS_COUNTER, NULL,
@@ -37,8 +39,13 @@ static void add_backend(struct listing *listing, const struct catalog_record *re
                         const char *address, const struct catalog_backend *backend,
                         const struct tally *tally)
 {
-    const uint64_t values[N_FAMILIES] = {1, backend->weight, backend->is_backup,
-                                         1, tally->n_open,   tally->n_total};
+    const uint64_t values[N_FAMILIES] = {[STATE] = 1,
+                                         [WEIGHT] = backend->weight,
+                                         [BACKUP] = backend->is_backup,
+                                         [HEALTH] = 1,
+                                         [DIVERTED] = tally->is_diverted,
+                                         [OPEN] = tally->n_open,
+                                         [TOTAL] = tally->n_total};
 
     for (size_t i = 0; i < N_FAMILIES; i++) {
         const struct prometheus_label labels[] = {

@@ -1,5 +1,10 @@
 #include "traffic/output/host_counts.h"
 
+#include "base/xalloc.h"
+#include "traffic/flows/tally.h"
+#include "traffic/plan/diversion.h"
+
+#include <stdlib.h>
 #include <string.h>
 
 /* A page ends at the next listen address after this size, well below lbstated's limit of 1 MiB. */
@@ -45,11 +50,35 @@ static void write_row(struct json_writer *w, const struct count *sum)
     json_write_array_end(w);
 }
 
+/* Writes nothing if ADDRESS, which is listed, has no diverted backend. */
+static void write_diverted(struct json_writer *w, const struct vips *vips,
+                           const struct counts *counts, const struct ip *address)
+{
+    const struct catalog_record *record = catalog_find(&vips->catalog, address, NULL);
+    const struct vip *vip = vips_find(vips, address);
+    struct tally *tallies;
+
+    if (record->service == NULL || vip->plan == NULL || !diversion_is_active(vip->plan)) {
+        return;
+    }
+    tallies = xalloc_check(tally_backends(vip, record, counts));
+    json_write_key(w, IP_TEXT(address));
+    json_write_array_begin(w);
+    for (size_t i = 0; i < record->n_backends; i++) {
+        if (tallies[i].is_diverted) {
+            json_write_string(w, record->backends[i].name);
+        }
+    }
+    json_write_array_end(w);
+    free(tallies);
+}
+
 void host_counts_write(struct json_writer *w, const struct vips *vips, const struct counts *counts,
                        const char *project, const struct ip *first)
 {
     char next[IP_TEXT_SIZE] = "";
     struct ip last = {0};
+    struct ip end = {0}; /* NEXT as an address. */
 
     json_write_integer_member(w, "revision", vips->catalog.revision);
     json_write_integer_member(w, "read_ms", (int64_t)counts->read_ms);
@@ -64,12 +93,25 @@ void host_counts_write(struct json_writer *w, const struct vips *vips, const str
             continue;
         }
         if (w->buffer->size >= PAGE_SIZE_MAX && compare(&sum.key.address, &last) != 0) {
-            ip_format(&sum.key.address, next);
+            end = sum.key.address;
+            ip_format(&end, next);
         } else {
             write_row(w, &sum);
             last = sum.key.address;
         }
     }
     json_write_array_end(w);
+    json_write_key(w, "diverted");
+    json_write_object_begin(w);
+    for (size_t i = 0; i < counts->n; i++) {
+        const struct element *key = &counts->all[i].key;
+
+        if (key->set == SET_CONNECTIONS && compare(&key->address, first) >= 0 &&
+            (next[0] == '\0' || compare(&key->address, &end) < 0) &&
+            is_listed(vips, &key->address, project)) {
+            write_diverted(w, vips, counts, &key->address);
+        }
+    }
+    json_write_object_end(w);
     json_write_member(w, "next", next);
 }

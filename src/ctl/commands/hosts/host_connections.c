@@ -22,7 +22,8 @@
 struct sample {
     int64_t *n_open; /* For each use. */
     int64_t *n_total;
-    int64_t read_ms; /* Of the first page; 0: there was none. */
+    json_t *diverted; /* As in the answer: the names of backends, by listen address. */
+    int64_t read_ms;  /* Of the first page; 0: there was none. */
     int64_t revision;
     char silence[256]; /* Why the member hasn't answered; "": it has. */
     bool is_busy;      /* It may well run, and answer later. */
@@ -48,6 +49,7 @@ static void close_sample(struct sample *sample)
 {
     free(sample->n_open);
     free(sample->n_total);
+    json_decref(sample->diverted);
 }
 
 /* Returns the member that has ENTRY on its link; NULL: none. ENTRY has a holder. */
@@ -72,6 +74,9 @@ static void take_page(const struct survey *survey, const json_t *page, struct sa
     if (sample->read_ms == 0) {
         sample->read_ms = member_integer(page, "read_ms");
         sample->revision = member_integer(page, "revision");
+    }
+    if (json_is_object(json_object_get(page, "diverted"))) {
+        xjson_update(sample->diverted, json_object_get(page, "diverted"));
     }
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const char *texts[2];
@@ -144,7 +149,8 @@ static int take_sample(struct survey *survey, const char *member, struct sample 
     int rv = LBSTATE_OK;
 
     *ret_sample = (struct sample){.n_open = xcalloc(survey->uses->n, sizeof(int64_t)),
-                                  .n_total = xcalloc(survey->uses->n, sizeof(int64_t))};
+                                  .n_total = xcalloc(survey->uses->n, sizeof(int64_t)),
+                                  .diverted = xalloc_check(json_object())};
     if (!survey->asks_each_project) {
         rv = add_pages(survey, member, NULL, ret_sample, error);
         /* A tenant must name a project. */
@@ -209,6 +215,24 @@ static int find_members(struct survey *survey, struct lbstate_error *error)
     return bgp != NULL ? add_bgp_members(survey, bgp, error) : LBSTATE_OK;
 }
 
+static void add_diverted(json_t *diverted, const struct inventory_entry *entry,
+                         const struct sample *sample)
+{
+    const json_t *names = json_object_get(sample->diverted, entry->address);
+
+    if (diverted == NULL || names == NULL) {
+        return;
+    }
+    if (json_object_get(diverted, entry->address) == NULL) {
+        xjson_set(diverted, entry->address, json_object());
+    }
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+
+        xjson_set(json_object_get(diverted, entry->address), name != NULL ? name : "", json_true());
+    }
+}
+
 static int add_open(struct survey *survey, struct member *member,
                     struct host_connections *connections, struct lbstate_error *error)
 {
@@ -235,6 +259,7 @@ static int add_open(struct survey *survey, struct member *member,
         if (is_counted_by(use->entry, member->name)) {
             use->count = HOST_COUNT_KNOWN;
             use->n_open += sample->n_open[i];
+            add_diverted(connections->diverted, use->entry, sample);
         }
     }
     return LBSTATE_OK;

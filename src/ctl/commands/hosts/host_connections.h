@@ -9,6 +9,8 @@
 struct host_connections {
     /* Set by the caller. */
     bool wants_rates; /* It takes a second. */
+    /* NULL, or an object. It gets {"192.0.2.80": {"b1": true}} for a backend that some member diverts. */
+    json_t *diverted;
 
     int64_t revision;      /* The oldest among the members that have answered; else INT64_MAX. */
     struct mention silent; /* The other members, with the causes. The caller closes it. */

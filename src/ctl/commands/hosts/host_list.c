@@ -16,13 +16,16 @@
 struct listing {
     struct host_uses uses;
     bool is_of_one_host;
-    size_t next; /* The first use of the next record. */
+    size_t next;      /* The first use of the next record. */
+    json_t *diverted; /* As in struct host_connections. */
 };
 
 /* -- The records ----------------------------------------------------------- */
 
-static void add_backends(json_t *record, const struct host_use *use)
+static void add_backends(json_t *record, const struct host_use *use, const json_t *all_diverted)
 {
+    const json_t *diverted =
+        use->entry->holder != NULL ? json_object_get(all_diverted, use->entry->address) : NULL;
     const struct lbstate_load_balancer *lb = use->entry->lb;
     json_t *backends = json_object_get(record, "backends");
 
@@ -30,6 +33,7 @@ static void add_backends(json_t *record, const struct host_use *use)
         const struct lbstate_backend *backend = &lb->backends[i];
         const char *state;
         const char *health;
+        bool is_diverted;
 
         if (!host_has_backend(&use->host, backend)) {
             continue;
@@ -43,16 +47,22 @@ static void add_backends(json_t *record, const struct host_use *use)
         }
         list_count_word(json_object_get(record, "states"), state);
         list_count_word(json_object_get(record, "health"), health);
+        is_diverted = member_flag(diverted, backend->name) && strcmp(health, "offline") != 0;
+        if (is_diverted) {
+            list_count_word(record, "diverted");
+        }
         if (backends != NULL) {
             xjson_append(backends,
-                         json_pack("{ss ss ss ss}", "name", backend->name, "target_port",
-                                   backend->target_port, "state", state, "health", health));
+                         json_pack("{ss ss ss ss so*}", "name", backend->name, "target_port",
+                                   backend->target_port, "state", state, "health", health,
+                                   "diverted", is_diverted ? json_true() : NULL));
         }
     }
 }
 
 /* A sum is null if a part of it is unknown, or if no member holds any of the addresses. */
-static void add_figures(json_t *record, const struct host_use *uses, size_t n)
+static void add_figures(json_t *record, const struct host_use *uses, size_t n,
+                        const json_t *diverted)
 {
     bool has_count = false;
     bool lacks_count = false;
@@ -61,7 +71,7 @@ static void add_figures(json_t *record, const struct host_use *uses, size_t n)
     double per_second = 0;
 
     for (size_t i = 0; i < n; i++) {
-        add_backends(record, &uses[i]);
+        add_backends(record, &uses[i], diverted);
         if (uses[i].count != HOST_COUNT_NONE) {
             has_count = true;
             lacks_count |= uses[i].count == HOST_COUNT_UNKNOWN;
@@ -129,7 +139,7 @@ static int next_record(void *data, json_t **ret_record, struct lbstate_error *er
     endpoint_format_address(&first->host, address);
     *ret_record =
         listing->is_of_one_host ? new_of_use(first, address) : new_of_host(first, n, address);
-    add_figures(*ret_record, first, n);
+    add_figures(*ret_record, first, n, listing->diverted);
     listing->next += n;
     return LBSTATE_OK;
 }
@@ -180,9 +190,19 @@ static void write_states(struct buffer *out, const json_t *record)
     list_write_words(out, json_object_get(record, "states"));
 }
 
+/* "online, diverted" as in `lb info`, or "online, 1 diverted" if that isn't true of all backends. */
 static void write_health(struct buffer *out, const json_t *record)
 {
-    list_write_words(out, json_object_get(record, "health"));
+    json_t *health = json_object_get(record, "health");
+    const json_int_t n_diverted = member_integer(record, "diverted");
+
+    list_write_words(out, health);
+    if (json_object_size(health) == 1 &&
+        json_integer_value(json_object_iter_value(json_object_iter(health))) == n_diverted) {
+        buffer_append_string(out, ", diverted");
+    } else if (n_diverted > 0) {
+        buffer_printf(out, ", %" JSON_INTEGER_FORMAT " diverted", n_diverted);
+    }
 }
 
 static void write_number(struct buffer *out, const json_t *number)
@@ -228,12 +248,14 @@ static bool shows_any(const struct ctl *ctl, const char *letters)
     return wanted == NULL || !list_has_columns(ctl) || strpbrk(wanted, letters) != NULL;
 }
 
-static int add_connections(struct ctl *ctl, const struct host_uses *uses,
+static int add_connections(struct ctl *ctl, const struct listing *listing,
                            struct lbstate_error *error)
 {
-    struct host_connections connections = {.wants_rates = shows_any(ctl, "r")};
-    int rv =
-        shows_any(ctl, "sor") ? host_connections_read(ctl, uses, &connections, error) : LBSTATE_OK;
+    struct host_connections connections = {.wants_rates = shows_any(ctl, "r"),
+                                           .diverted = listing->diverted};
+    int rv = shows_any(ctl, "sHor")
+                 ? host_connections_read(ctl, &listing->uses, &connections, error)
+                 : LBSTATE_OK;
 
     mention_warn(ctl, &connections.silent, "The connections are unknown at ", "");
     return rv;
@@ -243,17 +265,19 @@ static int print(struct inventory *inventory, const struct in6_addr *host,
                  struct lbstate_error *error)
 {
     struct ctl *ctl = inventory->ctl;
-    struct listing listing = {host_find_uses(inventory, host), host != NULL, 0};
+    struct listing listing = {host_find_uses(inventory, host), host != NULL, 0,
+                              xalloc_check(json_object())};
     const struct list_source source = {rewind_listing, next_record, &listing};
     const char *of_uses =
         ctl->arguments->values[OPTION_ALL_PROJECTS] != NULL ? "enl(b)sHor" : "nl(b)sHor";
     int rv = host != NULL && listing.uses.n == 0 ? host_refuse_unknown(ctl, error)
-                                                 : add_connections(ctl, &listing.uses, error);
+                                                 : add_connections(ctl, &listing, error);
 
     if (rv == LBSTATE_OK) {
         rv = host != NULL ? list_print_source(ctl, &source, columns_of_uses, of_uses, error)
                           : list_print_source(ctl, &source, columns_of_hosts, "al(f)sHor", error);
     }
+    json_decref(listing.diverted);
     free(listing.uses.all);
     return rv;
 }

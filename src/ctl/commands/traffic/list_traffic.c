@@ -133,6 +133,34 @@ static bool has_unnamed_addresses(const json_t *problem)
            (n == 0 || n > (json_int_t)json_array_size(json_object_get(problem, "places")));
 }
 
+/* PROBLEMS is those of the status, or NULL. */
+static void spread_problems(struct list_traffic *traffic, const json_t *problems,
+                            bool needs_backend)
+{
+    traffic->problems = xalloc_check(json_array());
+    for (size_t i = 0; i < traffic->inventory.n_entries; i++) {
+        xjson_append(traffic->problems, json_null());
+    }
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        json_t *problem = json_array_get(problems, i);
+
+        if (!needs_backend || json_object_get(problem, "backend") != NULL) {
+            spread_problem(traffic, problem);
+        }
+    }
+}
+
+void list_traffic_read_backend_problems(struct list_traffic *traffic)
+{
+    struct lbstate_error ignored;
+    json_t *status = NULL;
+
+    if (traffic_read_problems(traffic->inventory.ctl, &status, &ignored) == LBSTATE_OK) {
+        spread_problems(traffic, json_object_get(status, "problems"), true);
+        json_decref(status);
+    }
+}
+
 void list_traffic_read_problems(struct list_traffic *traffic)
 {
     static const char warning[] = "Warning: Further load balancers may have problems";
@@ -143,12 +171,8 @@ void list_traffic_read_problems(struct list_traffic *traffic)
     const json_t *problems = json_object_get(status, "problems");
     bool has_unnamed = member_integer(status, "omitted_problems") > 0;
 
-    traffic->problems = xalloc_check(json_array());
-    for (size_t i = 0; i < traffic->inventory.n_entries; i++) {
-        xjson_append(traffic->problems, json_null());
-    }
+    spread_problems(traffic, problems, false);
     for (size_t i = 0; i < json_array_size(problems); i++) {
-        spread_problem(traffic, json_array_get(problems, i));
         has_unnamed |= has_unnamed_addresses(json_array_get(problems, i));
     }
     if (rv != LBSTATE_OK && !(rv == LBSTATE_REFUSED && error.http_status == 403)) {
