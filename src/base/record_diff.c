@@ -88,8 +88,8 @@ static void append_target(struct buffer *key, const json_t *target)
     }
 }
 
-/* Returns an object with the items of LIST: backends by their names, ports as "tcp:80", and the
- * targets of a health. */
+/* Returns an object with the items of LIST: backends by their names, ports as "tcp:80", the targets
+ * of a health, and their choices by the listen port. */
 static json_t *index_items(struct diff *diff, const json_t *list)
 {
     json_t *items = json_object();
@@ -103,6 +103,8 @@ static json_t *index_items(struct diff *diff, const json_t *list)
             buffer_append_string(&key, text_of(item, "name"));
         } else if (json_object_get(item, "address") != NULL) {
             append_target(&key, item);
+        } else if (json_is_integer(json_object_get(item, "listen_port"))) {
+            buffer_printf(&key, "%lld", integer_of(item, "listen_port"));
         } else {
             buffer_printf(&key, "%s:%s", text_of(item, "protocol"), text_of(item, "listen_port"));
         }

@@ -62,8 +62,8 @@ static const struct verb root_verbs[] = {
                  WITH(OPTION_REVISION), WITH(OPTION_LIMIT), WITH(OPTION_LOCAL)},
      .notes = "Prints the newest change first, field by field. It shows all projects, unless\n"
               "--project is given. The daemon's own changes are moves of addresses (holder),\n"
-              "results of health checks (health), and the begins and ends of errors and\n"
-              "diversions (problem).",
+              "results of health checks (health), and the begins and ends of errors,\n"
+              "diversions and warnings about members (problem).",
      .example = "lbctl history --by user --limit 10"},
     {.name = "ui",
      .summary = "Serve the web page to a browser on this machine",

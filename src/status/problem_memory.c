@@ -22,7 +22,7 @@ struct entry {
     unsigned hold_s; /* 0: it has never lasted. */
     char *record;    /* As in struct problem_write. NULL: an earlier leader has stored it. */
     int64_t since_s;
-    uint64_t began_us;
+    uint64_t lasting_us; /* From then on it has lasted long enough. */
     int64_t n_times;
     bool is_seen; /* By the update that is under way. */
     bool is_absent;
@@ -75,12 +75,30 @@ static const char *name_subject(const struct subject *subject, struct buffer *te
     return buffer_string(text);
 }
 
-static bool is_in_history(const struct subject *subject)
+/* NULL: this release doesn't know the code. */
+static const struct finding_type *find_type(const struct subject *subject)
 {
     const enum finding_code code = finding_code_parse(subject->problem->text.code);
 
+    return code != CODE_NONE ? finding_type_of(code) : NULL;
+}
+
+/* True: clients may fail, or are kept from a backend or a node. */
+static bool concerns_clients(const struct subject *subject)
+{
+    const struct finding_type *type = find_type(subject);
+
     return subject->severity != PROBLEM_WARNING ||
-           (code != CODE_NONE && (finding_type_of(code)->traits & TRAIT_DIVERTS) != 0);
+           (type != NULL && (type->traits & TRAIT_DIVERTS) != 0);
+}
+
+/* After a failover, the death of a node is only a warning about a member. */
+static bool is_in_history(const struct subject *subject)
+{
+    const struct finding_type *type = find_type(subject);
+
+    return concerns_clients(subject) ||
+           (type != NULL && (type->topic == FINDING_MEMBER || type->topic == FINDING_CLUSTER));
 }
 
 static void write_record(struct json_writer *w, const struct subject *subject,
@@ -179,6 +197,8 @@ static bool is_full(const struct problem_memory *memory)
 static void begin(struct problem_memory *memory, const struct subject *subject, const char *name,
                   const struct problem_reading *reading)
 {
+    const uint64_t lasting_ms =
+        concerns_clients(subject) ? PROBLEM_LASTING_MS : PROBLEM_WARNING_LASTING_MS;
     struct entry *entry = find(memory, name);
     char *record = entry != NULL || !is_full(memory) ? new_record(subject, reading) : NULL;
 
@@ -193,7 +213,7 @@ static void begin(struct problem_memory *memory, const struct subject *subject, 
     entry->record = record;
     entry->state = ENTRY_NEW;
     entry->since_s = reading->now_s;
-    entry->began_us = reading->now_us;
+    entry->lasting_us = reading->now_us + lasting_ms * 1000;
     entry->n_times = 1;
     entry->is_seen = true;
     entry->is_absent = false;
@@ -243,19 +263,12 @@ static void follow_rows(struct problem_memory *memory, const struct problem_rows
     }
 }
 
-static bool has_lasted(const struct entry *entry, uint64_t now_us)
-{
-    const uint64_t ms = entry->record[0] != '\0' ? PROBLEM_LASTING_MS : PROBLEM_WARNING_LASTING_MS;
-
-    return now_us - entry->began_us >= ms * 1000;
-}
-
 static void note_present(struct entry *entry, uint64_t now_us)
 {
     entry->is_seen = true;
     entry->n_times += entry->is_absent;
     entry->is_absent = false;
-    if (entry->state == ENTRY_NEW && has_lasted(entry, now_us)) {
+    if (entry->state == ENTRY_NEW && now_us >= entry->lasting_us) {
         entry->state = ENTRY_LASTING;
         entry->hold_s = MIN(MAX(2 * entry->hold_s, PROBLEM_HOLD_MIN_S), PROBLEM_HOLD_MAX_S);
     }

@@ -14,8 +14,8 @@
 #include "rules/traffic/problem_rows.h"
 #include "status/problem_list.h"
 
-/* How long a subject must last to be stored: one that the history shows, and another warning. A new
- * address and a failover cause errors for a moment. */
+/* How long a subject must last to be stored: an error or a diversion, and another warning. A new
+ * address and a failover cause errors for a moment, and a restart causes warnings. */
 #define PROBLEM_LASTING_MS         900
 #define PROBLEM_WARNING_LASTING_MS 5000
 

@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <string.h>
 
 #define CHANGE_N_KINDS 10 /* The change log stores a kind as one digit. */
 
@@ -20,7 +21,7 @@ enum change_type {
     /* Something that watchers don't follow: members, tokens, groups, settings, request ids. It has no
      * other fields, unless it describes an update for the history. Then PROJECT and NAME are the
      * action and the source of its event, and it has a record and a former one. The begin or end of a
-     * problem has only a record (change_is_problem()). */
+     * problem has only a record (change_is_problem()). change_of_reason() makes a third form. */
     CHANGE_UNWATCHED = '-',
 };
 
@@ -62,6 +63,24 @@ static inline const char *change_type_name(enum change_type type)
 static inline bool change_is_problem(const struct change *change)
 {
     return change->type == CHANGE_UNWATCHED && change->name[0] == '\0' && change->record[0] != '\0';
+}
+
+#define CHANGE_REASON_MARK "reason"
+
+/* Returns a change that gives REASON to the changes of holders that follow it in its revision, up to the
+ * next such change. "": they have none. Without a name and a record, release 0.6.0 passes over it. */
+static inline struct change change_of_reason(const char *reason)
+{
+    return (struct change){
+        .type = CHANGE_UNWATCHED, .project = CHANGE_REASON_MARK, .network = reason};
+}
+
+/* CHANGE is a result of change_next(). NULL: change_of_reason() hasn't made it. */
+static inline const char *change_get_reason(const struct change *change)
+{
+    return change->type == CHANGE_UNWATCHED && strcmp(change->project, CHANGE_REASON_MARK) == 0
+               ? change->network
+               : NULL;
 }
 
 /* True for the changes of SQL and of a recovery. Their events are only for the history. */

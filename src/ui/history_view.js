@@ -1,4 +1,4 @@
-// Who changed what, field by field, and when errors and diversions began and ended.
+// Who changed what, field by field, and when problems began and ended.
 import {h} from "./dom.js";
 import {ITEMS_MAX, isBefore} from "./history.js";
 import {link, startOf} from "./place.js";
@@ -25,10 +25,21 @@ function author({by, requestor}) {
 }
 
 // "targets[tcp:192.0.2.4:80].status" becomes "192.0.2.4:80 (tcp)".
-const fieldText = field => field.replace(/^targets\[(\w+):(.*)\]\.(\w+)$/,
-    (_, protocol, target, name) => `${target} (${protocol})${name === "status" ? "" : ` ${name}`}`);
+const fieldText = field => field.replace(/^targets\[(\w+):(.*?)\](?:\.status$|\.|$)/,
+    (_, protocol, target) => `${target} (${protocol}) `).trim();
+
+// Only the nodes need the number of a choice of traffic.balance=single.
+function choiceView(target, port, {before, after}) {
+    const verb = after === undefined ? "no longer chosen" : before === undefined ? "chosen"
+        : "chosen again";
+    return h("li", {}, h("bdi.muted", {}, fieldText(target)), ` ${verb} for port ${port}`);
+}
 
 function fieldView({field, before, after}) {
+    const [, target, port] = field.match(/^(targets\[.*\])\.choices\[(\d+)\]/) || [];
+    if (target) {
+        return choiceView(target, port, {before, after});
+    }
     const tone = field.startsWith("targets[") && HEALTH_TONES.get(after) || "";
     return h("li", {},
         h("bdi.muted", {}, fieldText(field)), " ",
@@ -58,8 +69,12 @@ function subjectView(item) {
     return [`${verb} ${HAS_ADDRESS[kind]} `, addressView(item)];
 }
 
-const problemTitle = ({type, problem}) =>
-    `${SEVERITY_NAMES[problem.severity]} ${type === "delete" ? "ended" : "began"}`;
+const problemTitle = ({type, problem: {severity, offline_port: port}}) =>
+    `${SEVERITY_NAMES[severity]} ${type === "delete" ? "ended" : "began"}` +
+    (port === undefined ? "" : `, but the backend is offline on port ${port}`);
+
+const problemTone = ({type, problem}) =>
+    type !== "delete" ? problem.severity : problem.offline_port === undefined ? "ok" : "warning";
 
 function periodText({since: begin, until, times}) {
     const text = seconds => timeText(new Date(seconds * 1000));
@@ -68,10 +83,10 @@ function periodText({since: begin, until, times}) {
 }
 
 function problemView(item) {
-    const {type, name, problem} = item;
+    const {name, problem} = item;
     const members = (problem.members || []).filter(member => member !== "none");
     return [
-        h("p", {}, state(type === "delete" ? "ok" : problem.severity, problemTitle(item)), " ",
+        h("p", {}, state(problemTone(item), problemTitle(item)), " ",
             name !== "" ? addressView(item)
                 : problem.addresses > 0 && count(problem.addresses, "address", "addresses"),
             members.length > 0 && [" on ", h("b", {}, listText(members))]),
@@ -96,6 +111,7 @@ function itemView(item, key) {
         h("div", {}, item.problem ? problemView(item) : h("p", {}, subjectView(item)),
             fields.length > 0 && (item.type === "update" || !(item.kind in KIND_NAMES)
                 ? list : h("details", {}, h("summary", {}, count(fields.length, "field")), list)),
+            item.reason && h("p", {}, prose(item.reason)),
             item.hasMore && h("p.muted", {}, "This revision has more changes: ",
                 h("code", {}, `lbctl history --revision ${item.revision}`))));
 }
@@ -108,7 +124,7 @@ function searchText(item) {
         const {code, cause, members = []} = item.problem || {};
         const words = [revision, item.problem ? problemTitle(item) : VERBS[type],
                        HAS_ADDRESS[kind] || kind, project, network, name, action, source,
-                       author(item), code, cause, ...members,
+                       author(item), code, cause, item.reason, ...members,
                        ...fields.flatMap(Object.values).map(valueText)];
         texts.set(item, ` ${words.filter(Boolean).join(" ").toLowerCase()} `);
     }
@@ -123,7 +139,7 @@ function choicesView(place) {
         {"href": link({...place, ...changes}), "aria-current": isChosen && "true"}, text);
     return h("nav.choices", {"key": "choices", "aria-label": "Part of the history"},
         Object.entries(AGES).map(([age, text]) => choice(text, place.since === age, {since: age})),
-        choice("Only errors and diversions", place.problems && !place.only,
+        choice("Only problems", place.problems && !place.only,
             {problems: !place.problems || place.only, only: false}));
 }
 

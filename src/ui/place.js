@@ -10,7 +10,7 @@ export function currentPlace() {
         only: parameters.has("only"), // Only problems, or only users' changes.
         page: Math.max(0, parseInt(parameters.get("page"), 10) || 0),
         record: parameters.get("record") || "", // The key of an address whose history is shown.
-        problems: parameters.has("problems"), // The history shows only errors and diversions.
+        problems: parameters.has("problems"), // The history shows only problems.
         since: parameters.get("since") || "", // Where the history begins: see startOf().
     };
 }

@@ -735,6 +735,37 @@ def test_shows_past_errors(site, page):
         await_equal(lambda: "Error ended" in page.texts("#list")[0], is_shown)
 
 
+def test_the_history_explains_ends_moves_and_choices(site, page):
+    def end(**fields):
+        return {"type": "delete", "kind": "problem", "problem": {
+            "severity": "warning", "cause": "It refuses", "since": 1, "until": 2, **fields}}
+
+    target = "targets[tcp:[2001:db8::4]:80]"
+    items = [{"revision": 1, "by": "daemon", "type": "update", "network": "lan",
+              "name": "192.0.2.1", **item} for item in [
+        end(), end(offline_port=80), {"kind": "holder", "reason": MARKUP},
+        {"kind": "health", "fields": [
+            {"field": f"{target}.status", "after": "online"},
+            {"field": f"{target}.reason", "before": "Refused"},
+            {"field": f"{target}.choices[80].generation", "after": 2},
+            {"field": f"{target}.choices[81].generation", "before": 1}]}]]
+    states, fields, text = page.run("""(async items => {
+        const {historyView} = await import("/ui/history_view.js");
+        const {render} = await import("/ui/dom.js");
+        const element = document.createElement("div");
+        const all = selector => Array.from(element.querySelectorAll(selector));
+        render(element, historyView({items, failure: "", hasOlder: () => false},
+                                    {since: "", filter: "", record: ""}, false));
+        return [all(".state").map(each => [each.classList[1], each.textContent]),
+                all(".fields li").map(each => each.textContent), element.textContent];
+    })(%s)""" % json.dumps(items))
+    equal(states, [["ok", "Warning ended"],
+                   ["warning", "Warning ended, but the backend is offline on port 80"]])
+    equal(fields, [f"[2001:db8::4]:80 (tcp) {words}" for words in (
+        "online", "reason Refused", "chosen for port 80", "no longer chosen for port 81")])
+    assert MARKUP in text, text
+
+
 def add_remote(site, name, *rights):
     """Returns the command of lbctl for a new client with RIGHTS, and its remote."""
     wait_for("the port", lambda: [site.nodes[1].lbctl("config", "set", "core.https_address=:8444")])

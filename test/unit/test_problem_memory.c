@@ -168,7 +168,7 @@ static void a_moment_isnt_stored(void **state)
     assert_int_equal(memory.by_subject.n_entries, 0);
 }
 
-static void the_history_shows_only_warnings_that_divert(void **state)
+static void the_history_shows_a_diversion_but_not_each_warning(void **state)
 {
     (void)state;
     show(PROBLEM_WARNING, "forwarding_off", "It is odd", 1);
@@ -177,6 +177,18 @@ static void the_history_shows_only_warnings_that_divert(void **state)
     show(PROBLEM_WARNING, "backend_silent", "It gets no new clients", 1);
     assert_int_equal(run(2), 1);
     assert_non_null(strstr(writes[0].record, "It gets no new clients"));
+}
+
+static void the_history_shows_a_dead_member_but_no_restart(void **state)
+{
+    (void)state;
+    show(PROBLEM_WARNING, "lbstated_silent", "It restarts", 0);
+    assert_int_equal(run(4), 0);
+    show_nothing();
+    assert_int_equal(run(3), 0);
+    show(PROBLEM_WARNING, "lbstated_silent", "It is dead", 0);
+    assert_int_equal(run(6), 1);
+    assert_non_null(strstr(writes[0].record, "It is dead"));
 }
 
 static void other_words_are_the_same_problem_and_another_backend_isnt(void **state)
@@ -336,7 +348,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(an_error_has_a_begin_and_an_end),
         TEST(a_moment_isnt_stored),
-        TEST(the_history_shows_only_warnings_that_divert),
+        TEST(the_history_shows_a_diversion_but_not_each_warning),
+        TEST(the_history_shows_a_dead_member_but_no_restart),
         TEST(other_words_are_the_same_problem_and_another_backend_isnt),
         TEST(members_and_unnamed_addresses_are_subjects),
         TEST(a_flapping_problem_writes_at_a_bounded_rate),

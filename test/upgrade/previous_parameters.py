@@ -1,4 +1,4 @@
-"""A member of the previous release takes the parameters that lbctl sends, and the leases."""
+"""A member of the previous release takes the parameters of lbctl, the leases, and the history."""
 import json
 import subprocess
 
@@ -58,3 +58,22 @@ def test_each_leader_takes_a_finding_and_records_its_problem():
             assert [each["backend"] for each in problems if cause in each["cause"]] == [HOST]
             wait_for("the error", lambda: cause in lbctl(asked, "history", "--kind", "problem"))
         node.stop()
+
+
+def test_the_previous_release_passes_over_the_reason_of_a_move():
+    lan = {"kind": "network", "name": "lan", "type": "lan", "config": {"ipv4.routes": ROUTES[0]}}
+    with running_cluster(build_release(), CURRENT) as cluster:
+        old, new = cluster.members
+        wait_for("a leader", lambda: new.call("GET", "/2.0"))
+        new.take_lead()
+        lbctl(new, "apply", "-",
+              text=json.dumps([lan, {**balancer(0), "listen_address": "198.18.0.1"}]))
+        nodes = [Node(old)]
+        wait_for("a holder", lambda: new.get("/2.0/history?kind=holder")["items"])
+        nodes.append(Node(new))
+        new.call("POST", "/2.0/networks/lan/load-balancers/198.18.0.1/move", {})
+        move = new.get("/2.0/history?kind=holder&by=user")["items"][0]
+        assert move.pop("reason") == "The address has left n1. An administrator has ordered it"
+        assert old.get(f"/2.0/history?revision={move['revision']}&problems=true")["items"] == [move]
+        for node in nodes:
+            node.stop()

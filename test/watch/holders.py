@@ -384,6 +384,8 @@ def test_an_order_moves_an_address_once():
         items = n1.get("/2.0/history?kind=holder&by=user")["items"]
         assert {(item["name"], item["location"], item["requestor"]["protocol"])
                 for item in items} == {(FIRST, "n2", "unix"), (tied, "n2", "unix")}, items
+        assert {item["reason"] for item in items} == {
+            "The address has left n1. An administrator has ordered it"}
 
         step("refusals")
         for body in [], {"node": "n1"}, {"member": 1}, {"member": ""}, {"member": "n9"}:

@@ -11,7 +11,7 @@ import jsonschema
 import pytest
 
 from cluster import CURRENT, running_cluster, step, wait_for
-from leases import ROUTES, Node, await_verdict
+from leases import HEALTH, ROUTES, Node, await_verdict
 from remote_common import Remote, enable_https, make_certificate, trust
 from watching import Watch, address, write
 
@@ -127,6 +127,90 @@ def test_problems_outlive_the_leader(keep_for_test):
     assert f"+ error began: {subject}    Since {utc(since)}.\n" in text, text
     assert "few_clients_fail" not in n3.lbctl("history")
     for node in nodes[1:]:
+        node.stop()
+
+
+def report(member, *targets):
+    member.call("POST", HEALTH, {"reports": [{
+        "project": "default", "network": "lan", "name": FIRST,
+        "record": {"record_revision": 1, "drained": [], "targets": [
+            {"address": "10.0.0.4", "protocol": "tcp", "port": 80, "last_port": 80,
+             "status": "online", "reason": "", "since": 1, **target} for target in targets]}}]})
+
+
+def test_an_end_says_if_the_backend_is_offline(keep_for_test):
+    cluster = keep_for_test(running_cluster(CURRENT))
+    member, = cluster.members
+    node, = serve(cluster)
+    offline = {"status": "offline"}
+    for i, (targets, port, words) in enumerate([
+            ([offline], 80, ", but the backend is offline on port 80"),
+            ([{}, {**offline, "address": "10.0.0.5"},
+              {**offline, "port": 81, "last_port": 81, "other_role": True}], None, "")]):
+        node.set(findings=[finding("backend_refusing", severity="warning", backend="10.0.0.4")])
+        await_items(member, 2 * i + 1, "backend_refusing")
+        report(member, *targets)
+        node.set(findings=[])
+        end = await_items(member, 2 * i + 2, "backend_refusing")[-1]
+        assert end["problem"].get("offline_port") == port, end
+        assert f"\n- warning ended{words}: " in member.lbctl(
+            "history", "--revision", str(end["revision"]))
+
+    step("the choices of traffic.balance=single are named by their ports")
+    report(member, {})
+    report(member, {"choices": [{"listen_port": port, "generation": 1} for port in (80, 443)]})
+    assert [each["field"] for each in history(member, "--kind", "health")[0]["fields"]] == [
+        f"targets[tcp:10.0.0.4:80].choices[{port}].generation" for port in (80, 443)]
+    node.stop()
+
+
+def test_a_death_has_an_entry_and_each_move_its_reason(keep_for_test):
+    def reasons(client=None):
+        """Of the changes of holders, the oldest first. Each is the first item of a page."""
+        found, cursor = [], ""
+        while True:
+            page = (client or n1).get(f"/2.0/history?kind=holder&limit=1&cursor={cursor}")
+            found += [(item["name"], item.get("reason")) for item in page["items"]]
+            if not (cursor := page["next"]):
+                return found[::-1]
+
+    def await_reasons(n):
+        return wait_for(f"{n} changes of holders", lambda: len(found := reasons()) >= n and found)
+
+    cluster = keep_for_test(running_cluster(CURRENT, CURRENT, CURRENT))
+    n1, n2, n3 = cluster.members
+    nodes = serve(cluster, holder=2)
+    n1.take_lead()
+    names = [FIRST, address(1), address(2)]
+    for name in names[1:]:
+        write(n1, "POST", LBS, {"listen_address": name})
+    assert await_reasons(3) == [(name, None) for name in names]
+
+    step("the holder dies")
+    nodes[1].set(routes=ROUTES)
+    nodes[2].stop()
+    n3.stop(signal.SIGKILL)
+    silent = "The address has left n3. Its lbtrafficd is silent"
+    assert sorted(await_reasons(6)[3:]) == [(name, silent) for name in names]
+    assert f'    ~ member: "n3" -> "n2"\n    {silent}.\n' in n1.lbctl("history", "lan", FIRST)
+    assert f",reason,,{silent}\n" in n1.lbctl("history", "--format", "csv")
+    death, = await_items(n1, 1, "lbstated_silent")
+    assert (death["type"], death["problem"]["members"]) == ("create", ["n3"])
+
+    step("two addresses leave for different faults")
+    nodes[1].set(findings=[finding("forwarding_off", name, "unfit", f"Fault of {name}")
+                           for name in names[1:]])
+    await_verdict(n1, "unserved", f"Fault of {names[2]}")
+    nodes[0].set(routes=ROUTES)
+    assert sorted(await_reasons(8)[6:]) == [
+        (name, f"The address has left n2. Fault of {name}") for name in names[1:]]
+
+    step("a tenant sees the moves without their reasons")
+    enable_https(n1)
+    certificate = make_certificate(n1.state.parent, "tenant")
+    trust(n1, certificate, restricted=True, projects=["default"])
+    assert reasons(Remote(n1, certificate)) == [(name, None) for name, _ in reasons()]
+    for node in nodes[:2]:
         node.stop()
 
 

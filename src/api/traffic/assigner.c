@@ -141,7 +141,7 @@ static void note_change(struct assigner *a, const struct change *change)
         a->must_sweep = true;
         a->must_recount = true;
     } else if (change->type == CHANGE_UNWATCHED) {
-        a->must_read_members = true;
+        a->must_read_members |= change_get_reason(change) == NULL;
     } else if (change->type == CHANGE_UPDATE && change->kind == RECORD_NETWORK) {
         a->must_sweep = true;
     } else if (change->type == CHANGE_DELETE && change->kind == RECORD_HOLDER) {
@@ -266,7 +266,7 @@ static void take_result(struct assigner *a)
     a->must_sweep |= a->members.n > 0 && !traffic_members_equal(&a->members, &r->members);
     a->members = r->members;
     n_moved = a->moves.n_moved;
-    moves_log(&a->moves, r, &a->leases);
+    moves_log(&a->moves, r);
     a->n_rebalanced += r->rebalances && r->cursor != NULL ? a->moves.n_moved - n_moved : 0;
     if (r->moves != NULL) {
         leases_note_moves(&a->leases, r->base.revision);
@@ -322,7 +322,7 @@ static void submit(struct assigner *a, uint64_t now_us)
     *r = (struct store_assign_request){
         .own_id = (int64_t)cluster_own_id(a->api->cluster),
         .now_s = clock_wall_s(),
-        .standings = leases_copy(&a->leases, false, &a->inputs),
+        .standings = leases_copy(&a->leases, &a->inputs),
         .n_standings = a->leases.n_entries,
         .created = {size == 0 ? "" : arena_memdup(&a->inputs, a->created.data, size), size},
         .cursor = a->sweeps ? &a->cursor : NULL,
@@ -611,7 +611,7 @@ bool assigner_prepare_order(struct api *api, struct arena *arena,
     }
     request->own_id = (int64_t)cluster_own_id(api->cluster);
     request->now_s = clock_wall_s();
-    request->standings = leases_copy(&a->leases, true, arena);
+    request->standings = leases_copy(&a->leases, arena);
     request->n_standings = a->leases.n_entries;
     request->created = (struct changes){"", 0};
     request->recounts = true;
@@ -628,7 +628,7 @@ void assigner_note_order(struct api *api, const struct store_assign_request *don
         return;
     }
     if (!done->base.replayed) {
-        moves_log(&moves, done, &a->leases);
+        moves_log(&moves, done);
         moves_sum_up(&moves);
     }
     leases_note_moves(&a->leases, done->base.revision);

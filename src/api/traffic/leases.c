@@ -259,19 +259,22 @@ bool leases_are_complete(const struct leases *leases)
     return true;
 }
 
-/* False: out of memory. */
+/* Copies what lease_find_fault() reads. False: out of memory. */
 static bool copy_texts(const struct lease_body *body, struct arena *arena, struct lease_body *copy)
 {
     bool has_all;
 
     copy->findings = arena_calloc(arena, body->n_findings + 1, sizeof *copy->findings);
-    copy->n_findings = body->n_findings;
     has_all = copy->findings != NULL;
     for (size_t i = 0; has_all && i < body->n_findings; i++) {
-        copy->findings[i].severity = body->findings[i].severity;
-        copy->findings[i].address = arena_strdup(arena, body->findings[i].address);
-        copy->findings[i].cause = arena_strdup(arena, body->findings[i].cause);
-        has_all = copy->findings[i].address != NULL && copy->findings[i].cause != NULL;
+        if (body->findings[i].severity == FINDING_UNFIT) {
+            struct lease_finding *finding = &copy->findings[copy->n_findings++];
+
+            finding->severity = FINDING_UNFIT;
+            finding->address = arena_strdup(arena, body->findings[i].address);
+            finding->cause = arena_strdup(arena, body->findings[i].cause);
+            has_all = finding->address != NULL && finding->cause != NULL;
+        }
     }
     for (size_t i = 0; has_all && i < body->n_refused; i++) {
         copy->refused[i].reason = arena_strdup(arena, body->refused[i].reason);
@@ -280,8 +283,7 @@ static bool copy_texts(const struct lease_body *body, struct arena *arena, struc
     return has_all;
 }
 
-static const struct lease *copy_lease(const struct lease *lease, bool with_texts,
-                                      struct arena *arena)
+static const struct lease *copy_lease(const struct lease *lease, struct arena *arena)
 {
     struct lease *copy = arena_calloc(arena, 1, sizeof *copy);
     struct lease_refusal *refusals =
@@ -321,8 +323,7 @@ static const struct lease *copy_lease(const struct lease *lease, bool with_texts
     return copy->routes != NULL && copy->refused != NULL && copy->unfit != NULL &&
                    copy->local != NULL && copy->without_gateway != NULL &&
                    copy->suspected != NULL && copy->omitted_gateway_routes != NULL &&
-                   copy->unannounced != NULL &&
-                   (!with_texts || copy_texts(&lease->body, arena, &copy->body))
+                   copy->unannounced != NULL && copy_texts(&lease->body, arena, &copy->body)
                ? copy
                : NULL;
 }
@@ -349,8 +350,7 @@ static int64_t find_stand_in(const struct leases *leases, int64_t holder_id)
     return best == NULL ? 0 : best->member_id;
 }
 
-struct assignment_member *leases_copy(const struct leases *leases, bool with_texts,
-                                      struct arena *arena)
+struct assignment_member *leases_copy(const struct leases *leases, struct arena *arena)
 {
     struct assignment_member *members = arena_calloc(arena, leases->n_entries + 1, sizeof *members);
 
@@ -369,11 +369,17 @@ struct assignment_member *leases_copy(const struct leases *leases, bool with_tex
         /* The lease of a cleanup has no routes. */
         members[i].is_shutting_down =
             entry->standing == STANDING_LEAVING && entry->lease.body.n_routes > 0;
+        if (entry->has_lease && entry->lease.body.failure[0] != '\0') {
+            members[i].failure = arena_strdup(arena, entry->lease.body.failure);
+            if (members[i].failure == NULL) {
+                return NULL;
+            }
+        }
         /* A member without any working route is lost. */
         if (entry->standing == STANDING_SERVING ||
             (entry->standing == STANDING_LOST && entry->has_lease &&
              entry->lease.n_unannounced > 0)) {
-            members[i].lease = copy_lease(&entry->lease, with_texts, arena);
+            members[i].lease = copy_lease(&entry->lease, arena);
             if (members[i].lease == NULL) {
                 return NULL;
             }

@@ -68,10 +68,9 @@ bool leases_are_complete(const struct leases *leases);
 /* NULL: the member isn't known. */
 const struct leases_entry *leases_find(const struct leases *leases, int64_t member_id);
 
-/* Returns a copy in ARENA of what assignment_decide() needs, one item for each entry. WITH_TEXTS: also
- * of what lease_find_fault() needs. NULL: out of memory. */
-struct assignment_member *leases_copy(const struct leases *leases, bool with_texts,
-                                      struct arena *arena);
+/* Returns a copy in ARENA of what assignment_decide() needs, and of the texts that the reason of a move
+ * quotes. It has one item for each entry. NULL: out of memory. */
+struct assignment_member *leases_copy(const struct leases *leases, struct arena *arena);
 
 /* Returns the level that every member understands, while the database has version SCHEMA. */
 int64_t leases_level_of_schema(int64_t schema);

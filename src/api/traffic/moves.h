@@ -2,7 +2,6 @@
 #ifndef LBSTATE_API_TRAFFIC_MOVES_H
 #define LBSTATE_API_TRAFFIC_MOVES_H
 
-#include "api/traffic/leases.h"
 #include "records/traffic/traffic_assign.h"
 
 /* Lines of one sweep. Further ones get the level debug. */
@@ -15,8 +14,7 @@ struct moves {
 };
 
 /* Logs the moves of DONE, which is committed, and counts them. */
-void moves_log(struct moves *moves, const struct store_assign_request *done,
-               const struct leases *leases);
+void moves_log(struct moves *moves, const struct store_assign_request *done);
 
 /* Logs the counts at the end of a sweep, and zeroes them. */
 void moves_sum_up(struct moves *moves);

@@ -132,8 +132,8 @@ static int compare(const char *former, const char *record, int64_t revision, jso
 }
 
 int history_item_write_change(struct json_writer *w, const struct history_author *author,
-                              const struct change *change, const char *former, bool with_records,
-                              struct error *error)
+                              const struct change *change, const char *former, const char *reason,
+                              bool with_records, struct error *error)
 {
     json_t *fields = NULL;
 
@@ -159,6 +159,9 @@ int history_item_write_change(struct json_writer *w, const struct history_author
         json_write_key(w, "fields");
         json_write_tree(w, fields);
         json_decref(fields);
+    }
+    if (reason[0] != '\0') {
+        json_write_member(w, "reason", reason);
     }
     if (with_records) {
         write_record(w, "before", former);

@@ -25,11 +25,12 @@ void history_author_close(struct history_author *author);
 /* Writes the time of the change as in RFC 3339; "": it is unknown. */
 void history_author_format_time(const struct history_author *author, char *out, size_t size);
 
-/* FORMER is the record before CHANGE; "" if there was none, or if it isn't known. Writes nothing if
- * only times or revisions in a holder or a health have changed. */
+/* FORMER is the record before CHANGE; "" if there was none, or if it isn't known. REASON may be "".
+ * Writes nothing if only times or revisions in a holder or a health have changed. */
 MUST_CHECK int history_item_write_change(struct json_writer *w, const struct history_author *author,
                                          const struct change *change, const char *former,
-                                         bool with_records, struct error *error);
+                                         const char *reason, bool with_records,
+                                         struct error *error);
 
 /* Writes nothing if the event in LINE is about a record of the watch, whose change is an item. The
  * same goes for a certificate, and an update of settings or of a group, if HAS_DESCRIBED. */

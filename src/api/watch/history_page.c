@@ -32,6 +32,7 @@ struct entry_search {
     size_t index;                 /* Of the next item. */
     bool has_others;              /* It has changed something that watchers don't follow. */
     bool has_described;           /* It has the fields of such a change. */
+    const char *reason;           /* Of the next change of a holder, or "". */
 };
 
 static bool is_full(const struct search *s)
@@ -92,6 +93,9 @@ static int add_change(struct search *s, struct entry_search *e, const struct cha
                       struct error *error)
 {
     const size_t size = s->w->buffer->size;
+    /* A reason may quote the firewall or the programs of a node. */
+    const bool has_reason = change->type != CHANGE_UNWATCHED && change->kind == RECORD_HOLDER &&
+                            !rights_are_restricted(s->filter.rights);
     int rv = count(s, COMPARISON_COST * (strlen(change->record) + s->former.size), error);
 
     if (rv == ERROR_NONE) {
@@ -100,7 +104,7 @@ static int add_change(struct search *s, struct entry_search *e, const struct cha
     }
     if (rv == ERROR_NONE) {
         rv = history_item_write_change(s->w, &e->author, change, s->former.data,
-                                       s->query->with_records, error);
+                                       has_reason ? e->reason : "", s->query->with_records, error);
     }
     s->n_items += s->w->buffer->size > size;
     return rv;
@@ -153,6 +157,10 @@ static int add_changes(struct search *s, struct entry_search *e, struct error *e
     while (rv == ERROR_NONE && !must_end(s) && change_next(&changes, &change)) {
         bool is_selected = false;
 
+        if (change_get_reason(&change) != NULL) {
+            e->reason = change_get_reason(&change);
+            continue;
+        }
         if (change_is_problem(&change)) {
             if (e->index++ >= s->next.index && s->query->wants_problems) {
                 rv = add_problem(s, e, &change, error);
@@ -213,7 +221,7 @@ static int add_others(struct search *s, struct entry_search *e, struct error *er
 /* Searches the newest entry up to s->next, and moves that. Its revision becomes 0 at the end. */
 static int search_entry(struct search *s, struct error *error)
 {
-    struct entry_search e = {.index = 0};
+    struct entry_search e = {.reason = ""};
     struct arena arena = {0};
     int rv = change_log_get_older(s->tx->db, s->next.revision, &arena, &e.entry, error);
 

@@ -1,6 +1,7 @@
 #include "records/traffic/traffic_assign.h"
 
 #include "records/frontends/frontend_stmt.h"
+#include "records/traffic/move_reason.h"
 #include "records/traffic/traffic_health.h"
 #include "records/traffic/traffic_records.h"
 #include "records/traffic/traffic_ties.h"
@@ -80,9 +81,10 @@ struct work {
     struct assignment_member members[MEMBERS_MAX]; /* In the order of request->members. */
     struct network network;                        /* The last one that was needed. */
     bool has_network;
-    bool *is_decided;  /* For each of request->ties: its group is. */
-    bool has_outdated; /* A member is outdated, so the records matter. */
-    bool is_damaged;   /* NETWORK doesn't decode. Its addresses are left as they are. */
+    bool *is_decided;   /* For each of request->ties: its group is. */
+    bool has_outdated;  /* A member is outdated, so the records matter. */
+    bool is_damaged;    /* NETWORK doesn't decode. Its addresses are left as they are. */
+    const char *reason; /* The last one that log_reason() has logged, or "". */
 };
 
 static int prepare_members(struct work *work, struct error *error)
@@ -137,9 +139,33 @@ static int expire_health(struct work *work, const struct db_value *row, struct e
                : ERROR_NONE;
 }
 
-/* Writes WANTED, which has a member, unless ROW has it already. */
+/* Gives the next change of a holder the reason of MOVE in the history; none if MOVE is NULL. A failover
+ * moves many addresses for one reason, so only a new one is logged. */
+static int log_reason(struct work *work, const struct traffic_move *move, struct error *error)
+{
+    const char *reason = "";
+    struct change change;
+
+    if (move != NULL) {
+        reason = arena_printf(work->tx->arena, "The address %s %s. %s",
+                              move->to[0] != '\0' ? "has left" : "is no longer served by",
+                              strcmp(move->from, "none") != 0 ? move->from : "this server",
+                              move_reason_find(move, work->request));
+    }
+    if (reason == NULL) {
+        return error_no_memory(error);
+    }
+    if (strcmp(reason, work->reason) == 0) {
+        return ERROR_NONE;
+    }
+    work->reason = reason;
+    change = change_of_reason(reason);
+    return store_tx_log(work->tx, &change, error);
+}
+
+/* Writes WANTED, which has a member, unless ROW has it already. MOVE may be NULL. */
 static int write_holder(struct work *work, const struct db_value *row, struct assignment wanted,
-                        struct error *error)
+                        const struct traffic_move *move, struct error *error)
 {
     struct store_assign_request *r = work->request;
     bool has_holder = row[COLUMN_HAS_HOLDER].integer;
@@ -164,25 +190,33 @@ static int write_holder(struct work *work, const struct db_value *row, struct as
 
     if (!stays || was_stranded != wanted.is_stranded ||
         strcmp(row[COLUMN_MEMBER].bytes.data, holder.member) != 0) {
-        rv = traffic_records_put_holder(work->tx, &work->network, has_holder ? &former : NULL,
-                                        &holder, error);
+        rv = log_reason(work, move, error);
+        if (rv == ERROR_NONE) {
+            rv = traffic_records_put_holder(work->tx, &work->network, has_holder ? &former : NULL,
+                                            &holder, error);
+        }
     }
     return rv != ERROR_NONE || !wanted.is_stranded ? rv : expire_health(work, row, error);
 }
 
-static int delete_holder(struct work *work, const struct db_value *row, struct error *error)
+/* MOVE may be NULL. */
+static int delete_holder(struct work *work, const struct db_value *row,
+                         const struct traffic_move *move, struct error *error)
 {
-    const int rv = expire_health(work, row, error);
+    int rv = expire_health(work, row, error);
 
-    return rv != ERROR_NONE || !row[COLUMN_HAS_HOLDER].integer
-               ? rv
-               : traffic_records_delete_holder(work->tx, &work->network,
-                                               row[COLUMN_ADDRESS].bytes.data, error);
+    if (rv != ERROR_NONE || !row[COLUMN_HAS_HOLDER].integer) {
+        return rv;
+    }
+    rv = log_reason(work, move, error);
+    return rv != ERROR_NONE ? rv
+                            : traffic_records_delete_holder(work->tx, &work->network,
+                                                            row[COLUMN_ADDRESS].bytes.data, error);
 }
 
 /* Notes that the address IP of ITEM has left its holder for TAKER_ID, which may be 0. */
 static int note_move(struct work *work, const struct item *item, const struct ip *ip,
-                     int64_t taker_id, struct error *error)
+                     int64_t taker_id, const struct traffic_move **ret_move, struct error *error)
 {
     const struct db_value *row = item->row;
     const struct traffic_member *taker = traffic_members_find(&work->request->members, taker_id);
@@ -205,15 +239,21 @@ static int note_move(struct work *work, const struct item *item, const struct ip
     }
     *work->moves_end = move;
     work->moves_end = &move->next;
+    *ret_move = move;
     return ERROR_NONE;
 }
 
 static int delete_records(struct work *work, const struct db_value *row, struct error *error)
 {
+    int rv;
+
     if (!row[COLUMN_HAS_HOLDER].integer && !row[COLUMN_HAS_HEALTH].integer) {
         return ERROR_NONE;
     }
-    return traffic_records_delete(work->tx, &work->network, row[COLUMN_ADDRESS].bytes.data, error);
+    rv = log_reason(work, NULL, error);
+    return rv != ERROR_NONE ? rv
+                            : traffic_records_delete(work->tx, &work->network,
+                                                     row[COLUMN_ADDRESS].bytes.data, error);
 }
 
 /* The network of ROW is selected. */
@@ -248,6 +288,7 @@ static int write_item(struct work *work, const struct item *item,
     const struct assignment wanted = tied->assignment;
     const struct db_value *row = item->row;
     int64_t holder_id = row[COLUMN_MEMBER_ID].integer;
+    const struct traffic_move *move = NULL;
     int rv = ERROR_NONE;
 
     work->network = item->network;
@@ -259,15 +300,15 @@ static int write_item(struct work *work, const struct item *item,
         return ERROR_NONE;
     }
     if (holder_id != 0 && wanted.member_id != holder_id) {
-        rv = note_move(work, item, &tied->address, wanted.member_id, error);
+        rv = note_move(work, item, &tied->address, wanted.member_id, &move, error);
     } else if (holder_id != 0 && wanted.is_stranded && !row[COLUMN_STRANDED].integer) {
-        rv = note_move(work, item, &tied->address, 0, error);
+        rv = note_move(work, item, &tied->address, 0, &move, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
     }
-    return wanted.member_id != 0 ? write_holder(work, row, wanted, error)
-                                 : delete_holder(work, row, error);
+    return wanted.member_id != 0 ? write_holder(work, row, wanted, move, error)
+                                 : delete_holder(work, row, move, error);
 }
 
 static int read_row(struct work *work, int64_t network_id, const char *address,
@@ -564,7 +605,7 @@ static int follow_order(struct work *work, struct error *error)
 int store_traffic_assign(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct store_assign_request *r = (struct store_assign_request *)request;
-    struct work work = {.request = r, .tx = tx, .moves_end = &r->moves};
+    struct work work = {.request = r, .tx = tx, .moves_end = &r->moves, .reason = ""};
     struct changes created = r->created;
     struct change change;
     int rv = store_tx_require_schema(tx, SCHEMA_WITH_LEASES, error);

@@ -58,7 +58,7 @@ struct store_assign_request {
     /* TIES of an earlier request. They are read anew for the first page, and if a record of CREATED has
      * other keys, unless that is a new group of one. */
     const struct ties *known_ties;
-    /* May be NULL. With an order, the leases of STANDINGS have their texts, and RECOUNTS is true. */
+    /* May be NULL. With an order, RECOUNTS is true. */
     struct traffic_order *order;
 
     /* Outputs. */

@@ -1,6 +1,13 @@
 #include "records/traffic/traffic_problems.h"
 
+#include "base/json_read.h"
+#include "base/json_tree.h"
+#include "records/traffic/traffic_health.h"
+#include "records/traffic/traffic_records.h"
+#include "rules/traffic/health.h"
 #include "store/schema.h"
+
+#include <string.h>
 
 /* The casts and the checks of JSON are for rows that an administrator's SQL has written. */
 #define SUBJECT "CAST(subject AS TEXT)"
@@ -81,6 +88,68 @@ static int store_begin(struct store_tx *tx, const struct problem_write *write, s
     return rv != ERROR_NONE ? rv : db_exec_deferred(tx->db, &create, params, error);
 }
 
+static const char *text_of(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+
+    return text != NULL ? text : "";
+}
+
+/* Finds a target of the backend that the problem in RECORD names. *RET_TARGET is NULL if none has failed
+ * its check. */
+static int find_offline(struct store_tx *tx, const json_t *record,
+                        const struct traffic_target **ret_target, struct error *error)
+{
+    const char *backend = text_of(json_object_get(record, "problem"), "backend");
+    struct traffic_health health = {0};
+    int64_t network_id = 0;
+    int rv = backend[0] == '\0'
+                 ? ERROR_NOT_FOUND
+                 : traffic_records_find_network(tx, text_of(record, "project"),
+                                                text_of(record, "network"), &network_id, error);
+
+    if (rv == ERROR_NONE) {
+        rv = store_health_get(tx, network_id, text_of(record, "name"), &health, error);
+    }
+    *ret_target = NULL;
+    for (size_t i = 0; rv == ERROR_NONE && *ret_target == NULL && i < health.n_targets; i++) {
+        if (health_target_has_failed(&health.targets[i]) &&
+            strcmp(health.targets[i].address, backend) == 0) {
+            *ret_target = &health.targets[i];
+        }
+    }
+    if (rv == ERROR_NOT_FOUND || rv == ERROR_CORRUPT) {
+        error_clear(error);
+        return ERROR_NONE;
+    }
+    return rv;
+}
+
+/* A problem of a backend also ends when the health check takes the backend out. That is no repair, so
+ * the end says it. TEXT is a result of find_end(). */
+static int log_end(struct store_tx *tx, const char *text, struct error *error)
+{
+    json_t *record = json_read(text, strlen(text), 0, NULL);
+    const struct traffic_target *offline = NULL;
+    struct buffer amended = {0};
+    struct json_writer w;
+    int rv = find_offline(tx, record, &offline, error);
+
+    if (offline != NULL && json_object_set_new(json_object_get(record, "problem"), "offline_port",
+                                               json_integer(offline->port)) != 0) {
+        rv = error_no_memory(error);
+    } else if (offline != NULL) {
+        json_writer_init(&w, &amended, false);
+        json_write_tree(&w, record);
+        text = buffer_string(&amended);
+        rv = text == NULL ? error_no_memory(error) : ERROR_NONE;
+    }
+    rv = rv != ERROR_NONE ? rv : log_record(tx, text, error);
+    buffer_close(&amended);
+    json_decref(record);
+    return rv;
+}
+
 static int store_end(struct store_tx *tx, const struct problem_write *write, struct error *error)
 {
     const struct db_value subject = db_text(write->row.subject);
@@ -90,7 +159,7 @@ static int store_end(struct store_tx *tx, const struct problem_write *write, str
     if (rv != ERROR_NONE || record == NULL) {
         return rv;
     }
-    rv = log_record(tx, record, error);
+    rv = log_end(tx, record, error);
     return rv != ERROR_NONE ? rv : db_exec_deferred(tx->db, &delete, &subject, error);
 }
 

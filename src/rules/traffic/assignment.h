@@ -42,7 +42,8 @@ struct assignment_member {
     bool is_starting; /* It keeps its addresses, and its last lease says that it will serve soon. */
     bool is_shutting_down; /* It is leaving, and not by `lbtrafficd --cleanup`. */
     bool is_behind;        /* Its findings may be about older records than the other members'. */
-    const struct lease *lease; /* Needed for STANDING_SERVING. Its texts aren't used. */
+    const struct lease *lease; /* Needed for STANDING_SERVING. No decision reads its texts. */
+    const char *failure;       /* That of its last lease, for the reason of a move. NULL: none. */
     int64_t n_held;
     int64_t stand_in_id; /* The member that says that it stands in for this one; 0: none. */
 };

@@ -182,10 +182,15 @@ static void append_problem(const json_t *item, struct buffer *line)
     const json_int_t n_addresses = member_integer(problem, "addresses");
     const bool is_end = member_is(item, "type", "delete");
 
-    buffer_printf(line, "%c %s %s:", is_end ? '-' : '+',
+    buffer_printf(line, "%c %s %s", is_end ? '-' : '+',
                   member_is(problem, "severity", "unknown") ? "unknown state"
                                                             : member_text(problem, "severity"),
                   is_end ? "ended" : "began");
+    if (json_object_get(problem, "offline_port") != NULL) {
+        buffer_printf(line, ", but the backend is offline on port %lld",
+                      member_integer(problem, "offline_port"));
+    }
+    buffer_append_char(line, ':');
     if (!member_is(item, "name", "")) {
         buffer_append_char(line, ' ');
         history_append_names(item, line);
@@ -257,6 +262,13 @@ static void append_subject(const json_t *item, struct buffer *line)
     }
 }
 
+static void append_reason(const json_t *item, struct buffer *line)
+{
+    const char *reason = member_text(item, "reason");
+
+    buffer_printf(line, "    %s%s", reason, text_full_stop(reason));
+}
+
 static void append_line(struct buffer *out, const json_t *item,
                         void (*append)(const json_t *item, struct buffer *line))
 {
@@ -288,6 +300,9 @@ static int print_item(struct ctl *ctl, const json_t *item, json_int_t previous,
     }
     if (!field_changes_append(&text, json_object_get(item, "fields"))) {
         xalloc_die();
+    }
+    if (json_object_get(item, "reason") != NULL) {
+        append_line(&text, item, append_reason);
     }
     fputs(xalloc_string(&text), ctl->out);
     buffer_close(&text);
@@ -372,7 +387,7 @@ static void add_problem_rows(struct table *table, const char **cells, const json
     }
 }
 
-/* Adds a row for each changed field, and at least one. */
+/* Adds a row for each changed field, and at least one. The reason of a move gets a further one. */
 static void add_rows(struct table *table, const json_t *item, enum format format)
 {
     const json_t *fields = json_object_get(item, "fields");
@@ -402,6 +417,12 @@ static void add_rows(struct table *table, const json_t *item, enum format format
         for (size_t i = 0; i == 0 || i < json_array_size(fields); i++) {
             add_row(table, cells, json_array_get(fields, i));
         }
+    }
+    if (json_object_get(item, "reason") != NULL) {
+        cells[FIELD] = "reason";
+        cells[BEFORE] = "";
+        cells[AFTER] = member_text(item, "reason");
+        table_add(table, cells);
     }
     buffer_close(&user);
     buffer_close(&record);
