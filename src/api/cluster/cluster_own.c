@@ -33,9 +33,10 @@ static int decode(const struct api_call *call, struct own_call *own, struct erro
     int rv =
         body_cluster_own(call->http->body, call->http->body_size, &call->http->arena, &body, error);
 
-    if (rv == ERROR_NONE) {
-        rv = check_pin(body.key_pin, false, error);
+    if (rv != ERROR_NONE) {
+        return rv;
     }
+    rv = check_pin(body.key_pin, false, error);
     if (rv == ERROR_NONE) {
         rv = check_pin(body.next_key_pin, true, error);
     }
