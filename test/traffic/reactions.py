@@ -18,6 +18,7 @@ from fixture import COMMAND_PAUSE_S, dropping, running_site
 from holders import await_cluster, events
 from lab import LIMIT_S, Failure, wait_for
 from peers import Server, connect, start_thread
+from recipes import UNPACKED, start_ufw
 from scenarios import Void
 from stalls import ENOUGH_S, Stopwatch
 
@@ -26,6 +27,7 @@ ROUND_S = 0.4  # The rules sample a client's connections at that pace.
 HEALED_S = 30
 CONFIRMED_S = 15  # Without a confirmation, the error would last for 30 s after the move.
 DIVERTED_S = 60
+MOVED_S = 10  # A holder whose checks fail loses its VIP well within this time.
 STEADY_S = 10  # Then traffic.prefer counts a restarted member.
 CHECKED = {"healthcheck": "true"}
 
@@ -369,3 +371,26 @@ def move_in_vain(site, stalls):
 
 def test_the_status_fails_throughout_a_move_that_does_not_help(site):
     run(site, move_in_vain)
+
+
+def test_a_backend_that_bans_the_checks_moves_no_vip(site):
+    """ufw first bans the VIP. The probes that look for the cause get the node banned, too."""
+    def read_reasons():
+        health = site.nodes[2].records("health").get(address, {})
+        return [target.get("reason") for target in health.get("targets", [])]
+
+    if not UNPACKED.exists():
+        pytest.skip(f"{UNPACKED} is missing: contrib/setup makes it")
+    site.set_long_failover(True)
+    b1 = site.backends[0]
+    shell = start_ufw(site, b1)
+    try:
+        shell("ufw limit 8080/tcp; ufw allow 8080/udp")
+        address = site.create([b1], config=CHECKED | {"healthcheck.interval": "2"})
+        before = site.nodes[2].records("holder")[address]["member"]
+        wait_for("the node's ban", lambda: "Connection refused" in read_reasons())
+        time.sleep(MOVED_S)
+        assert site.nodes[2].records("holder")[address]["member"] == before
+        assert "Connection refused" in read_reasons()
+    finally:
+        shell("ufw --force disable")

@@ -41,6 +41,7 @@ struct health_target {
     bool was_paused : 1;    /* Before the last edit, the target was drained or off. */
     bool fails_clients : 1; /* DIVERSION was running at the last look. */
     bool was_usable : 1;    /* The target was usable until this node's probes took it offline. */
+    bool bans_listen : 1;   /* See health_bans_listen(). */
     /* The probes that a spared target may still fail (health_follow_link()). 0: it isn't spared. */
     unsigned n_chances : 2;
 };
@@ -91,10 +92,17 @@ static enum target_response derive_response(const struct health *health, size_t 
 /* The only writer of a condition. Call it after each change of an input of derive_condition(). */
 static void update_condition(struct health *health, size_t index)
 {
+    struct health_target *target = &health->targets[index];
     const enum target_condition condition = derive_condition(health, index);
 
     if (condition_is_silent(condition)) {
-        health->targets[index].silent_s = (uint32_t)(clock_monotonic_us() / 1000000);
+        target->silent_s = (uint32_t)(clock_monotonic_us() / 1000000);
+    }
+    if (condition == CONDITION_REFUSES_LISTEN || health_lacks_way_back(health, index)) {
+        target->bans_listen = true;
+    } else if (target->status == CHECK_OFFLINE ? target->cause != CAUSE_REFUSED
+                                               : condition != CONDITION_REFUSING) {
+        target->bans_listen = false;
     }
     health->conditions[index] = (uint8_t)condition;
     health->responses[index] = (uint8_t)derive_response(health, index);
@@ -140,6 +148,7 @@ static void inherit_check(struct health *health, size_t index, const struct heal
         }
         health->targets[index].is_slow = target->is_slow;
         health->targets[index].is_late = target->is_late;
+        health->targets[index].bans_listen = target->bans_listen;
         health->targets[index].n_chances = target->n_chances;
 
         set_reason(&health->targets[index],
@@ -455,6 +464,11 @@ bool health_lacks_way_back(const struct health *health, size_t check)
 {
     return health->targets[check].status == CHECK_OFFLINE &&
            probe_cause_blames_listen(health->targets[check].cause);
+}
+
+bool health_bans_listen(const struct health *health, size_t check)
+{
+    return health->targets[check].bans_listen;
 }
 
 void health_recheck_offline(struct health *health)

@@ -116,6 +116,10 @@ bool health_awaits_probes(const struct health *health);
  * With direct return, the listen address is the destination of the failing probes. */
 bool health_lacks_way_back(const struct health *health, size_t check);
 
+/* True: the target has failed only the probes with the listen address, and at most refuses the others
+ * since. A limit of rates bans the node's own address, too, for the controls of those probes. */
+bool health_bans_listen(const struct health *health, size_t check);
+
 /* True: the target is online, but answers late (probe_timing_is_late()). */
 bool health_is_late(const struct health *health, size_t check);
 

@@ -25,7 +25,7 @@ struct port_state {
     const struct service_port *port; /* NULL: the default target of a forward. */
     size_t n_active;
     size_t n_cut; /* Targets to which the kernel has no working route. */
-    /* Targets that are offline on this node, not counting those that only lack a way back. */
+    /* Targets that are offline on this node, unless only the listen address causes that. */
     size_t n_down;
     size_t n_holder_down; /* The same count by the stored health. 0 if this node is the holder. */
     size_t n_stored_down; /* Targets that are offline in the store, and not online here. */
@@ -87,6 +87,8 @@ static void add_checked(struct port_state *state, const struct reach *reach,
     bool fails_holder = !reach->was_held && health_is_stored_offline(health, target->check);
     bool is_offline = fails_here || fails_holder;
     bool lacks_way_back = health_lacks_way_back(health, target->check);
+    /* The next holder would use the listen address, too. */
+    bool is_banned = outcome == PROBE_DOWN && health_bans_listen(health, target->check);
     size_t n_cut = state->n_cut;
     bool is_cut;
 
@@ -97,12 +99,12 @@ static void add_checked(struct port_state *state, const struct reach *reach,
     state->n_passing += !is_offline && (outcome == PROBE_ANSWERED || outcome == PROBE_SILENT);
     state->n_answering += !is_cut && (health->conditions[target->check] == CONDITION_OTHER_ROLE ||
                                       health->conditions[target->check] == CONDITION_ERROR);
-    state->n_down += fails_here && !lacks_way_back;
+    state->n_down += fails_here && !lacks_way_back && !is_banned;
     state->n_holder_down += fails_holder && !lacks_way_back;
     state->n_stored_down += health_is_stored_offline(health, target->check) && !lacks_way_back &&
                             health_get_status(health, target->check) != CHECK_ONLINE;
     state->n_stored_up += !health_is_stored_offline(health, target->check);
-    state->n_failing += is_cut || (is_offline && outcome == PROBE_DOWN);
+    state->n_failing += is_cut || (is_offline && outcome == PROBE_DOWN && !is_banned);
     state->n_reached += !is_cut && reach->standby_probe != NULL &&
                         standby_probe_reaches(reach->standby_probe, target->check);
     if (lacks_way_back && state->without_way_back == NULL) {

@@ -222,6 +222,25 @@ static void a_missing_way_back_moves_nothing(void **state)
     assert_int_equal(after(60), FINDING_UNSERVED);
 }
 
+static void a_ban_that_spreads_to_the_node_moves_nothing(void **state)
+{
+    (void)state;
+    hold();
+    probe(NO_WAY_BACK, "");
+    health_set_verdict(facts.health, 1, QUICK_PROBE_REFUSING, true);
+    probe("refused", "refused");
+    health_set_verdict(facts.health, 1, QUICK_PROBE_CLEARED, false);
+    store("refused", "refused");
+    assert_int_equal(after(0), NONE);
+    assert_int_equal(after(60), NONE);
+    assert_false(reach.lacks_port);
+
+    probe("", "");
+    probe("refused", "refused");
+    assert_int_equal(after(0), NONE);
+    assert_int_equal(after(1), FINDING_UNFIT);
+}
+
 static void lead_to_both(struct service_port *port)
 {
     port->targets = targets;
@@ -467,6 +486,7 @@ int main(void)
         TEST(a_new_holder_is_not_judged_by_the_stored_health),
         TEST(another_node_is_fit_if_it_serves_more_ports_and_no_fewer),
         TEST(a_missing_way_back_moves_nothing),
+        TEST(a_ban_that_spreads_to_the_node_moves_nothing),
         TEST(an_earlier_holder_stays_unfit_until_its_probes_pass),
         TEST(a_holder_stays_unfit_if_a_further_port_fails_during_the_move),
         TEST(a_node_that_fails_only_as_the_holder_backs_off),
