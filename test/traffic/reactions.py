@@ -161,6 +161,11 @@ def await_problems(site, expected):
     return wait_for("the problems", attempt, COMMAND_PAUSE_S)
 
 
+def read_tally(problem):
+    """Returns how many of the sampled connections have failed, and their number."""
+    return map(int, re.search(r"(\d+) of (\d+) sampled connections", problem["cause"]).groups())
+
+
 def await_history(site, case, code, change):
     """Returns the problem of the history's item about the begin ("create") or end of CODE."""
     path = f"/2.0/history?problems=only&name={case.address}"
@@ -371,6 +376,29 @@ def move_in_vain(site, stalls):
 
 def test_the_status_fails_throughout_a_move_that_does_not_help(site):
     run(site, move_in_vain)
+
+
+def lose_packets(site, stalls):
+    """The second try saves so many handshakes that less than a third fail."""
+    def find_error():
+        found = read_problems(site)[case.address]
+        error = found.get("error", {})
+        return "move_ruled_out" in found and error.get("code") == "tcp_answers_ended" and error
+
+    n1 = site.nodes[0]
+    case = Case(create(site, prefer=n1.name, source="node"))
+    mac = n1.on(site.front).mac
+    with traffic(site, [case]):
+        wait_for("the preferred holder", lambda: site.holder(case.address) is n1)
+        await_served([case])
+        with dropping(site, *(f"ether {way} {mac} tcp {port} {PORT} numgen random mod 100 < 30"
+                              for way in ("saddr", "daddr") for port in ("sport", "dport"))):
+            n_failed, n_sampled = read_tally(wait_for("the error", find_error, COMMAND_PAUSE_S))
+            assert 3 <= n_failed <= n_sampled
+
+
+def test_a_lossy_node_that_keeps_its_vip_fails_the_status(site):
+    run(site, lose_packets)
 
 
 def test_a_backend_that_bans_the_checks_moves_no_vip(site):

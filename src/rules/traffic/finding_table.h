@@ -287,20 +287,24 @@ ROW(DSR_BACKEND_FAILS_AT_LISTEN_ADDRESS, "dsr_backend_fails_at_listen_address", 
 ROW(HANDSHAKES_ENDED, "handshakes_ended", FINDING_REPLIES, SEVERITY_ERROR, 0,
     "reference/real-clients.md#replies",
     "Clients of {port}, such as {client}, no longer finish their handshakes, although the node "
-    "sends the replies",
+    "sends the replies. When the node found this, {count} of {total} sampled connections had "
+    "failed",
     "`ip route get {client}` on the node leads to {interface}. Correct that route if it is wrong. "
     "Otherwise check the routers and firewalls on the way to the client")
 ROW(DSR_HANDSHAKES_ENDED, "dsr_handshakes_ended", FINDING_REPLIES, SEVERITY_ERROR, 0,
     "reference/real-clients.md#replies",
     "Clients of {port}, such as {client}, no longer finish their handshakes, although the node "
-    "passes them to the backends",
+    "passes them to the backends. When the node found this, {count} of {total} sampled connections "
+    "had failed",
     "Check that the backends admit {client} and have a route to it, and that the routers on that "
     "way pass packets from the listen address")
 ROW(TCP_ANSWERS_ENDED, "tcp_answers_ended", FINDING_REPLIES, SEVERITY_ERROR, 0,
     "reference/real-clients.md#replies",
-    "Clients that were served at {port}, such as {client}, now reach the node but aren't accepted",
+    "Clients that were served at {port}, such as {client}, now reach the node but aren't accepted. "
+    "When the node found this, {count} of {total} sampled connections had failed",
     "Look for a limit of rates, or a rule that drops {client}, in the firewalls of the node and "
-    "the backends. With traffic.source=client, also check the backends' routes")
+    "the backends. Check whether the node's links lose packets. With traffic.source=client, also "
+    "check the backends' routes")
 ROW(FEW_CLIENTS_FAIL, "few_clients_fail", FINDING_REPLIES, SEVERITY_WARNING, 0,
     "reference/real-clients.md#replies",
     "Some clients, such as {client}, keep failing at {port}, while the others are idle or served",
@@ -308,25 +312,29 @@ ROW(FEW_CLIENTS_FAIL, "few_clients_fail", FINDING_REPLIES, SEVERITY_WARNING, 0,
     "them")
 ROW(UDP_ANSWERS_ENDED, "udp_answers_ended", FINDING_REPLIES, SEVERITY_ERROR, 0,
     "reference/real-clients.md#replies",
-    "Clients that were answered at {port}, such as {client}, get no more answers",
+    "Clients that were answered at {port}, such as {client}, get no more answers. When the node "
+    "found this, {count} of {total} sampled flows had failed",
     "Check the backends' servers, their firewalls and their way back. A health check that expects "
     "an answer takes silent backends out")
 ROW(BACKEND_HANDSHAKES_ENDED, "backend_handshakes_ended", FINDING_REPLIES, SEVERITY_ERROR, 0,
     "reference/real-clients.md#one-backend-of-several",
     "Clients of {port}, such as {client}, no longer finish their handshakes with the backend "
-    "{backend} port {port_number}, while other backends serve{details}",
+    "{backend} port {port_number}, while other backends serve{details}. When the node found this, "
+    "{count} of {total} sampled connections had failed",
     "Check that {backend} admits {client} and has a route to it. Drain that backend until it is "
     "repaired")
 ROW(BACKEND_ANSWERS_ENDED, "backend_answers_ended", FINDING_REPLIES, SEVERITY_ERROR, 0,
     "reference/real-clients.md#one-backend-of-several",
     "Clients of {port}, such as {client}, get no more answers from the backend {backend} port "
-    "{port_number}, while other backends answer",
+    "{port_number}, while other backends answer. When the node found this, {count} of {total} "
+    "sampled flows had failed",
     "Check the server on {backend}, its firewall and its way back. A health check that expects an "
     "answer takes silent backends out")
 ROW(SERVICE_ANSWERS_ENDED, "service_answers_ended", FINDING_REPLIES, SEVERITY_ERROR, 0,
     "reference/floating-addresses.md#the-clients-ports",
-    "Clients that were served at {port}, such as {client}, are now refused or get no answer. "
-    "None has been served since",
+    "Clients that were served at {port}, such as {client}, are now refused or get no answer. None "
+    "has been served since. When the node found this, {count} of {total} sampled connections had "
+    "failed",
     "Check that the service listens at the floating address, and the node's rules of filters and "
     "NAT. After a repair, the next served client ends this problem. If the port is closed on "
     "purpose, let traffic.ports list only the open ones")
@@ -335,38 +343,43 @@ ROW(SERVICE_ANSWERS_ENDED, "service_answers_ended", FINDING_REPLIES, SEVERITY_ER
 
 ROW(REQUESTS_UNANSWERED, "requests_unanswered", FINDING_TRANSFERS, SEVERITY_ERROR, 0,
     "reference/real-clients.md#after-the-handshake",
-    "Clients of {port}, such as {client}, still connect, but no longer get an answer{details}",
+    "Clients of {port}, such as {client}, still connect, but no longer get an answer{details}. "
+    "When the node found this, {count} of {total} sampled connections had failed",
     "Check whether the service hangs, or is a proxy that has lost its servers; a health check with "
     "healthcheck.type=http or healthcheck.expect notices both. If the service does answer, compare "
     "the MTUs of its interface, its switch port and the way from there")
 ROW(CONNECTIONS_CLOSED_UNANSWERED, "connections_closed_unanswered", FINDING_TRANSFERS,
     SEVERITY_ERROR, 0, "reference/real-clients.md#after-the-handshake",
     "Clients of {port}, such as {client}, still connect, but the server's side now ends their "
-    "connections without an answer{details}",
+    "connections without an answer{details}. When the node found this, {count} of {total} sampled "
+    "connections had failed",
     "Check the service, and any proxy or firewall before it. A health check with "
     "healthcheck.type=http or healthcheck.expect notices such a service")
 ROW(LARGE_REPLIES_UNACKNOWLEDGED, "large_replies_unacknowledged", FINDING_TRANSFERS, SEVERITY_ERROR,
     0, "reference/real-clients.md#after-the-handshake",
-    "Clients of {port}, such as {client}, connect, but don't acknowledge large replies{details}",
+    "Clients of {port}, such as {client}, connect, but don't acknowledge large replies{details}. "
+    "When the node found this, {count} of {total} sampled connections had failed",
     "Compare the MTUs of the interfaces, switches and tunnels between the server and {client}, and "
     "let ICMP's \"packet too big\" pass. If they agree, look for other drops on that way: in "
     "firewalls, and in shapers and full queues (`tc -s qdisc`)")
 ROW(REPLIES_UNACKNOWLEDGED, "replies_unacknowledged", FINDING_TRANSFERS, SEVERITY_ERROR, 0,
     "reference/real-clients.md#after-the-handshake",
     "Clients of {port}, such as {client}, still connect, but no longer acknowledge the "
-    "replies{details}",
+    "replies{details}. When the node found this, {count} of {total} sampled connections had failed",
     "Check the firewalls between the server and {client}. One that keeps state must see both "
     "directions")
 ROW(REQUESTS_UNACKNOWLEDGED, "requests_unacknowledged", FINDING_TRANSFERS, SEVERITY_ERROR, 0,
     "reference/real-clients.md#after-the-handshake",
     "Clients of {port}, such as {client}, still connect, but the server no longer acknowledges "
-    "their requests{details}",
+    "their requests{details}. When the node found this, {count} of {total} sampled connections had "
+    "failed",
     "Check the MTUs and the firewalls between {client} and the server, and that the service "
     "accepts its connections")
 ROW(CONNECTIONS_INTERRUPTED, "connections_interrupted", FINDING_TRANSFERS, SEVERITY_ERROR, 0,
     "reference/real-clients.md#after-the-handshake",
     "Clients of {port}, such as {client}, still connect, but their side now falls silent or resets "
-    "before any answer{details}",
+    "before any answer{details}. When the node found this, {count} of {total} sampled connections "
+    "had failed",
     "Check the firewalls and the MTUs between {client} and the node. A firewall that keeps state "
     "must see both directions")
 ROW(CONNECTIONS_WITHOUT_ANSWER, "connections_without_answer", FINDING_TRANSFERS, SEVERITY_WARNING,

@@ -39,9 +39,10 @@ struct answered_port {
     struct port_history history;
 
     /* For client_watch.c. */
-    bool has_finding[PHASES]; /* The address' finding for that phase names this port. */
-    bool may_ban;             /* This node's firewall may drop some of the port's clients. */
-    uint64_t may_ban_us;      /* When MAY_BAN was found out. */
+    bool has_finding[PHASES];             /* The address' finding for that phase names this port. */
+    struct outcome_count tallies[PHASES]; /* What that finding says about the sample. */
+    bool may_ban;        /* This node's firewall may drop some of the port's clients. */
+    uint64_t may_ban_us; /* When MAY_BAN was found out. */
 
     /* Private. */
     uint32_t targets[ANSWERED_TARGETS_MAX]; /* The ids of the last targets that answered, or 0. */

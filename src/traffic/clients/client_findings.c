@@ -32,6 +32,12 @@ enum finding_owner client_findings_get_owner(const struct answered_port_key *por
                                                                   : OWNER_CLIENT_REPLIES;
 }
 
+const struct finding *client_findings_get(const struct vip *vip, enum finding_owner owner)
+{
+    return findings_get(vip->findings,
+                        owner == OWNER_CLIENT_REPLIES ? FINDING_REPLIES : FINDING_TRANSFERS);
+}
+
 static enum finding_code choose_code(const struct vip *vip, enum finding_owner owner,
                                      const struct verdict *verdict)
 {
@@ -48,11 +54,13 @@ static enum finding_code choose_code(const struct vip *vip, enum finding_owner o
 }
 
 void client_findings_set(const struct vip *vip, const struct answered_port_key *port,
-                         const struct verdict *verdict, const struct target *backend)
+                         const struct verdict *verdict, const struct target *backend,
+                         struct outcome_count *tally)
 {
     const enum finding_owner owner =
         client_findings_get_owner(port, outcome_get_phase(verdict->kind));
     const enum finding_code code = choose_code(vip, owner, verdict);
+    const struct finding *shown = client_findings_get(vip, owner);
     const bool names_backend = backend != NULL && (owner == OWNER_CLIENT_TRANSFERS ||
                                                    code == CODE_BACKEND_HANDSHAKES_ENDED ||
                                                    code == CODE_BACKEND_ANSWERS_ENDED);
@@ -69,10 +77,15 @@ void client_findings_set(const struct vip *vip, const struct answered_port_key *
         snprintf(words + size, sizeof words - (size_t)size, " at the backend %s port %u",
                  IP_TEXT(&backend->address), target_port);
     }
+    if (tally->n_failed == 0 || shown == NULL || shown->code != code ||
+        ip_compare(&shown->backend, names_backend ? &backend->address : &(struct ip){0}) != 0) {
+        *tally = verdict->tally;
+    }
     findings_set(
         vip->findings, owner, code,
         FIELDS(.port = words, .client = &verdict->client,
                .backend = names_backend ? &backend->address : NULL, .port_number = target_port,
                .interface = hop.kind == HOP_INTERFACE ? hop.interface.name : "no interface",
+               .count = tally->n_failed, .total = tally->n_failed + tally->n_served,
                .details = verdict->is_routed ? ". That concerns routed clients" : ""));
 }

@@ -203,19 +203,41 @@ static const struct target *find_trusted(const struct watched *watched, const st
     return NULL;
 }
 
+/* True if most targets of the port have ignored a probe within JUDGE_LOSS_WINDOW_US. */
+static bool were_most_silent(const struct watched *watched, uint64_t now_us)
+{
+    const struct plan *plan = watched->vip->plan;
+    struct service_port in_use;
+    size_t n = 0;
+
+    if (watched->entry == NULL || !service_port_is_checked(plan->service, watched->entry)) {
+        return false;
+    }
+    in_use = plan_port_in_use(plan, watched->entry);
+    for (size_t i = 0; i < in_use.n_targets; i++) {
+        n += health_was_silent(watched->vip->health, in_use.targets[i].check,
+                               now_us - MIN(now_us, JUDGE_LOSS_WINDOW_US));
+    }
+    return 2 * n > in_use.n_targets;
+}
+
 /* Returns the verdict to report. RET_BACKEND gets the target that it blames, or NULL. */
 static struct verdict judge(const struct client_watch *watch, struct answered_port *port,
                             enum phase phase, const struct watched *watched,
                             const struct target **ret_backend)
 {
-    const struct verdict verdict = judge_port(&port->history, phase, watch->now_us);
+    struct verdict verdict;
 
+    port->history.were_most_silent = were_most_silent(watched, watch->now_us);
+    verdict = judge_port(&port->history, phase, watch->now_us);
     *ret_backend = verdict.backend.family != 0 ? find_trusted(watched, &verdict.backend) : NULL;
     if (verdict.backend.family != 0 && *ret_backend == NULL) {
         port_history_forgive_backend(&port->history, &verdict.backend);
         return (struct verdict){.level = VERDICT_NONE};
     }
-    return *ret_backend == NULL && is_unanswered(verdict.kind) && is_one_of_many(watched)
+    /* One port of many may be closed on purpose, but that doesn't silence the probes. */
+    return *ret_backend == NULL && is_unanswered(verdict.kind) && is_one_of_many(watched) &&
+                   !port->history.were_most_silent
                ? (struct verdict){.level = VERDICT_NONE}
                : verdict;
 }
@@ -236,8 +258,7 @@ static void claim_finding(const struct client_watch *watch, struct answered_port
                           enum phase phase, const struct vip *vip, enum verdict_level level)
 {
     const enum finding_owner owner = client_findings_get_owner(&port->key, phase);
-    const struct finding *shown = findings_get(
-        vip->findings, owner == OWNER_CLIENT_REPLIES ? FINDING_REPLIES : FINDING_TRANSFERS);
+    const struct finding *shown = client_findings_get(vip, owner);
 
     if (shown != NULL && (level != VERDICT_FAULT || shown->severity != FINDING_WARNING)) {
         return;
@@ -249,6 +270,7 @@ static void claim_finding(const struct client_watch *watch, struct answered_port
         }
     }
     port->has_finding[phase] = true;
+    port->tallies[phase] = (struct outcome_count){0};
 }
 
 static void judge_phase(const struct client_watch *watch, struct answered_port *port,
@@ -273,7 +295,7 @@ static void judge_phase(const struct client_watch *watch, struct answered_port *
     }
     claim_finding(watch, port, phase, watched.vip, verdict.level);
     if (port->has_finding[phase]) {
-        client_findings_set(watched.vip, &port->key, &verdict, backend);
+        client_findings_set(watched.vip, &port->key, &verdict, backend, &port->tallies[phase]);
     }
 }
 

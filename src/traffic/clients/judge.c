@@ -26,6 +26,10 @@
 /* A fault of a quiet port's backend ends after so many of the average pauses between its failures. */
 #define QUIET_PAUSES 16
 
+/* Lost handshakes are a fault from this number on, until none has become known for this time. */
+#define LOSSES_MIN       4
+#define LOSSES_MEMORY_US UINT64_C(8000000)
+
 #define BACKENDS_MAX 32
 #define CLIENTS_MAX  96
 
@@ -496,6 +500,7 @@ static void judge_period(const struct scene *scene, const struct group *group,
         verdict.backend = group->backend != 0 ? period->last->outcome.backend : (struct ip){0};
         verdict.is_routed = !extent.fails_link && (group->only_routed || extent.serves_link);
         verdict.n_known = extent.n_proven;
+        verdict.tally = period->tally;
         *worst = verdict;
     }
 }
@@ -526,6 +531,53 @@ static void judge_backend(const struct scene *scene, unsigned backend, struct ve
     }
 }
 
+/* Replaces WORST if, within JUDGE_LOSS_WINDOW_US, several backends have ignored a tenth of the known
+ * clients' SYNs, and have accepted others in between. No backend is to blame then. */
+static void judge_losses(const struct scene *scene, struct verdict *worst)
+{
+    struct verdict verdict = {.level = VERDICT_FAULT, .kind = OUTCOME_NOT_ACCEPTED};
+    const struct noted_outcome *last = NULL;
+    unsigned n_lost = 0;
+    unsigned n_served_later = 0; /* After the last loss. */
+    bool is_partial = false;
+
+    for (size_t i = scene->phase->n_outcomes; i-- > 0;) {
+        const struct noted_outcome *noted = &scene->phase->outcomes[i];
+        const struct outcome *outcome = &noted->outcome;
+        const bool is_served = outcome_is_success(outcome->kind);
+
+        /* A success lacks IS_KNOWN, but makes its client known. */
+        if ((!outcome->is_known && !is_served) ||
+            outcome->begun_us + JUDGE_LOSS_WINDOW_US < scene->now_us) {
+            continue;
+        }
+        add(&verdict.tally, (struct outcome_count){.n_served = is_served, .n_failed = !is_served});
+        if (outcome->kind != OUTCOME_NOT_ACCEPTED || outcome->backend.family == 0) {
+            continue;
+        }
+        if (n_lost++ == 0) {
+            last = noted;
+            n_served_later = verdict.tally.n_served;
+            verdict.client = outcome->client;
+            verdict.last_us = outcome->begun_us;
+        }
+        if (ip_compare(&outcome->client, &verdict.client) < 0) {
+            verdict.client = outcome->client;
+        }
+        verdict.n_known = MAX(verdict.n_known,
+                              ip_compare(&outcome->client, &last->outcome.client) != 0 ? 2U : 1U);
+        verdict.is_alike |= noted->backend != last->backend;
+        verdict.since_us = outcome->begun_us;
+        is_partial = verdict.tally.n_served > n_served_later;
+    }
+    if (is_partial && verdict.is_alike && verdict.n_known > 1 &&
+        n_lost >= MAX(LOSSES_MIN, (verdict.tally.n_served + verdict.tally.n_failed) / 10) &&
+        verdict.last_us - verdict.since_us >= JUDGE_SPAN_US &&
+        scene->now_us - last->noted_us <= LOSSES_MEMORY_US) {
+        *worst = verdict;
+    }
+}
+
 struct verdict judge_port(struct port_history *history, enum phase phase, uint64_t now_us)
 {
     struct scene scene = {history, &history->phases[phase], phase == PHASE_HANDSHAKE, 0, now_us};
@@ -550,6 +602,9 @@ struct verdict judge_port(struct port_history *history, enum phase phase, uint64
             if (applies(&scene, &port_groups[k]) && find_period(&scene, &port_groups[k], &period)) {
                 judge_period(&scene, &port_groups[k], &period, &worst);
             }
+        }
+        if (scene.is_handshake && history->were_most_silent) {
+            judge_losses(&scene, &worst);
         }
     }
     if (worst.level == VERDICT_NONE && scene.phase->fault_us != 0) {

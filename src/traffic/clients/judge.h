@@ -22,6 +22,11 @@
  * far apart, and its fault may last this long after the last one. */
 #define JUDGE_QUIET_MEMORY_US UINT64_C(600000000)
 
+/* A node that loses packets on the way to its backends finds them silent by turns. The second try
+ * then saves so many handshakes that neither phase may fail often enough. So a tenth of the
+ * handshakes suffices if most backends have also been silent within this time. */
+#define JUDGE_LOSS_WINDOW_US UINT64_C(15000000)
+
 enum verdict_level {
     VERDICT_NONE,
     VERDICT_DOUBT, /* Connections keep failing or waiting, but a healthy service may cause that. */
@@ -40,9 +45,10 @@ struct verdict {
     /* Its family is 0 unless all failures are at this backend, and no other has served meanwhile.
      * Nothing then shows whether the backend or the node is at fault. */
     struct ip only_backend;
-    unsigned n_known;  /* How many clients fail that were once served; a lower bound. */
-    uint64_t since_us; /* When the first failed connection began. */
-    uint64_t last_us;  /* When the last failed connection began. */
+    unsigned n_known;           /* How many clients fail that were once served; a lower bound. */
+    struct outcome_count tally; /* The judged group's connections while it has failed. */
+    uint64_t since_us;          /* When the first failed connection began. */
+    uint64_t last_us;           /* When the last failed connection began. */
 };
 
 /* Returns the worst verdict on PHASE, and among equal ones that on a backend. Call it about once a

@@ -61,9 +61,13 @@ struct phase_history {
     uint64_t fault_us;    /* When the reported failures began, or 0 without any. */
 };
 
-/* Starts zeroed, except for IS_UDP. Only judge.c and saved_fault.c may change the rest. */
+/* Starts zeroed, except for IS_UDP. */
 struct port_history {
+    /* Set by the owner. */
     bool is_udp;
+    bool were_most_silent; /* Most backends have ignored probes within JUDGE_LOSS_WINDOW_US. */
+
+    /* Only judge.c and saved_fault.c may change the rest. */
     bool is_server_first;
     uint64_t expected_until_us; /* Until then the port is expected to answer. */
     uint64_t waits_until_us;    /* Until then a long wait for an answer is usual. */

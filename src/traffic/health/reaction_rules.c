@@ -13,7 +13,6 @@
 #define DIVERSION_LONGEST_S (DIVERSION_FIRST_S << DIVERSION_DOUBLINGS)
 
 #define KNOWN_CLIENTS_MIN 2
-#define LOSSES_MIN        4
 
 /* True if failures of KIND are the service's. A backend that has acknowledged a request or closed the
  * connection has been reached through this node. A silent UDP service shows nothing against the node. */
@@ -43,36 +42,6 @@ enum reaction_kind reaction_choose(const struct verdict *verdict, bool has_alter
                    verdict->last_us - verdict->since_us >= JUDGE_BACKEND_SPAN_US
                ? REACTION_DIVERSION
                : REACTION_NONE;
-}
-
-uint64_t reaction_find_losses(const struct port_history *history, uint64_t now_us)
-{
-    const struct phase_history *phase = &history->phases[PHASE_HANDSHAKE];
-    const struct outcome *last = NULL;
-    bool has_other_client = false;
-    bool has_other_backend = false;
-    unsigned n_known = 0;
-    unsigned n_lost = 0;
-
-    for (size_t i = phase->n_outcomes; i-- > 0;) {
-        const struct outcome *outcome = &phase->outcomes[i].outcome;
-
-        /* A success lacks IS_KNOWN, but makes its client known. */
-        if ((!outcome->is_known && !outcome_is_success(outcome->kind)) ||
-            outcome->begun_us + LOSS_WINDOW_US < now_us) {
-            continue;
-        }
-        n_known++;
-        if (outcome->kind == OUTCOME_NOT_ACCEPTED && outcome->backend.family != 0) {
-            last = last != NULL ? last : outcome;
-            has_other_client |= ip_compare(&outcome->client, &last->client) != 0;
-            has_other_backend |= ip_compare(&outcome->backend, &last->backend) != 0;
-            n_lost++;
-        }
-    }
-    return has_other_client && has_other_backend && n_lost >= MAX(LOSSES_MIN, n_known / 10)
-               ? last->begun_us
-               : 0;
 }
 
 void diversion_timer_start(struct diversion_timer *timer, enum outcome_kind failure,

@@ -16,15 +16,6 @@ enum reaction_kind { REACTION_NONE, REACTION_DIVERSION, REACTION_MOVE };
  * clients fail at the next backend, too, and a later verdict moves the address. */
 enum reaction_kind reaction_choose(const struct verdict *verdict, bool has_alternative);
 
-/* A node that loses packets on the way to its backends finds them silent by turns. The second try
- * then saves so many clients that the judge may see no fault. So a smaller share of failures counts
- * if most targets of the port have also failed their quick probes within LOSS_WINDOW_US. */
-#define LOSS_WINDOW_US UINT64_C(15000000)
-
-/* Returns when the last failed connection began if, within that time, several backends have left a
- * tenth of the known clients' SYNs unanswered, and those of several clients. Otherwise returns 0. */
-uint64_t reaction_find_losses(const struct port_history *history, uint64_t now_us);
-
 /* -- One backend fails its clients ------------------------------------------ */
 
 #define DIVERSION_FIRST_S   60

@@ -165,18 +165,6 @@ static bool has_passing_target(const struct plan *plan, const struct service_por
     return false;
 }
 
-static bool were_most_silent(const struct health *health, const struct service_port *in_use,
-                             uint64_t now_us)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; i < in_use->n_targets; i++) {
-        n += health_was_silent(health, in_use->targets[i].check,
-                               now_us - MIN(now_us, LOSS_WINDOW_US));
-    }
-    return 2 * n > in_use->n_targets;
-}
-
 static void note_failure(struct vip *vip, const struct service_port *in_use, uint16_t port,
                          uint64_t failed_us, uint64_t now_us)
 {
@@ -327,9 +315,8 @@ bool reactions_note_verdict(struct vip *vip, uint8_t protocol, uint16_t port,
                             const struct port_history *history, const struct verdict *verdict)
 {
     const uint64_t now_us = clock_monotonic_us();
-    const uint64_t lost_us = reaction_find_losses(history, now_us);
     const struct service_port *found =
-        (verdict->level == VERDICT_FAULT || lost_us != 0) && may_react(vip, find_record(vip))
+        verdict->level == VERDICT_FAULT && may_react(vip, find_record(vip))
             ? service_find_port(vip->plan->service, protocol, port)
             : NULL;
     struct reaction *reaction = vip->reaction;
@@ -346,9 +333,7 @@ bool reactions_note_verdict(struct vip *vip, uint8_t protocol, uint16_t port,
     }
     in_use = plan_port_in_use(vip->plan, found);
     kind = reaction_choose(verdict, has_alternative(vip->plan, &in_use, &verdict->only_backend));
-    if (lost_us != 0 && were_most_silent(vip->health, &in_use, now_us)) {
-        note_failure(vip, &in_use, port, lost_us, now_us);
-    } else if (kind == REACTION_DIVERSION) {
+    if (kind == REACTION_DIVERSION) {
         return divert(vip, &in_use, verdict);
     }
     if (kind == REACTION_MOVE) {

@@ -361,6 +361,9 @@ static void run_stage(struct model *model, enum stage stage, unsigned duration_s
 
         model->now_s++;
         connect_all(model);
+        model->history.were_most_silent =
+            model->situation.loses_probes &&
+            (stage == DURING || (stage == AFTER && to_us(second) < JUDGE_LOSS_WINDOW_US));
         add_due_outcomes(model);
         add_traces(model);
         look_at_losses(model, &look);

@@ -62,6 +62,7 @@ struct situation {
     bool is_udp;
     bool is_direct;
     bool is_server_first;
+    bool loses_probes; /* During the change, the backends are silent for their probes by turns. */
     struct effect usual; /* In all stages. */
     struct effect change;
     struct effect second_change;

@@ -83,6 +83,7 @@ struct row {
 #define UDP         .is_udp = true
 #define DSR         .is_direct = true
 #define UNCHECKED   .is_unchecked = true
+#define LOSSY       .loses_probes = true
 #define MOVED       .memory = HAS_SUMMARY
 
 static const struct row rows[] = {
@@ -133,6 +134,16 @@ static const struct row rows[] = {
     {"most searches are cancelled", MAY_WARN, {CROWDS(STEADY(4, 1), RANDOM(4, 6)), CHANGE(HANG, .crowd = 2, .wait_s = 0.7)}},
     {"a UDP service is slow for most questions", MAY_WARN, {CROWDS(STEADY(4, 1), RANDOM(4, 6)), UDP, CHANGE(HANG, .crowd = 2)}},
     {"half of the requests begin to be rejected", MAY_WARN, {BUSY, CHANGE(CLOSED, .percent = 50)}},
+
+    /* The node loses packets, also those of its probes. The second try saves many handshakes. */
+    {"a lossy node fails a quarter in each phase", FAILS(15, .kind = IGNORED, .is_alike = true, .ends_s = 13), {FEW, LOSSY, CHANGE(IGNORED, .percent = 25), AND(OUTCOME_REPLY_LOST, .percent = 25)}},
+    {"a lossy node fails a third in each phase", FAILS(12, .kind = IGNORED, .is_alike = true, .ends_s = 15), {FEW, LOSSY, .during_s = 300, CHANGE(IGNORED, .percent = 33), AND(OUTCOME_REQUEST_LOST, .percent = 33)}},
+    {"a lossy node fails a fifth of many clients", FAILS(18, .kind = IGNORED, .is_alike = true, .ends_s = 13), {BUSY, LOSSY, CHANGE(IGNORED, .percent = 20)}},
+    {"a lossy node fails few handshakes", PASSES, {BUSY, LOSSY, CHANGE(IGNORED, .percent = 3)}},
+    {"a lossy node fails for 3 s", PASSES, {BUSY, LOSSY, CHANGE(IGNORED, .percent = 70), .during_s = 3}},
+    {"a lossy node fails one client", MAY_WARN, {FEW, LOSSY, CHANGE(IGNORED, .n_clients = 1)}},
+    {"a lossy node fails only strangers", PASSES, {CROWDS(STEADY(4, 4), RANDOM(20, 4, MEANWHILE)), LOSSY, CHANGE(IGNORED, .crowd = 2)}},
+    {"a lossy node fails at one backend", FAILS(14, AT_FIRST), {FEW, LOSSY, CHANGE(IGNORED, AT_FIRST)}},
 
     /* Some of the clients. */
     {"the way back to two clients of three is lost", FAILS(15, .ends_s = 15), {CROWDS(RANDOM(60, 10)), CHANGE(UNFINISHED, .n_clients = 40)}},

@@ -69,39 +69,6 @@ static void a_failing_service_diverts_a_backend_but_moves_nothing(void **state)
     }
 }
 
-static void losses_need_several_known_clients_and_backends(void **state)
-{
-    static const struct {
-        unsigned n_outcomes, n_lost, n_clients, n_backends, age_s;
-        bool is_known, counts;
-    } cases[] = {
-        {40, 4, 2, 2, 14, true, true},   {40, 4, 2, 2, 16, true, false},
-        {40, 4, 1, 2, 3, true, false},   {40, 4, 2, 1, 3, true, false},
-        {40, 40, 9, 3, 3, false, false}, {3, 3, 3, 3, 3, true, false},
-        {60, 5, 3, 3, 3, true, false},   {60, 6, 3, 3, 3, true, true},
-    };
-    const uint64_t now_us = UINT64_C(100000000);
-
-    (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        const uint64_t begun_us = now_us - cases[i].age_s * UINT64_C(1000000);
-        struct noted_outcome outcomes[60] = {0};
-        struct port_history history = {0};
-
-        for (unsigned k = 0; k < cases[i].n_outcomes; k++) {
-            outcomes[k].outcome = (struct outcome){
-                .begun_us = begun_us,
-                .kind = k < cases[i].n_lost ? OUTCOME_NOT_ACCEPTED : OUTCOME_CONNECTED,
-                .client = {4, {203, 0, 113, (uint8_t)(k % cases[i].n_clients)}},
-                .backend = {4, {192, 0, 2, (uint8_t)(k % cases[i].n_backends)}},
-                .is_known = cases[i].is_known && k < cases[i].n_lost}; /* As in attempts.h. */
-            history.phases[PHASE_HANDSHAKE].n_outcomes++;
-        }
-        history.phases[PHASE_HANDSHAKE].outcomes = outcomes;
-        assert_int_equal(reaction_find_losses(&history, now_us), cases[i].counts ? begun_us : 0);
-    }
-}
-
 static uint64_t measure_diversion(struct diversion_timer *timer, uint64_t *now_us)
 {
     const uint64_t start_us = *now_us;
@@ -385,7 +352,6 @@ int main(void)
         cmocka_unit_test(only_a_fault_of_several_known_clients_gets_a_reaction),
         cmocka_unit_test(failures_at_one_backend_move_the_address_only_without_another),
         cmocka_unit_test(a_failing_service_diverts_a_backend_but_moves_nothing),
-        cmocka_unit_test(losses_need_several_known_clients_and_backends),
         cmocka_unit_test(a_diversion_doubles_until_the_target_has_served),
         cmocka_unit_test(a_request_needs_failures_after_the_verdict),
         cmocka_unit_test(each_obstacle_prevents_a_request),
