@@ -27,6 +27,7 @@ ROUND_S = 0.4  # The rules sample a client's connections at that pace.
 HEALED_S = 30
 CONFIRMED_S = 15  # Without a confirmation, the error would last for 30 s after the move.
 DIVERTED_S = 60
+RETURNED_S = 7  # Less than the 8 s that a verdict on the next backend needs.
 MOVED_S = 10  # A holder whose checks fail loses its VIP well within this time.
 STEADY_S = 10  # Then traffic.prefer counts a restarted member.
 CHECKED = {"healthcheck": "true"}
@@ -219,11 +220,14 @@ def freeze_backends(site, stalls):
         await_healing(stalls, healed)
         found = await_problems(site, [*((case, {"backend_diverted"}) for case in healed),
                                       (switched_off, {"error"}), (single, {"error"}),
-                                      (most, {"backend_diverted", "error"})])
+                                      (most, {"error"})])
         problem = found[healed[0].address]["backend_diverted"]
         assert problem["severity"] == "warning"
         assert re.search(rf"{b2.ipv4} port {PORT} .* got no answer\..* for 1 min",
                          problem["cause"])
+        for each in problem, found[switched_off.address]["error"]:
+            n_failed, n_sampled = read_tally(each)
+            assert 3 <= n_failed == n_sampled
         assert "closed or reset" in found[healed[1].address]["backend_diverted"]["cause"]
         report = site.node.lbctl("lb", "check", "lan", healed[0].address)
         assert re.findall(r"^warning +backend (\w+) at .*It is diverted", report, re.M) == [b2.name]
@@ -264,6 +268,72 @@ def freeze_only_used_backend(site, stalls):
 
 def test_a_backend_that_has_all_clients_by_affinity_is_diverted(site):
     run(site, freeze_only_used_backend)
+
+
+def restart_in_turn(site, stalls):
+    b1, b2, b3 = site.backends
+    case = Case(create(site), reset, (b1,))
+    set_backends(site, case, "drain", (b3,))
+    with traffic(site, [case]) as has_begun:
+        has_begun.set()
+        await_problems(site, [(case, {"backend_diverted"})])
+        await_served([case])
+        with Stopwatch(stalls, usual_s=4, limit_s=RETURNED_S) as watch:
+            case.at = (b2,)
+            wait_for("a failure", lambda: not all(case.results.copy()))
+            time.sleep(ROUND_S)  # The clients of that round may still be served.
+            case.results.clear()
+            wait_for("a served client", lambda: any(case.results.copy()))
+        watch.check("the end of the diversion")
+        await_healing(stalls, [case])
+        found = await_problems(site, [(case, {"backend_diverted"})])
+        assert found[case.address]["backend_diverted"]["backend"] == b2.ipv4
+
+
+def test_a_diversion_ends_when_the_other_backend_fails(site):
+    run(site, restart_in_turn)
+
+
+def test_impatient_sticky_clients_divert_no_backend(site):
+    """Three clients stick to b1, and give up most requests. A fourth one is served by b2."""
+    def ask(host, case):
+        with contextlib.suppress(OSError):
+            request(host, cases, case).close()
+
+    def repeat():
+        for i in itertools.count():
+            if done.wait(ROUND_S):
+                return
+            start_thread(ask, site.client, served)
+            for k, host in enumerate(site.clients):  # The rules sample one request of each.
+                start_thread(ask, host, impatient if (i + k) % 4 else served)
+
+    def edit(verb, *hosts):
+        set_backends(site, served, verb, hosts)
+        revision = site.write("GET", f"networks/lan/load-balancers/{served.address}")["revision"]
+        site.await_leases("the edit", lambda lease: lease["revision"] >= revision)
+
+    b1, b2, b3 = site.backends
+    served, impatient = Case("", n_clients=0), Case("", hang, site.backends, n_clients=0)
+    cases, done = [impatient, served], threading.Event()
+    with traffic(site, cases) as has_begun, contextlib.ExitStack() as stack:
+        served.address = impatient.address = create(site, affinity_timeout="600")
+        edit("drain", b1, b3)
+        stack.enter_context(request(site.client, cases, served))  # It keeps b2 despite a drain.
+        edit("enable", b1)
+        edit("drain", b2)
+        impatient.n_clients = 3
+        await_served([impatient])
+        edit("enable", b2)
+        await_served([impatient])
+        impatient.n_clients = 0
+        stack.callback(start_thread(repeat).join)
+        stack.callback(done.set)
+        has_begun.set()
+        problem, = wait_for("a problem", lambda: site.nodes[2].request(
+            "GET", "/internal/traffic/status")["problems"], COMMAND_PAUSE_S)
+        assert (problem["code"], problem["severity"]) == ("connections_without_answer", "warning")
+        assert f"at the backend {b1.ipv4} port" in problem["cause"]
 
 
 def test_a_second_diversion_lasts_longer(site):

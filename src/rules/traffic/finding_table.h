@@ -392,8 +392,9 @@ ROW(CONNECTIONS_WITHOUT_ANSWER, "connections_without_answer", FINDING_TRANSFERS,
 
 ROW(BACKEND_DIVERTED, "backend_diverted", FINDING_DIVERSION, SEVERITY_WARNING, TRAIT_DIVERTS,
     "reference/real-clients.md#reactions",
-    "The backend {backend} port {port_number} passes its checks, but its clients {reason}. So it "
-    "is diverted, and gets no new ones for {count} min{details}",
+    "The backend {backend} port {port_number} passes its checks, but its clients {reason}. {count} "
+    "of {total} sampled connections failed. So the backend is diverted, and gets no new clients "
+    "for {limit} min{details}",
     "Check whether its service hangs or resets connections, and its route to the clients. Drain it "
     "for the repair; it gets clients at once when you enable it again")
 ROW(MOVE_RULED_OUT, "move_ruled_out", FINDING_MOVE, SEVERITY_WARNING, 0,

@@ -292,7 +292,7 @@ struct extent {
     bool serves_link;
     bool is_spread;           /* The failures aren't all at one backend. */
     bool has_other_server;    /* Another backend than that of the last failure has served. */
-    bool is_served_elsewhere; /* A failing client has also been served, in any group. */
+    bool is_served_elsewhere; /* Another backend than the group's has served a failing client. */
 };
 
 struct client {
@@ -300,7 +300,7 @@ struct client {
     struct outcome_count tally;
     bool is_known;
     bool is_proven;
-    bool is_served; /* In any group. */
+    bool is_served_elsewhere;
 };
 
 static void add_client(const struct scene *scene, const struct period *period,
@@ -319,7 +319,7 @@ static void add_client(const struct scene *scene, const struct period *period,
     }
     extent->n_known += client->is_known;
     extent->n_proven += client->is_known && client->is_proven;
-    extent->is_served_elsewhere |= client->is_served;
+    extent->is_served_elsewhere |= client->is_served_elsewhere;
     if (listed != NULL) {
         extent->n_listed++;
         extent->listed_us = MAX(extent->listed_us, listed->recent_until_us);
@@ -349,7 +349,8 @@ static struct extent measure(const struct scene *scene, const struct group *grou
             add(&clients[k].tally, own);
             clients[k].is_known |= outcome->is_known;
             clients[k].is_proven |= i->was_served;
-            clients[k].is_served |= outcome_is_success(outcome->kind);
+            clients[k].is_served_elsewhere |=
+                outcome_is_success(outcome->kind) && i->backend != group->backend;
         }
         if (own.n_failed > 0) {
             extent.kind =
@@ -455,8 +456,12 @@ static enum verdict_level choose_level(const struct scene *scene, const struct g
          period->last->outcome.begun_us - since_us < REJECTIONS_SPAN_US)) {
         return VERDICT_DOUBT;
     }
-    return group->backend == 0 && is_ambiguous(extent->kind) && is_partial ? VERDICT_DOUBT
-                                                                           : VERDICT_FAULT;
+    /* While others are served, the failing clients may be the cause. Affinity can keep them all at
+     * one backend, so that is at fault only if another one serves them. */
+    if (is_ambiguous(extent->kind) && is_partial) {
+        return group->backend != 0 && extent->is_served_elsewhere ? VERDICT_FAULT : VERDICT_DOUBT;
+    }
+    return VERDICT_FAULT;
 }
 
 /* Replaces WORST with the verdict on GROUP's PERIOD, if that is worse. */
@@ -513,6 +518,18 @@ static bool applies(const struct scene *scene, const struct group *group)
                      (!group->with_waits || scene->now_us >= scene->history->waits_until_us);
 }
 
+/* Marks a backend's failures before they suffice for a verdict, so that a diversion can end early. */
+static void mark_unusual(const struct scene *scene, const struct group *group,
+                         const struct period *period)
+{
+    if (period->evidence >= 0 && !has_ended(scene, group, period) &&
+        measure(scene, group, period).n_failing > 1) {
+        for (struct noted_outcome *i = period->first; i <= period->last; i++) {
+            i->is_unusual |= weigh(group, i).n_failed > 0;
+        }
+    }
+}
+
 /* Judges BACKEND. If it stands out, its failures no longer count against the whole port. */
 static void judge_backend(const struct scene *scene, unsigned backend, struct verdict *worst)
 {
@@ -521,8 +538,11 @@ static void judge_backend(const struct scene *scene, unsigned backend, struct ve
         struct period period;
 
         group.backend = backend;
-        if (applies(scene, &group) && find_period(scene, &group, &period) &&
-            period.tally.n_failed > 2 && stands_out(&group, &period)) {
+        if (!applies(scene, &group) || !find_period(scene, &group, &period)) {
+            continue;
+        }
+        mark_unusual(scene, &group, &period);
+        if (period.tally.n_failed > 2 && stands_out(&group, &period)) {
             for (struct noted_outcome *i = period.first; i <= period.last; i++) {
                 i->is_blamed |= weigh(&group, i).n_failed > 0;
             }
@@ -587,7 +607,7 @@ struct verdict judge_port(struct port_history *history, enum phase phase, uint64
     for (size_t i = 0; i < scene.phase->n_outcomes; i++) {
         struct noted_outcome *noted = &scene.phase->outcomes[i];
 
-        noted->is_blamed = false;
+        noted->is_blamed = noted->is_unusual = false;
         has_failure |= !outcome_is_success(noted->outcome.kind) &&
                        now_us - noted->noted_us <= JUDGE_QUIET_MEMORY_US;
     }

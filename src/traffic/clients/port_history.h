@@ -47,10 +47,12 @@ struct noted_outcome {
     bool is_reported; /* A verdict has included the failure, which thus never becomes usual. */
     bool is_blamed;   /* The failure is that of a backend which fails while others serve. */
     bool was_blamed;  /* That verdict was on its backend. */
-    uint8_t backend;  /* A number for the backend, from 1; 0 without one. */
+    /* Chance doesn't explain the present failures of its backend, however briefly they have lasted. */
+    bool is_unusual;
+    uint8_t backend; /* A number for the backend, from 1; 0 without one. */
 };
 
-/* Only judge.c and saved_fault.c may use the members. */
+/* Only judge.c and saved_fault.c may change the members. */
 struct phase_history {
     struct served_addresses clients;
     struct noted_outcome *outcomes; /* In the order in which their connections began. */

@@ -618,7 +618,7 @@ bool health_was_silent(const struct health *health, size_t check, uint64_t since
     return health->targets[check].silent_s > since_us / 1000000;
 }
 
-bool health_begin_diversion(struct health *health, size_t check, enum outcome_kind failure,
+bool health_begin_diversion(struct health *health, size_t check, const struct verdict *verdict,
                             uint64_t now_us)
 {
     struct health_target *target = &health->targets[check];
@@ -626,11 +626,23 @@ bool health_begin_diversion(struct health *health, size_t check, enum outcome_ki
     if (target->fails_clients) {
         return false;
     }
-    diversion_timer_start(&target->diversion, failure, now_us);
+    diversion_timer_start(&target->diversion, verdict, now_us);
     target->fails_clients = true;
     update_condition(health, check);
     health->on_changed(health->data);
     return true;
+}
+
+void health_stop_diversion(struct health *health, size_t check, uint64_t now_us)
+{
+    struct health_target *target = &health->targets[check];
+
+    if (target->fails_clients) {
+        diversion_timer_stop(&target->diversion, now_us);
+        target->fails_clients = false;
+        update_condition(health, check);
+        health->on_changed(health->data);
+    }
 }
 
 const struct diversion_timer *health_get_diversion(const struct health *health, size_t check)

@@ -5,12 +5,13 @@
 #define LBSTATE_TRAFFIC_HEALTH_H
 
 #include "traffic/catalog/catalog.h"
-#include "traffic/clients/outcome.h"
 #include "traffic/plan/plan.h"
 #include "traffic/probes/prober.h"
 #include "traffic/probes/quick_probe.h"
 
 #define HEALTH_SLOW_REASON "No answer within the default healthcheck.timeout"
+
+struct verdict;
 
 struct health {
     /* Set by the owner. ON_CHANGED is called when a condition, an outcome or a reason changes. */
@@ -144,8 +145,11 @@ bool health_was_silent(const struct health *health, size_t check, uint64_t since
 
 /* Gives the target CONDITION_FAILS_CLIENTS for a time (reaction_rules.h). NOW_US is monotonic.
  * Returns false if its time is already running. */
-bool health_begin_diversion(struct health *health, size_t check, enum outcome_kind failure,
+bool health_begin_diversion(struct health *health, size_t check, const struct verdict *verdict,
                             uint64_t now_us);
+
+/* Ends that time early, if it is running. */
+void health_stop_diversion(struct health *health, size_t check, uint64_t now_us);
 
 const struct diversion_timer *health_get_diversion(const struct health *health, size_t check);
 

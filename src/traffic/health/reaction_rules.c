@@ -44,7 +44,13 @@ enum reaction_kind reaction_choose(const struct verdict *verdict, bool has_alter
                : REACTION_NONE;
 }
 
-void diversion_timer_start(struct diversion_timer *timer, enum outcome_kind failure,
+bool reaction_accuses(const struct verdict *verdict, const struct ip *backend)
+{
+    return verdict != NULL && (ip_compare(&verdict->backend, backend) == 0 ||
+                               ip_compare(&verdict->only_backend, backend) == 0);
+}
+
+void diversion_timer_start(struct diversion_timer *timer, const struct verdict *verdict,
                            uint64_t now_us)
 {
     const uint32_t now_s = (uint32_t)(now_us / SECOND_US);
@@ -58,7 +64,14 @@ void diversion_timer_start(struct diversion_timer *timer, enum outcome_kind fail
                       : MIN(timer->n_in_row, DIVERSION_DOUBLINGS);
     timer->until_s = now_s + ((uint32_t)DIVERSION_FIRST_S << n_doublings);
     timer->n_in_row = (uint8_t)(n_doublings + 1);
-    timer->failure = (uint8_t)failure;
+    timer->failure = (uint8_t)verdict->kind;
+    timer->n_failed = (uint16_t)verdict->tally.n_failed;
+    timer->n_sampled = (uint16_t)(verdict->tally.n_failed + verdict->tally.n_served);
+}
+
+void diversion_timer_stop(struct diversion_timer *timer, uint64_t now_us)
+{
+    timer->until_s = MIN(timer->until_s, (uint32_t)(now_us / SECOND_US));
 }
 
 bool diversion_timer_runs(const struct diversion_timer *timer, uint64_t now_us)
@@ -70,6 +83,58 @@ unsigned diversion_timer_get_minutes(const struct diversion_timer *timer)
 {
     assert(timer->n_in_row > 0);
     return (DIVERSION_FIRST_S / 60U) << (timer->n_in_row - 1);
+}
+
+/* Returns when the first unusual failure at BACKEND began that isn't older than SINCE_US, or 0. */
+static uint64_t find_onset(const struct phase_history *phase, const struct ip *backend,
+                           uint64_t since_us)
+{
+    for (size_t i = 0; i < phase->n_outcomes; i++) {
+        const struct outcome *outcome = &phase->outcomes[i].outcome;
+
+        if (phase->outcomes[i].is_unusual && outcome->begun_us >= since_us &&
+            ip_compare(&outcome->backend, backend) == 0) {
+            return outcome->begun_us;
+        }
+    }
+    return 0;
+}
+
+void diversion_census_add(struct diversion_census *census, const struct port_history *history,
+                          const struct ip *address, const struct diversion_timer *timer,
+                          bool is_accused, uint64_t now_us)
+{
+    const uint64_t until_us = timer->until_s * SECOND_US;
+    uint64_t onset_us = 0;
+
+    census->n_targets++;
+    if (diversion_timer_runs(timer, now_us)) {
+        const uint64_t begun_us = until_us - diversion_timer_get_minutes(timer) * MINUTE_US;
+
+        census->n_failing++;
+        census->diverted_us =
+            census->diverted_us == 0 ? begun_us : MIN(census->diverted_us, begun_us);
+        return;
+    }
+    /* The target may have been repaired during its last diversion. */
+    for (enum phase phase = 0; phase < PHASES; phase++) {
+        const uint64_t found_us = find_onset(&history->phases[phase], address, until_us);
+
+        onset_us = MAX(onset_us, found_us);
+    }
+    census->n_failing += is_accused || onset_us != 0;
+    census->onset_us = MAX(census->onset_us, onset_us);
+}
+
+bool diversion_census_has_room(const struct diversion_census *census)
+{
+    return census->n_failing <= census->n_targets / 2;
+}
+
+bool diversion_census_must_end(const struct diversion_census *census)
+{
+    return census->diverted_us != 0 && census->onset_us != 0 &&
+           (census->onset_us >= census->diverted_us || !diversion_census_has_room(census));
 }
 
 bool move_is_confirmed(const struct port_history *history, uint64_t since_us, uint64_t now_us)

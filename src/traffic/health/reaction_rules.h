@@ -16,6 +16,9 @@ enum reaction_kind { REACTION_NONE, REACTION_DIVERSION, REACTION_MOVE };
  * clients fail at the next backend, too, and a later verdict moves the address. */
 enum reaction_kind reaction_choose(const struct verdict *verdict, bool has_alternative);
 
+/* True if VERDICT asks to divert BACKEND. VERDICT is NULL, or has got REACTION_DIVERSION. */
+bool reaction_accuses(const struct verdict *verdict, const struct ip *backend);
+
 /* -- One backend fails its clients ------------------------------------------ */
 
 #define DIVERSION_FIRST_S   60
@@ -25,19 +28,50 @@ enum reaction_kind reaction_choose(const struct verdict *verdict, bool has_alter
 struct diversion_timer {
     uint32_t until_s; /* When the last diversion ends, or has ended. */
     uint8_t n_in_row;
-    uint8_t failure; /* The enum outcome_kind that has caused the last diversion. */
+
+    /* From the verdict that has caused the last diversion. */
+    uint8_t failure; /* An enum outcome_kind. */
+    uint16_t n_failed;
+    uint16_t n_sampled;
 };
 
 /* Begins a diversion, unless one is running. Only clients can show a repair, and some of them fail
  * at each try. So a diversion lasts twice as long as the last one, unless the target has served for
  * the longest time of a diversion since then. */
-void diversion_timer_start(struct diversion_timer *timer, enum outcome_kind failure,
+void diversion_timer_start(struct diversion_timer *timer, const struct verdict *verdict,
                            uint64_t now_us);
+
+/* Ends a running diversion early. */
+void diversion_timer_stop(struct diversion_timer *timer, uint64_t now_us);
 
 bool diversion_timer_runs(const struct diversion_timer *timer, uint64_t now_us);
 
 /* Returns the whole length of the last diversion. TIMER must have had one. */
 unsigned diversion_timer_get_minutes(const struct diversion_timer *timer);
+
+/* The targets of one port that pass their probes. A diverted target gets no client that could show
+ * its repair. So a diversion is safe only while the targets that get its clients serve them.
+ * Starts zeroed. All members are private. */
+struct diversion_census {
+    size_t n_targets;
+    size_t n_failing;     /* Including the diverted ones. */
+    uint64_t diverted_us; /* When the oldest running diversion began. 0: none runs. */
+    uint64_t onset_us;    /* When a target that gets clients last began to fail. 0: none fails. */
+};
+
+/* Adds the target at ADDRESS. judge_port() must have seen the port's HISTORY. IS_ACCUSED: a verdict
+ * asks for the target's diversion. */
+void diversion_census_add(struct diversion_census *census, const struct port_history *history,
+                          const struct ip *address, const struct diversion_timer *timer,
+                          bool is_accused, uint64_t now_us);
+
+/* True if all failing targets can be diverted, as they are at most half. Otherwise a diversion would
+ * send more clients to one that fails. */
+bool diversion_census_has_room(const struct diversion_census *census);
+
+/* True if the port's diversions must end, because a target fails that gets their clients. They go
+ * on only if that target has failed before they began, and can soon be diverted, too. */
+bool diversion_census_must_end(const struct diversion_census *census);
 
 /* -- The clients fail on all backends --------------------------------------- */
 

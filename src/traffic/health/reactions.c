@@ -92,19 +92,33 @@ static bool has_alternative(const struct plan *plan, const struct service_port *
     return false;
 }
 
-static bool divert(struct vip *vip, const struct service_port *in_use,
-                   const struct verdict *verdict)
+/* Ends the diversions of the port IN_USE if they may harm its clients. Diverts the backend that
+ * VERDICT blames if that helps them. VERDICT may be NULL. True: a diversion has begun. */
+static bool review_diversions(struct vip *vip, const struct service_port *in_use,
+                              const struct port_history *history, const struct verdict *verdict,
+                              uint64_t now_us)
 {
-    const struct ip *backend =
-        verdict->backend.family != 0 ? &verdict->backend : &verdict->only_backend;
+    struct diversion_census census = {0};
     bool has_begun = false;
 
     for (size_t i = 0; i < in_use->n_targets; i++) {
-        if (ip_compare(&in_use->targets[i].address, backend) == 0 &&
-            is_passing(vip->plan, &in_use->targets[i])) {
+        const struct target *target = &in_use->targets[i];
+
+        if (is_passing(vip->plan, target)) {
+            diversion_census_add(&census, history, &target->address,
+                                 health_get_diversion(vip->health, target->check),
+                                 reaction_accuses(verdict, &target->address), now_us);
+        }
+    }
+    for (size_t i = 0; i < in_use->n_targets; i++) {
+        const struct target *target = &in_use->targets[i];
+
+        if (diversion_census_must_end(&census)) {
+            health_stop_diversion(vip->health, target->check, now_us);
+        } else if (diversion_census_has_room(&census) && is_passing(vip->plan, target) &&
+                   reaction_accuses(verdict, &target->address)) {
             get_reaction(vip);
-            has_begun |= health_begin_diversion(vip->health, in_use->targets[i].check,
-                                                verdict->kind, clock_monotonic_us());
+            has_begun |= health_begin_diversion(vip->health, target->check, verdict, now_us);
         }
     }
     return has_begun;
@@ -148,8 +162,8 @@ static void report_diversion(struct vip *vip)
     timer = health_get_diversion(vip->health, (size_t)(first - plan->service->checks));
     findings_set(vip->findings, OWNER_DIVERSION, CODE_BACKEND_DIVERTED,
                  FIELDS(.backend = &first->address, .port_number = first->first,
-                        .reason = describe_failure(timer->failure),
-                        .count = diversion_timer_get_minutes(timer),
+                        .reason = describe_failure(timer->failure), .count = timer->n_failed,
+                        .total = timer->n_sampled, .limit = diversion_timer_get_minutes(timer),
                         .details = has_more ? ". Further backends are diverted, too" : ""));
 }
 
@@ -315,10 +329,10 @@ bool reactions_note_verdict(struct vip *vip, uint8_t protocol, uint16_t port,
                             const struct port_history *history, const struct verdict *verdict)
 {
     const uint64_t now_us = clock_monotonic_us();
-    const struct service_port *found =
-        verdict->level == VERDICT_FAULT && may_react(vip, find_record(vip))
-            ? service_find_port(vip->plan->service, protocol, port)
-            : NULL;
+    const struct service_port *found = (verdict->level == VERDICT_FAULT || vip->reaction != NULL) &&
+                                               may_react(vip, find_record(vip))
+                                           ? service_find_port(vip->plan->service, protocol, port)
+                                           : NULL;
     struct reaction *reaction = vip->reaction;
     struct service_port in_use;
     enum reaction_kind kind;
@@ -333,13 +347,11 @@ bool reactions_note_verdict(struct vip *vip, uint8_t protocol, uint16_t port,
     }
     in_use = plan_port_in_use(vip->plan, found);
     kind = reaction_choose(verdict, has_alternative(vip->plan, &in_use, &verdict->only_backend));
-    if (kind == REACTION_DIVERSION) {
-        return divert(vip, &in_use, verdict);
-    }
     if (kind == REACTION_MOVE) {
         note_failure(vip, &in_use, port, verdict->last_us, now_us);
     }
-    return false;
+    return review_diversions(vip, &in_use, history, kind == REACTION_DIVERSION ? verdict : NULL,
+                             now_us);
 }
 
 void reactions_hear(struct vip *vip, const struct frame *frame)

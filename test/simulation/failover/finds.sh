@@ -31,3 +31,4 @@ expect hasty-takeover "lost connection" 82
 expect unread-adoption "stale flow" 71
 expect unprobed-contest "hanging connection" 904
 expect doubting-stand-in "split group" 14 --tied
+expect lasting-diversion "worse off" 1 --half-dead

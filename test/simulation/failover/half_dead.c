@@ -25,6 +25,7 @@
 
 #define HEALED_MS  30000
 #define FROZEN_MS  (3000 * DIVERSION_FIRST_S + HEALED_MS) /* Two diversions end within it. */
+#define NOTICE_MS  5000  /* Failed handshakes have become known and judged by then. */
 #define RESTART_MS 15000 /* Then traffic.prefer counts a restarted member as steady. */
 #define VERDICT_MS (JUDGE_MEMORY_US / 1000 + 5000) /* After a repair, no verdict lasts longer. */
 
@@ -41,6 +42,7 @@ struct frozen {
     uint64_t changed_ms;    /* When the last diversion has begun or ended. */
     bool is_diverted;
     unsigned n_ended;
+    uint64_t swapped_ms; /* Since then the first backend fails instead. 0: it doesn't yet. */
 };
 
 static struct {
@@ -211,37 +213,59 @@ static void note_diversion(struct frozen *frozen, const struct address *address,
     }
 }
 
+/* The second backend is repaired, and the first one fails. */
+static void check_swap(const struct frozen *frozen, const struct address *address,
+                       const struct plan *plan, const struct service_port *port)
+{
+    const uint64_t passed_ms = world.now_ms - frozen->swapped_ms;
+
+    if (!plan_is_diverted(plan, &port->targets[1])) {
+        if (!single_is_used(address) && passed_ms > HEALED_MS / 2 &&
+            !plan_is_diverted(plan, &port->targets[0])) {
+            world_fail("frozen backend: %s still sends clients to the first one", address->text);
+        }
+    } else if (passed_ms > NOTICE_MS) {
+        world_fail("worse off: %s diverts the only backend that works", address->text);
+    } else if (passed_ms == 0) {
+        world_count("diverted backends that are repaired while the other one fails");
+    }
+}
+
 /* Gives a client to a target of SINGLE_PORT, as the plan of VIP says, and judges that port. */
 static void sample_frozen(struct frozen *frozen, const struct address *address, struct vip *vip)
 {
     const struct service_port *port =
         service_find_port(vip->plan->service, IPPROTO_TCP, SINGLE_PORT);
     const struct service_port in_use = plan_port_in_use(vip->plan, port);
-    const struct target *second = &port->targets[1];
+    const struct target *failing = &port->targets[frozen->swapped_ms == 0];
+    const struct target *working = &port->targets[frozen->swapped_ms != 0];
     const struct target *target = &in_use.targets[random_below((unsigned)in_use.n_targets)];
-    const bool is_diverted = plan_is_diverted(vip->plan, second);
     struct verdict verdict;
 
-    if (plan_gets_clients(vip->plan, target)) {
-        take_sample(&frozen->watched, target == second ? OUTCOME_NOT_ACCEPTED : OUTCOME_CONNECTED,
-                    target->address);
-    } else {
-        take_sample(&frozen->watched, OUTCOME_CONNECTED, port->targets[0].address);
+    if (!plan_gets_clients(vip->plan, target)) {
+        target = target == failing ? working : failing;
     }
-    note_diversion(frozen, address, is_diverted);
+    take_sample(&frozen->watched, target == failing ? OUTCOME_NOT_ACCEPTED : OUTCOME_CONNECTED,
+                target->address);
+    if (frozen->swapped_ms == 0) {
+        note_diversion(frozen, address, plan_is_diverted(vip->plan, failing));
+    } else {
+        check_swap(frozen, address, vip->plan, port);
+    }
     if (own.n_samples % (1000 / SAMPLE_MS) == 0) {
         verdict = judge_port(&frozen->watched.history, PHASE_HANDSHAKE, clock_monotonic_us());
-        if (is_diverted && verdict.backend.family != 0) {
+        if (plan_is_diverted(vip->plan, failing) && verdict.backend.family != 0) {
             port_history_forgive_backend(&frozen->watched.history, &verdict.backend);
-        } else {
-            reactions_note_verdict(vip, IPPROTO_TCP, SINGLE_PORT, &frozen->watched.history,
-                                   &verdict);
+            verdict = (struct verdict){.level = VERDICT_NONE};
         }
+        reactions_note_verdict(vip, IPPROTO_TCP, SINGLE_PORT, &frozen->watched.history, &verdict);
     }
 }
 
 void half_dead_freeze_backend(void (*run_for)(unsigned ms))
 {
+    /* The swap may come before the third diversion, or during it. */
+    const unsigned swap_ms = FROZEN_MS + SAMPLE_MS * random_below(HEALED_MS / SAMPLE_MS);
     struct frozen all[ADDRESSES_MAX] = {0};
 
     run_for(RESTART_MS);
@@ -249,8 +273,14 @@ void half_dead_freeze_backend(void (*run_for)(unsigned ms))
     FOR_ADDRESSES(address) {
         all[address->index].changed_ms = world.now_ms;
     }
-    for (unsigned ms = 0; ms < FROZEN_MS && !world.has_failed; ms += SAMPLE_MS) {
+    for (unsigned ms = 0; ms < swap_ms + HEALED_MS && !world.has_failed; ms += SAMPLE_MS) {
         run_for(SAMPLE_MS);
+        if (ms == swap_ms) {
+            TRACE("== the first backend fails its clients instead");
+            FOR_ADDRESSES(address) {
+                all[address->index].swapped_ms = world.now_ms;
+            }
+        }
         FOR_NODES(node) {
             FOR_ADDRESSES(address) {
                 struct process *caller = running;

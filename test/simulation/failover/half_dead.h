@@ -19,7 +19,7 @@ void half_dead_tick(void);
 void half_dead_run(void (*run_for)(unsigned ms));
 
 /* Lets the second backend fail each client of SINGLE_PORT for some minutes, although its probes pass.
- * Fails the run unless it is diverted as it should be. */
+ * Then the first one does instead. Fails the run unless they are diverted as they should be. */
 void half_dead_freeze_backend(void (*run_for)(unsigned ms));
 
 #endif

@@ -30,6 +30,7 @@ report=$("$simulate" --half-dead --seeds 30) || fail "$report"
 echo "$report" | grep -q ' moves from a half-dead node$' || fail "no address has left a half-dead node"
 echo "$report" | grep -q " moves that can't help$" || fail "no address has moved in vain"
 echo "$report" | grep -q ' second diversions of a frozen backend$' || fail "no diversion has grown"
+echo "$report" | grep -q ' repaired while the other one fails$' || fail "no diversion has met a failure"
 
 report=$("$simulate" --no-records --seeds 50) || fail "$report"
 for seed in 407 456 646 750; do

@@ -109,6 +109,15 @@ test/simulation/failover/doubting-stand-in.c: src/traffic/failover/vip_failover.
 	$(failover_put_back) doubting-stand-in $(srcdir)/src/traffic/failover/vip_failover.c >$@.new && mv $@.new $@
 CLEANFILES += test/simulation/failover/doubting-stand-in.c
 
+test_tools += test/simulation/failover/with-lasting-diversion
+nodist_test_simulation_failover_with_lasting_diversion_SOURCES = $(failover_program) \
+	test/simulation/failover/lasting-diversion.c
+test_simulation_failover_with_lasting_diversion_LDADD = $(failover_libraries)
+$(test_simulation_failover_with_lasting_diversion_OBJECTS): $(client_header)
+test/simulation/failover/lasting-diversion.c: src/traffic/health/reactions.c test/simulation/failover/put-back.sh
+	$(failover_put_back) lasting-diversion $(srcdir)/src/traffic/health/reactions.c >$@.new && mv $@.new $@
+CLEANFILES += test/simulation/failover/lasting-diversion.c
+
 FAILOVER_SEEDS = 10000
 simulate-failover: test/simulation/failover/simulate
 	test/simulation/failover/simulate $(SEED:%=--seed %) --seeds $(FAILOVER_SEEDS) --keep-going

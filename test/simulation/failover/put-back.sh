@@ -35,6 +35,9 @@ unprobed-contest) # A holder trusts its flows, although another node has had the
 doubting-stand-in) # A stand-in that knows no neighbour leaves the tied addresses at a holder without a link.
     edit='s/facts.pulls_in_doubt && silence->speaker.is_failing/false/'
     ;;
+lasting-diversion) # A diversion goes on, although the backend that gets its clients fails.
+    edit='/^            health_stop_diversion(vip->health, target->check, now_us);$/d'
+    ;;
 esac
 if sed "$edit" "$2" | cmp -s - "$2"; then
     echo "$0: $2 no longer has the line that $1 changes" >&2

@@ -5,6 +5,7 @@
 #include "traffic/clients/saved_fault.h"
 #include "traffic/clients/transfer_progress.h"
 #include "traffic/clients/transfers.h"
+#include "traffic/health/reaction_rules.h"
 
 #include <assert.h>
 #include <math.h>
@@ -32,6 +33,7 @@ struct bucket {
 struct client {
     double sampled_s;
     double known_until_s;
+    unsigned moved_to; /* From 1: a diversion has made the client stick to this backend. */
 };
 
 struct pending {
@@ -57,6 +59,10 @@ struct model {
     struct bucket errors[BACKENDS_MAX];
     struct loss loss;
     struct suspect suspects[SUSPECTS_MAX];
+
+    struct diversion_timer diversions[BACKENDS_MAX];
+    double n_failures; /* As in struct look. */
+    double n_plain_failures;
 };
 
 struct connection {
@@ -87,14 +93,20 @@ static bool take_token(struct bucket *bucket, double per_s, double burst, double
     return true;
 }
 
-static bool hits(struct model *model, const struct effect *effect, const struct connection *which)
+static bool selects(const struct model *model, const struct effect *effect,
+                    const struct connection *which)
 {
     return effect->kind != OUTCOME_OPEN &&
            (effect->kind != OUTCOME_LARGE_REPLY_LOST ||
             model->situation.crowds[which->crowd].gets_large_replies) &&
            (effect->crowd == 0 || effect->crowd == which->crowd + 1) &&
            (effect->n_clients == 0 || which->client < effect->n_clients) &&
-           (effect->backends == 0 || (effect->backends >> which->backend & 1) != 0) &&
+           (effect->backends == 0 || (effect->backends >> which->backend & 1) != 0);
+}
+
+static bool hits(struct model *model, const struct effect *effect, const struct connection *which)
+{
+    return selects(model, effect, which) &&
            (effect->percent == 0 || draw(model, 100) < effect->percent) &&
            (effect->over_per_s <= 0 ||
             !take_token(&model->admitted, effect->over_per_s, 5, which->begun_s));
@@ -112,6 +124,41 @@ static struct effect choose_effect(struct model *model, const struct connection 
     }
     return hits(model, &situation->usual, connection) ? situation->usual
                                                       : (struct effect){.kind = OUTCOME_SERVED};
+}
+
+/* Returns the chance that CONNECTION fails. It ignores limits of rates, which no diversion changes. */
+static double get_risk(const struct model *model, const struct connection *connection)
+{
+    const struct effect *effects[] = {&model->situation.usual, &model->situation.second_change,
+                                      &model->situation.change};
+    double risk = 0;
+
+    for (size_t i = 0; i < (model->stage == DURING ? 3 : 1); i++) {
+        const double share = effects[i]->percent != 0 ? effects[i]->percent / 100.0 : 1;
+
+        if (selects(model, effects[i], connection)) {
+            risk += share * ((effects[i]->kind != OUTCOME_SERVED) - risk);
+        }
+    }
+    return risk;
+}
+
+static bool is_diverted(const struct model *model, unsigned backend)
+{
+    return diversion_timer_runs(&model->diversions[backend], to_us(model->now_s));
+}
+
+/* Replaces the backend of CONNECTION as the diversions demand. */
+static void avoid_diverted(struct model *model, struct connection *connection,
+                           struct client *client)
+{
+    model->n_plain_failures += get_risk(model, connection);
+    connection->backend = client->moved_to != 0 ? client->moved_to - 1 : connection->backend;
+    while (is_diverted(model, connection->backend)) {
+        connection->backend = draw(model, model->situation.n_backends);
+        client->moved_to = model->situation.is_sticky ? connection->backend + 1 : 0;
+    }
+    model->n_failures += get_risk(model, connection);
 }
 
 static bool connects(const struct effect *effect)
@@ -234,6 +281,7 @@ static void connect_one(struct model *model, unsigned index)
     }
     connection.backend = situation->is_sticky ? connection.client % situation->n_backends
                                               : draw(model, situation->n_backends);
+    avoid_diverted(model, &connection, client);
     effect = choose_effect(model, &connection);
     model->stages[connection.backend] |=
         situation->is_direct ? 0 : trace(model, &connection, &effect);
@@ -352,6 +400,36 @@ static void restart(struct model *model)
     model->n_pending = 0;
 }
 
+/* Acts on VERDICT as client_watch.c and reactions.c do. */
+static void react(struct model *model, const struct verdict *verdict)
+{
+    const unsigned n = model->situation.n_backends;
+    const uint64_t now_us = to_us(model->now_s);
+    struct diversion_census census = {0};
+
+    if (verdict->backend.family != 0 && is_diverted(model, verdict->backend.bytes[3])) {
+        port_history_forgive_backend(&model->history, &verdict->backend);
+        verdict = NULL;
+    } else if (reaction_choose(verdict, n > 1) != REACTION_DIVERSION) {
+        verdict = NULL;
+    }
+    for (unsigned i = 0; i < n; i++) {
+        const struct ip backend = get_backend(i);
+
+        diversion_census_add(&census, &model->history, &backend, &model->diversions[i],
+                             reaction_accuses(verdict, &backend), now_us);
+    }
+    for (unsigned i = 0; i < n; i++) {
+        const struct ip backend = get_backend(i);
+
+        if (diversion_census_must_end(&census)) {
+            diversion_timer_stop(&model->diversions[i], now_us);
+        } else if (diversion_census_has_room(&census) && reaction_accuses(verdict, &backend)) {
+            diversion_timer_start(&model->diversions[i], verdict, now_us);
+        }
+    }
+}
+
 static void run_stage(struct model *model, enum stage stage, unsigned duration_s,
                       void (*on_look)(void *data, const struct look *look), void *data)
 {
@@ -360,7 +438,10 @@ static void run_stage(struct model *model, enum stage stage, unsigned duration_s
         struct look look = {.stage = stage, .stage_s = second};
 
         model->now_s++;
+        model->n_failures = model->n_plain_failures = 0;
         connect_all(model);
+        look.n_failures = model->n_failures;
+        look.n_plain_failures = model->n_plain_failures;
         model->history.were_most_silent =
             model->situation.loses_probes &&
             (stage == DURING || (stage == AFTER && to_us(second) < JUDGE_LOSS_WINDOW_US));
@@ -374,6 +455,9 @@ static void run_stage(struct model *model, enum stage stage, unsigned duration_s
             const struct verdict verdict = judge_port(&model->history, phase, to_us(model->now_s));
 
             look.verdict = verdict.level > look.verdict.level ? verdict : look.verdict;
+            if (model->situation.reacts) {
+                react(model, &verdict);
+            }
         }
         on_look(data, &look);
     }
@@ -450,6 +534,13 @@ void client_model_run(const struct situation *situation, unsigned seed,
     for (unsigned i = 0; i <= situation->n_repeats; i++) {
         run_stage(model, DURING, model->situation.during_s, on_look, data);
         run_stage(model, AFTER, model->situation.after_s, on_look, data);
+        if (situation->rolls) {
+            const uint32_t hit = model->situation.change.backends;
+
+            model->situation.change.backends =
+                (hit << 1 | hit >> (model->situation.n_backends - 1)) &
+                (UINT32_MAX >> (BACKENDS_MAX - model->situation.n_backends));
+        }
     }
     port_history_close(&model->history);
     free(model);

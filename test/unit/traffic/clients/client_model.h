@@ -2,7 +2,10 @@
  * the outcomes to the real judge, with the delays that they have in lbtrafficd. It also feeds the
  * traces of all connections to losses.h, which finds a port or a backend that accepts nobody.
  *
- * A situation has three stages: before a change, during it, and after it. */
+ * A situation has three stages: before a change, during it, and after it.
+ *
+ * With reactions, reaction_rules.h diverts backends. Each connection is then compared with what it
+ * would have met without them. */
 #ifndef LBSTATE_TEST_CLIENT_MODEL_H
 #define LBSTATE_TEST_CLIENT_MODEL_H
 
@@ -63,6 +66,8 @@ struct situation {
     bool is_direct;
     bool is_server_first;
     bool loses_probes; /* During the change, the backends are silent for their probes by turns. */
+    bool rolls;        /* Each repetition of the change hits the next backends. */
+    bool reacts;
     struct effect usual; /* In all stages. */
     struct effect change;
     struct effect second_change;
@@ -82,6 +87,10 @@ struct look {
     struct verdict verdict; /* The worse one of the two phases. */
     struct verdict traced;  /* A certain loss, of the port or else of a backend, as a fault. */
     enum loss_kind loss;    /* The kind of that loss. */
+
+    /* The failures to expect among this second's connections, with reactions and without them. */
+    double n_failures;
+    double n_plain_failures;
 };
 
 /* Returns about how many of SITUATION's connections are sampled. */

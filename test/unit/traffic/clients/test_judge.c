@@ -3,11 +3,17 @@
  * No seed may give a worse level than its row, or blame something else. Chance decides when enough
  * clients have come, so one seed in four may miss a row's times.
  *
+ * Each row also runs with reactions. In no seed may they leave its clients worse off, except for the
+ * seconds until a new fault can be noticed.
+ *
  * JUDGE_SEEDS=1000 runs more seeds. An argument selects the rows with that pattern, such as "*UDP*",
  * and prints their figures. JUDGE_TRACE=7 runs only that seed, and prints each change of a verdict. */
 #include "test/lib/cmocka_all.h"
 #include "test/unit/traffic/clients/client_model.h"
+#include "traffic/clients/attempts.h"
+#include "traffic/clients/transfer_progress.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -15,6 +21,9 @@
 /* A row gets so many seeds. One with more samples gets fewer, as chance matters less there. */
 #define SEEDS         4
 #define USUAL_SAMPLES 400
+
+/* So many sampled connections of a port show that a backend has begun to fail. */
+#define NOTICE_SAMPLES 24
 
 struct expectation {
     enum verdict_level most;
@@ -28,6 +37,7 @@ struct expectation {
     bool is_at_one;         /* The verdict says that only one backend has had clients. */
     bool is_traced;         /* The row is about the verdict from the traces, whose kind is LOSS. */
     enum loss_kind loss;
+    unsigned saved_percent; /* Reactions prevent at least this share of the failures. */
 };
 
 struct row {
@@ -44,6 +54,7 @@ struct row {
 #define FAILS(...)  {.most = VERDICT_FAULT, .least = VERDICT_FAULT, .by_s = __VA_ARGS__}
 /* With few outcomes of each client, the level may change between a doubt and a fault. */
 #define SHOWS(...)  {.most = VERDICT_FAULT, .least = VERDICT_DOUBT, .by_s = __VA_ARGS__}
+#define SAVES(PERCENT) {.most = VERDICT_FAULT, .backends = UINT32_MAX, .saved_percent = (PERCENT)}
 #define TRACES_PASS {.is_traced = true}
 #define TRACES_SHOW(LOSS, ...) FAILS(__VA_ARGS__, .is_traced = true, .loss = (LOSS))
 
@@ -84,6 +95,7 @@ struct row {
 #define DSR         .is_direct = true
 #define UNCHECKED   .is_unchecked = true
 #define LOSSY       .loses_probes = true
+#define ROLLING(N, S, PAUSE_S) .n_backends = (N), .rolls = true, .during_s = (S), .after_s = (PAUSE_S), .n_repeats = 2 * (N) - 1
 #define MOVED       .memory = HAS_SUMMARY
 
 static const struct row rows[] = {
@@ -245,11 +257,28 @@ static const struct row rows[] = {
     {"a backend's sticky clients lose their uplink", MAY_WARN, {CROWDS(STEADY(12, 6)), .is_sticky = true, CHANGE(UNFINISHED, AT_FIRST)}},
     {"a backend's only sticky client is rejected", MAY_WARN_OF(1), {CROWDS(STEADY(3, 6)), .is_sticky = true, CHANGE(CLOSED, .n_clients = 1), .during_s = 120}},
     {"a backend's sticky clients begin to poll", MAY_WARN_OF(1), {CROWDS(STEADY(9, 3)), .is_sticky = true, CHANGE(SLOW(30), AT_FIRST)}},
+    {"a backend's sticky clients grow impatient", MAY_WARN_OF(1), {CROWDS(STEADY(9, 9), STEADY(3, 1.5)), .is_sticky = true, CHANGE(HANG, AT_FIRST, .crowd = 1, .wait_s = 0.7)}},
+    {"a backend's sticky clients are mostly rejected", MAY_WARN_OF(1), {CROWDS(STEADY(9, 18), STEADY(3, 1.5)), .is_sticky = true, CHANGE(CLOSED, AT_FIRST, .crowd = 1)}},
     {"a backend takes 5 s for its answers", PASSES, {FEW, CHANGE(SLOW(5), AT_FIRST)}},
 
     /* The judge often misses these for minutes, so only its blame is checked. */
     {"a backend of a sparse port is frozen", {.most = VERDICT_FAULT, AT_FIRST}, {SPARSE, CHANGE(HANG, AT_FIRST)}},
     {"a backend of a sparse port has a wrong gateway with DSR", {.most = VERDICT_FAULT, AT_FIRST}, {SPARSE, DSR, CHANGE(UNFINISHED, AT_FIRST, .crowd = 1)}},
+
+    /* Diversions. A backend that restarts passes its checks. */
+    {"diverted: one frozen backend", SAVES(75), {FEW, CHANGE(HANG, AT_FIRST), .during_s = 300}},
+    {"diverted: two frozen backends of four", SAVES(75), {BUSY, .n_backends = 4, CHANGE(HANG, .backends = 3), .during_s = 300}},
+    {"diverted: three closing backends of eight", SAVES(75), {BUSY, .n_backends = 8, CHANGE(CLOSED, .backends = 7), .during_s = 300}},
+    {"diverted: a frozen backend where a tenth fail anyway", SAVES(40), {BUSY, USUAL(HANG, .percent = 10), CHANGE(HANG, AT_FIRST), .during_s = 300}},
+    {"diverted: two backends restart in turn", SAVES(30), {FEW, ROLLING(2, 20, 5), CHANGE(CLOSED, AT_FIRST)}},
+    {"diverted: two backends restart without a pause", SAVES(20), {FEW, ROLLING(2, 20, 1), CHANGE(CLOSED, AT_FIRST)}},
+    {"diverted: two backends hang in turn", SAVES(20), {FEW, ROLLING(2, 40, 5), CHANGE(HANG, AT_FIRST)}},
+    {"diverted: two backends ignore SYNs in turn", SAVES(20), {BUSY, ROLLING(2, 40, 5), CHANGE(IGNORED, AT_FIRST)}},
+    {"diverted: two backends close most connections in turn", SAVES(20), {BUSY, ROLLING(2, 40, 5), CHANGE(CLOSED, AT_FIRST, .percent = 80)}},
+    {"diverted: two backends of sticky clients restart in turn", SAVES(20), {CROWDS(RANDOM(30, 10)), .is_sticky = true, ROLLING(2, 40, 5), CHANGE(CLOSED, AT_FIRST)}},
+    {"diverted: three backends restart in turn", SAVES(40), {BUSY, ROLLING(3, 30, 5), CHANGE(CLOSED, AT_FIRST)}},
+    {"diverted: six backends restart in turn", SAVES(10), {BUSY, ROLLING(6, 15, 2), CHANGE(CLOSED, AT_FIRST)}},
+    {"diverted: two backends of three fail at a time", SAVES(0), {BUSY, ROLLING(3, 30, 5), CHANGE(CLOSED, .backends = 3)}},
 
     /* The answers of a whole port. */
     {"the service hangs", FAILS(10, .kind = HANG, .is_alike = true), {FEW, CHANGE(HANG)}},
@@ -411,18 +440,26 @@ static const struct row rows[] = {
 
 #define N_ROWS (sizeof rows / sizeof rows[0])
 
-/* The ways in which one seed can differ from its row. The first two are never allowed. */
-enum flaw { TOO_BAD, WRONG_BLAME, LATE, INTERRUPTED, VAGUE, LINGERING, FLAWS };
+/* The ways in which one seed can differ from its row. The first three are never allowed. */
+enum flaw { TOO_BAD, WORSE_OFF, WRONG_BLAME, LATE, INTERRUPTED, VAGUE, LINGERING, UNHEALED, FLAWS };
 
-static const char *const flaw_names[FLAWS] = {"too bad a level", "wrong blame", "late",
-                                              "interrupted",     "vague",       "lingering"};
+static const char *const flaw_names[FLAWS] = {
+    "too bad a level", "worse off", "wrong blame", "late",
+    "interrupted",     "vague",     "lingering",   "unhealed"};
 
 struct run {
     const struct expectation *expected;
     bool has_flaw[FLAWS];
+    bool has_fault;
     unsigned found_s; /* When the verdict last came in time, or 0. */
     unsigned last_s;  /* When it was last seen after the change. */
     struct verdict former;
+
+    /* With reactions. */
+    double n_failures;
+    double n_plain_failures;
+    double harm; /* The additional failures, less those that reactions have prevented since. */
+    double worst_harm;
 };
 
 static unsigned n_seeds = SEEDS;
@@ -459,12 +496,17 @@ static void check_look(void *data, const struct look *look)
     if (traced_seed != 0) {
         trace(run, look, verdict);
     }
+    run->has_fault |= look->verdict.level == VERDICT_FAULT;
     run->has_flaw[TOO_BAD] |=
         verdict->level > expected->most || (is_fault && look->stage == BEFORE);
     /* A fault that is alike at all backends may move the VIP, which doesn't help one backend. */
     run->has_flaw[WRONG_BLAME] |=
         (client_model_get_blamed(verdict) & ~expected->backends) != 0 ||
-        (is_fault && verdict->is_alike && (expected->backends != 0 || expected->is_at_one));
+        (is_fault && verdict->is_alike && expected->backends != UINT32_MAX &&
+         (expected->backends != 0 || expected->is_at_one));
+    if (is_fault && !expected->is_traced) {
+        assert_in_range(verdict->tally.n_failed, 1, HISTORY_OUTCOMES_MAX);
+    }
     if (expected->least == VERDICT_NONE || look->stage == BEFORE) {
         return;
     }
@@ -488,6 +530,59 @@ static void check_look(void *data, const struct look *look)
     }
 }
 
+static void add_failures(void *data, const struct look *look)
+{
+    struct run *run = data;
+
+    if (traced_seed != 0 && look->n_failures != look->n_plain_failures) {
+        print_message("stage %d, %u s: %.1f failures instead of %.1f\n", look->stage, look->stage_s,
+                      look->n_failures, look->n_plain_failures);
+    }
+    run->n_failures += look->n_failures;
+    run->n_plain_failures += look->n_plain_failures;
+    run->harm = MAX(run->harm + look->n_failures - look->n_plain_failures, 0);
+    run->worst_harm = MAX(run->worst_harm, run->harm);
+}
+
+/* Returns how many connections a diversion may cost before anything can show that the other backends
+ * fail. It has moved at most half of them. Sticky clients stay until their new backend is diverted. */
+static double get_unavoidable_harm(const struct situation *situation)
+{
+    const bool is_quick = situation->change.kind == CLOSED;
+    const uint64_t delay_us =
+        (is_quick ? 0 : TRANSFER_LOSS_US) + (situation->is_sticky ? JUDGE_BACKEND_SPAN_US : 0);
+    double per_s = 0;
+    double n;
+
+    for (unsigned i = 0; i < CROWDS_MAX; i++) {
+        per_s += situation->crowds[i].per_s;
+    }
+    n = per_s / 2 * ((double)delay_us / 1e6 + 1 + NOTICE_SAMPLES / MIN(per_s, ATTEMPTS_PORT_RATE));
+
+    /* Sticky clients use all of that time, and chance decides how often they come meanwhile. */
+    return situation->is_sticky ? n + 3 * sqrt(n) : n;
+}
+
+static void check_reactions(const struct row *row, unsigned seed, struct run *run)
+{
+    struct situation situation = row->situation;
+
+    situation.reacts = true;
+    client_model_run(&situation, seed, add_failures, run);
+    /* A diversion may begin just before its backend is repaired, and then has saved nothing when the
+     * next backend fails. So only a fault that stays at its backends must gain in the sum. */
+    run->has_flaw[WORSE_OFF] = run->worst_harm > get_unavoidable_harm(&situation) ||
+                               (!situation.rolls && run->n_failures > run->n_plain_failures);
+    run->has_flaw[UNHEALED] =
+        row->expected.saved_percent != 0 &&
+        100 * run->n_failures > (100 - row->expected.saved_percent) * run->n_plain_failures;
+    if (is_verbose && run->n_failures != run->n_plain_failures) {
+        print_message("%s: %.0f failures instead of %.0f, but once %.0f more; %.0f are allowed\n",
+                      row->name, run->n_failures, run->n_plain_failures, run->worst_harm,
+                      get_unavoidable_harm(&situation));
+    }
+}
+
 static void check_row(void **state)
 {
     const struct row *row = *state;
@@ -504,6 +599,9 @@ static void check_row(void **state)
         struct run run = {.expected = &row->expected};
 
         client_model_run(&row->situation, seed, check_look, &run);
+        if (run.has_fault) { /* Nothing else causes a reaction. */
+            check_reactions(row, seed, &run);
+        }
         for (enum flaw flaw = 0; flaw < FLAWS; flaw++) {
             if (run.has_flaw[flaw] && n_flawed[flaw]++ == 0) {
                 first_seeds[flaw] = seed;

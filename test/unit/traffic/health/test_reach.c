@@ -2,6 +2,7 @@
 #include "base/log.h"
 #include "test/lib/cmocka_all.h"
 #include "test/unit/traffic/traffic_world.h"
+#include "traffic/clients/judge.h"
 #include "traffic/health/reach.h"
 
 #include <netinet/in.h>
@@ -392,9 +393,11 @@ static void edit_first_target(enum target_state target_state)
 
 static void even_a_short_drain_ends_a_diversion(void **state)
 {
+    const struct verdict verdict = {.kind = OUTCOME_ABANDONED};
+
     (void)state;
-    assert_true(health_begin_diversion(facts.health, 0, OUTCOME_ABANDONED, facts.now_us));
-    assert_true(health_begin_diversion(facts.health, 1, OUTCOME_ABANDONED, facts.now_us));
+    assert_true(health_begin_diversion(facts.health, 0, &verdict, facts.now_us));
+    assert_true(health_begin_diversion(facts.health, 1, &verdict, facts.now_us));
     edit_first_target(TARGET_DRAIN);
     edit_first_target(TARGET_ACTIVE);
     assert_true(health_end_diversions(facts.health, facts.now_us));

@@ -71,11 +71,13 @@ static void a_failing_service_diverts_a_backend_but_moves_nothing(void **state)
 
 static uint64_t measure_diversion(struct diversion_timer *timer, uint64_t *now_us)
 {
+    const struct verdict first = {.kind = OUTCOME_CLOSED, .tally = {.n_served = 2, .n_failed = 9}};
+    const struct verdict late = {.kind = OUTCOME_WAITING};
     const uint64_t start_us = *now_us;
 
-    diversion_timer_start(timer, OUTCOME_CLOSED, *now_us);
+    diversion_timer_start(timer, &first, *now_us);
     for (; diversion_timer_runs(timer, *now_us); *now_us += S) {
-        diversion_timer_start(timer, OUTCOME_WAITING, *now_us); /* Late failures change nothing. */
+        diversion_timer_start(timer, &late, *now_us); /* Late failures change nothing. */
     }
     return *now_us - start_us;
 }
@@ -92,6 +94,8 @@ static void a_diversion_doubles_until_the_target_has_served(void **state)
         assert_int_equal(measure_diversion(&timer, &now_us), minutes[i] * MINUTE);
         assert_int_equal(diversion_timer_get_minutes(&timer), minutes[i]);
         assert_int_equal(timer.failure, OUTCOME_CLOSED);
+        assert_int_equal(timer.n_failed, 9);
+        assert_int_equal(timer.n_sampled, 11);
         now_us += 31 * MINUTE;
     }
     now_us += MINUTE;
