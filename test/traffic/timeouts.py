@@ -145,7 +145,9 @@ def test_both_ends_of_an_idle_connection_are_reset(site):
             for end in client, waiting, accepted:
                 end.settimeout(LIMIT_S)
                 assert outcome(read_answer, end) == "reset"
-            assert [read_left(site, flow) for flow in flows] == [[], []]
+            assert [read_left(site, flow, "--dst-nat") for flow in flows] == [[], []]
+            wait_for("the end of the flows that carried the resets",
+                     lambda: not any(read_left(site, flow) for flow in flows), pause_s=1)
 
 
 @pytest.mark.parametrize("family, key_s, tcp_s, udp_s", [
