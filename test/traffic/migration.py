@@ -373,9 +373,11 @@ def test_there_and_back(pair):
 def test_way_back_without_quorum(pair):
     master, backup = pair.master, pair.backup
     scripts_off, stop, (take_over,), stop_haproxy = blocks(GUIDE, "Take over")
-    (_, cleanup), restore = blocks(GUIDE, "Go back without a quorum")
+    start_haproxy, _, start, restore = blocks(GUIDE, "Give back")
+    (_, cleanup), = blocks(GUIDE, "Go back without a quorum")
     before = pair.describe()
     pair.follow(scripts_off, backup, master)
+    n_calls = len(pair.calls(master))
     pair.follow(stop, backup)
     with pair.waiting(take_over):
         pair.follow(stop, master)
@@ -384,9 +386,11 @@ def test_way_back_without_quorum(pair):
     for node in backup, master:
         node.traffic.stop()
         node.run(pair.lab.build / "lbtrafficd", *cleanup.split()[1:])
-    pair.follow(restore, master)
+    pair.follow(start_haproxy, *pair.nodes)
+    pair.follow(start, master)
     pair.await_keepalived(master)
-    pair.follow(restore, backup)
+    pair.follow(restore, master, backup)
+    assert pair.calls(master)[n_calls:] == ["notify_master"]
     assert pair.visit(WEB).answer in ("b1", "b2")
     assert pair.visit(DATABASE).answer[0] == ":"
     assert "lbstate" not in master.run("nft", "list", "ruleset")
