@@ -494,6 +494,9 @@ def test_a_diversion_is_listed(server):
     def listed(line):
         return lbctl(server, line, path=path)[0]
 
+    def health(line):
+        return [row.strip() for row in listed(f"{line} -f compact,noheader -c H").splitlines()]
+
     def problem(address, **fields):
         return {"severity": "warning", **fields,
                 "places": [{"project": "default", "network": "lan", "listen_address": address}]}
@@ -507,12 +510,14 @@ def test_a_diversion_is_listed(server):
     with holding(server), interrupted(server, answers=answers) as path:
         for address in addresses:
             report(server, address, [target(H4, "online"), target(H5, "online")])
-        equal(listed("host list -f csv -c aH"), f'{H4},"online, 1 diverted"\n{H5},online\n')
-        equal(listed(f"host list {H4} -f csv -c H"), '"online, diverted"\nonline\n')
+        equal(health("host list"), ["online, 1 diverted", "online"])
+        equal(health(f"host list {H4}"), ["online, diverted", "online"])
         equal([(use["health"], use.get("diverted"), use["backends"][0].get("diverted"))
                for use in json.loads(listed(f"host list {H4} -f json"))],
               [({"online": 1}, 1, True), ({"online": 1}, None, None)])
-        equal(listed("lb list lan -f csv -c H"), "online; warning in `lbctl status`\nonline\n")
+        equal(health("lb list lan"), ["online; warning in `lbctl status`", "online"])
+        for line in "host list", f"host list {H4}", "lb list lan":
+            equal(listed(f"{line} -f csv -c H"), "online\nonline\n")
 
 
 def test_each_live_member_behind_bgp_counts(server):

@@ -115,9 +115,14 @@ bool list_is_grid(const struct ctl *ctl)
     return ctl->arguments->format == FORMAT_DEFAULT || ctl->arguments->format == FORMAT_TABLE;
 }
 
+bool list_is_csv(const struct ctl *ctl)
+{
+    return ctl->arguments->format == FORMAT_CSV;
+}
+
 bool list_is_default_csv(const struct ctl *ctl)
 {
-    return ctl->arguments->format == FORMAT_CSV && ctl->arguments->values[OPTION_COLUMNS] == NULL;
+    return list_is_csv(ctl) && ctl->arguments->values[OPTION_COLUMNS] == NULL;
 }
 
 bool list_has_columns(const struct ctl *ctl)

@@ -24,6 +24,9 @@ int list_show(struct ctl *ctl, const char *path, const struct list_column *colum
 /* True: the format is the default table. It is for people, so it may have more columns than Incus'. */
 bool list_is_grid(const struct ctl *ctl);
 
+/* True: the format is CSV. Scripts compare its cells, so those get no further words. */
+bool list_is_csv(const struct ctl *ctl);
+
 /* True: the format is csv, without --columns. Programs rely on the number and order of its fields. */
 bool list_is_default_csv(const struct ctl *ctl);
 

@@ -260,7 +260,7 @@ static int get_traffic(struct ctl *ctl, struct parts *parts, bool shows_holder, 
     }
     if (rv == LBSTATE_OK && parts->wants_problems) {
         list_traffic_read_problems(&parts->traffic);
-    } else if (rv == LBSTATE_OK && shows_health) {
+    } else if (rv == LBSTATE_OK && shows_health && !list_is_csv(ctl)) {
         list_traffic_read_backend_problems(&parts->traffic);
     }
     /* A member that has too many watchers still lists its records. */

@@ -266,7 +266,7 @@ static int print(struct inventory *inventory, const struct in6_addr *host,
 {
     struct ctl *ctl = inventory->ctl;
     struct listing listing = {host_find_uses(inventory, host), host != NULL, 0,
-                              xalloc_check(json_object())};
+                              list_is_csv(ctl) ? NULL : xalloc_check(json_object())};
     const struct list_source source = {rewind_listing, next_record, &listing};
     const char *of_uses =
         ctl->arguments->values[OPTION_ALL_PROJECTS] != NULL ? "enl(b)sHor" : "nl(b)sHor";
