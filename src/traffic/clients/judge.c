@@ -552,19 +552,22 @@ static void judge_backend(const struct scene *scene, unsigned backend, struct ve
 }
 
 /* Replaces WORST if, within JUDGE_LOSS_WINDOW_US, several backends have ignored a tenth of the known
- * clients' SYNs, and have accepted others in between. No backend is to blame then. */
+ * clients' SYNs. No backend is to blame then. One of them must have accepted a SYN between two that it
+ * has ignored, unlike backends that restart in turn. */
 static void judge_losses(const struct scene *scene, struct verdict *worst)
 {
     struct verdict verdict = {.level = VERDICT_FAULT, .kind = OUTCOME_NOT_ACCEPTED};
     const struct noted_outcome *last = NULL;
     unsigned n_lost = 0;
-    unsigned n_served_later = 0; /* After the last loss. */
+    uint64_t lose_later = 0; /* A bit for each number of a backend. */
+    uint64_t serve_before_loss = 0;
     bool is_partial = false;
 
     for (size_t i = scene->phase->n_outcomes; i-- > 0;) {
         const struct noted_outcome *noted = &scene->phase->outcomes[i];
         const struct outcome *outcome = &noted->outcome;
         const bool is_served = outcome_is_success(outcome->kind);
+        const uint64_t backend = UINT64_C(1) << noted->backend;
 
         /* A success lacks IS_KNOWN, but makes its client known. */
         if ((!outcome->is_known && !is_served) ||
@@ -572,12 +575,12 @@ static void judge_losses(const struct scene *scene, struct verdict *worst)
             continue;
         }
         add(&verdict.tally, (struct outcome_count){.n_served = is_served, .n_failed = !is_served});
+        serve_before_loss |= is_served ? backend & lose_later : 0;
         if (outcome->kind != OUTCOME_NOT_ACCEPTED || outcome->backend.family == 0) {
             continue;
         }
         if (n_lost++ == 0) {
             last = noted;
-            n_served_later = verdict.tally.n_served;
             verdict.client = outcome->client;
             verdict.last_us = outcome->begun_us;
         }
@@ -588,7 +591,8 @@ static void judge_losses(const struct scene *scene, struct verdict *worst)
                               ip_compare(&outcome->client, &last->outcome.client) != 0 ? 2U : 1U);
         verdict.is_alike |= noted->backend != last->backend;
         verdict.since_us = outcome->begun_us;
-        is_partial = verdict.tally.n_served > n_served_later;
+        is_partial |= (serve_before_loss & backend) != 0;
+        lose_later |= backend;
     }
     if (is_partial && verdict.is_alike && verdict.n_known > 1 &&
         n_lost >= MAX(LOSSES_MIN, (verdict.tally.n_served + verdict.tally.n_failed) / 10) &&

@@ -123,7 +123,11 @@ void diversion_census_add(struct diversion_census *census, const struct port_his
         onset_us = MAX(onset_us, found_us);
     }
     census->n_failing += is_accused || onset_us != 0;
-    census->onset_us = MAX(census->onset_us, onset_us);
+    census->has_undiverted_failing |= onset_us != 0;
+    /* A fault that has outlasted a diversion isn't new. Two such would end each other's diversions. */
+    if (timer->n_in_row == 0 || onset_us >= until_us + DIVERSION_FIRST_S * SECOND_US) {
+        census->onset_us = MAX(census->onset_us, onset_us);
+    }
 }
 
 bool diversion_census_has_room(const struct diversion_census *census)
@@ -133,7 +137,7 @@ bool diversion_census_has_room(const struct diversion_census *census)
 
 bool diversion_census_must_end(const struct diversion_census *census)
 {
-    return census->diverted_us != 0 && census->onset_us != 0 &&
+    return census->diverted_us != 0 && census->has_undiverted_failing &&
            (census->onset_us >= census->diverted_us || !diversion_census_has_room(census));
 }
 

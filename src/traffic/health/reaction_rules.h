@@ -56,7 +56,8 @@ struct diversion_census {
     size_t n_targets;
     size_t n_failing;     /* Including the diverted ones. */
     uint64_t diverted_us; /* When the oldest running diversion began. 0: none runs. */
-    uint64_t onset_us;    /* When a target that gets clients last began to fail. 0: none fails. */
+    bool has_undiverted_failing;
+    uint64_t onset_us; /* When the latest new fault of such a target began. 0: there is none. */
 };
 
 /* Adds the target at ADDRESS. judge_port() must have seen the port's HISTORY. IS_ACCUSED: a verdict
@@ -70,7 +71,7 @@ void diversion_census_add(struct diversion_census *census, const struct port_his
 bool diversion_census_has_room(const struct diversion_census *census);
 
 /* True if the port's diversions must end, because a target fails that gets their clients. They go
- * on only if that target has failed before they began, and can soon be diverted, too. */
+ * on only if that target's fault is older than they are, and it can soon be diverted, too. */
 bool diversion_census_must_end(const struct diversion_census *census);
 
 /* -- The clients fail on all backends --------------------------------------- */

@@ -155,6 +155,7 @@ static const struct row rows[] = {
     {"a lossy node fails for 3 s", PASSES, {BUSY, LOSSY, CHANGE(IGNORED, .percent = 70), .during_s = 3}},
     {"a lossy node fails one client", MAY_WARN, {FEW, LOSSY, CHANGE(IGNORED, .n_clients = 1)}},
     {"a lossy node fails only strangers", PASSES, {CROWDS(STEADY(4, 4), RANDOM(20, 4, MEANWHILE)), LOSSY, CHANGE(IGNORED, .crowd = 2)}},
+    {"silent backends restart in turn", PASSES, {BUSY, LOSSY, ROLLING(5, 4, 1), CHANGE(IGNORED, AT_FIRST)}},
     {"a lossy node fails at one backend", FAILS(14, AT_FIRST), {FEW, LOSSY, CHANGE(IGNORED, AT_FIRST)}},
 
     /* Some of the clients. */
@@ -268,6 +269,7 @@ static const struct row rows[] = {
     /* Diversions. A backend that restarts passes its checks. */
     {"diverted: one frozen backend", SAVES(75), {FEW, CHANGE(HANG, AT_FIRST), .during_s = 300}},
     {"diverted: two frozen backends of four", SAVES(75), {BUSY, .n_backends = 4, CHANGE(HANG, .backends = 3), .during_s = 300}},
+    {"diverted: two frozen backends of a quiet port", SAVES(80), {CROWDS(RANDOM(20, 1)), .n_backends = 6, CHANGE(HANG, .backends = 3), .during_s = 1800}},
     {"diverted: three closing backends of eight", SAVES(75), {BUSY, .n_backends = 8, CHANGE(CLOSED, .backends = 7), .during_s = 300}},
     {"diverted: a frozen backend where a tenth fail anyway", SAVES(40), {BUSY, USUAL(HANG, .percent = 10), CHANGE(HANG, AT_FIRST), .during_s = 300}},
     {"diverted: two backends restart in turn", SAVES(30), {FEW, ROLLING(2, 20, 5), CHANGE(CLOSED, AT_FIRST)}},
