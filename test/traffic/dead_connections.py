@@ -189,6 +189,17 @@ def test_drain_stops_waiting_for_a_vanished_client_and_ends_no_connection(site):
     site.node.sysctl("net.ipv4.tcp_keepalive_intvl", 75)
 
 
+def read_open(site, address):
+    info = json.loads(site.node.lbctl("lb", "info", "lan", address, "--format", "json"))
+    return {each["name"]: each["open_connections"] for each in info["backends"]}
+
+
+def list_connections(site, address, *options):
+    """Returns the backend's name for each TCP connection."""
+    rows = json.loads(site.node.lbctl("lb", "connections", "lan", address, "-f", "json", *options))
+    return [each["backend"] for each in rows if each["protocol"] == "tcp"]
+
+
 @pytest.mark.parametrize("mode", ["nat", "direct"])
 def test_connections_count_for_a_backend_that_no_port_names(site, mode):
     """A blue/green release switches the port first."""
@@ -214,6 +225,7 @@ def test_connections_count_for_a_backend_that_no_port_names(site, mode):
     with Connections(site.client, [address], port, 3) as kept:
         switch_to(green)
         wait_for("the count", lambda: count_open() == [3, 0], COMMAND_PAUSE_S)
+        assert list_connections(site, address, "--backend", "b1") == ["b1"] * 3
         with pytest.raises(Failure, match="still"):
             backend_command("drain", "b1", "--wait", "--timeout", "3")
         kept.check()
@@ -240,10 +252,6 @@ def test_resets_are_repeated_for_a_backend_that_limits_its_answers(site):
 
 
 def test_a_connection_counts_only_for_the_backend_of_its_protocol(site):
-    def count_open():
-        info = json.loads(site.node.lbctl("lb", "info", "lan", address, "--format", "json"))
-        return {each["name"]: each["open_connections"] for each in info["backends"]}
-
     b1, address = site.backends[0], site.free_address()
     site.write("POST", "networks/lan/load-balancers", {
         "listen_address": address,
@@ -252,4 +260,25 @@ def test_a_connection_counts_only_for_the_backend_of_its_protocol(site):
                   for protocol in ("tcp", "udp")]})
     await_answer(site.client, address, 80)
     with Connections(site.client, [address], 80, 3):
-        wait_for("the count", lambda: count_open() == {"tcp": 3, "udp": 0}, COMMAND_PAUSE_S)
+        wait_for("the count", lambda: read_open(site, address) == {"tcp": 3, "udp": 0},
+                 COMMAND_PAUSE_S)
+
+
+def test_connections_count_for_a_backend_whose_port_has_changed(site):
+    def backend_command(verb, *arguments):
+        return site.node.lbctl("lb", "backend", verb, "lan", address, "b1", *arguments)
+
+    b1 = site.backends[0]
+    address = site.serve([b1])
+    site.node.lbctl("lb", "port", "remove", "lan", address, "udp:80")
+    with Connections(site.client, [address], 80, 3) as kept, Server(b1, 9000):
+        backend_command("set", f"{b1.ipv4}:9000")
+        wait_for("the new port", lambda: "9000" in site.node.run(
+            "nft", "list", "set", "inet", "lbstate", "sent_ports_ip"))
+        wait_for("the count", lambda: read_open(site, address) == {"b1": 3}, COMMAND_PAUSE_S)
+        assert list_connections(site, address, "--backend", "b1") == ["b1"] * 3
+        with pytest.raises(Failure, match="still"):
+            backend_command("drain", "--wait", "--timeout", "3")
+        kept.check()
+        backend_command("disable")
+        assert [is_reset(client) for client in kept.clients] == [True] * 3

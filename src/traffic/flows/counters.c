@@ -5,6 +5,7 @@
 #include "traffic/kernel/sets.h"
 
 #include <assert.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -108,7 +109,29 @@ static int read_totals(struct counters *counters, struct error *error)
     return ERROR_NONE;
 }
 
-/* Adds FLOW to its target's count, which is looked up as in the rules: by port, then by host. */
+static int compare_hosts(const void *a, const void *b)
+{
+    return memcmp(a, b, offsetof(struct element, target) + sizeof(struct ip));
+}
+
+/* Returns the count of any TCP port with the listen address and the target of KEY, or NULL. */
+static struct count *find_other_port(const struct counts *counts, const struct element *key)
+{
+    struct count *i = bsearch(key, counts->all, counts->n, sizeof *i, compare_hosts);
+
+    while (i != NULL && i > counts->all && compare_hosts(i - 1, key) == 0) {
+        i--;
+    }
+    for (; i != NULL && i < counts->all + counts->n && compare_hosts(i, key) == 0; i++) {
+        if (i->key.set == SET_SENT_PORTS && i->key.protocol == IPPROTO_TCP) {
+            return i;
+        }
+    }
+    return NULL;
+}
+
+/* Adds FLOW to its target's count, which is looked up as in the rules: by port, then by host. A
+ * connection to a backend's former port counts for its host's present one. */
 static enum flow_verdict count_flow(void *data, const struct flow *flow)
 {
     const struct element port = {.address = flow->address,
@@ -131,6 +154,9 @@ static enum flow_verdict count_flow(void *data, const struct flow *flow)
         struct count *count = find(&counters->counts, &port);
 
         count = count != NULL ? count : find(&counters->counts, &host);
+        if (count == NULL && flow->protocol == IPPROTO_TCP && counters->counts.n > 0) {
+            count = find_other_port(&counters->counts, &host);
+        }
         if (count != NULL) {
             count->n_open++;
         }

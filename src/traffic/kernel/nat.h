@@ -110,6 +110,11 @@ bool nat_diverts_flow(const struct plan *plan, const struct flow *flow);
  * which has nat_count_backends() entries, or is NULL. */
 bool nat_keeps_flow(const struct plan *plan, const struct flow *flow, bool *busy_backends);
 
+/* Returns the backend to which the connection FLOW belongs, whether or not a port names it, or NULL.
+ * Among several, it is the one with the mildest state. */
+const struct service_backend *nat_find_backend(const struct service *service,
+                                               const struct flow *flow);
+
 /* True: FLOW is an open TCP connection to a target that is being drained. SERVICE may be NULL. */
 bool nat_drains_flow(const struct service *service, const struct flow *flow);
 

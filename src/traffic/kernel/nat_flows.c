@@ -82,19 +82,48 @@ static bool goes_to_backend(const struct flow *flow, const struct service_backen
            ip_compare(&flow->target, &backend->address) == 0;
 }
 
-/* Returns the mildest state of the backends that FLOW goes to, or TARGET_ACTIVE if there is none. */
-static enum target_state find_backend_state(const struct service *service, const struct flow *flow)
+/* True: no backend has the target port of FLOW, as after a change of a backend's port. FLOW then
+ * belongs to the backends on its host, unless it may be Docker's. */
+static bool is_of_host(const struct service *service, const struct flow *flow)
 {
-    enum target_state state = TARGET_OFF;
-    bool is_found = false;
-
     for (size_t i = 0; i < service->n_backends; i++) {
         if (goes_to_backend(flow, &service->backends[i])) {
-            state = MIN(state, service->backends[i].state);
-            is_found = true;
+            return false;
         }
     }
-    return is_found ? state : TARGET_ACTIVE;
+    return !service->has_other_ports ||
+           service_find_port(service, flow->protocol, flow->port) != NULL;
+}
+
+static bool belongs_to(const struct flow *flow, const struct service_backend *backend,
+                       bool is_by_host)
+{
+    return is_by_host ? ip_compare(&flow->target, &backend->address) == 0
+                      : goes_to_backend(flow, backend);
+}
+
+const struct service_backend *nat_find_backend(const struct service *service,
+                                               const struct flow *flow)
+{
+    const bool is_by_host = is_of_host(service, flow);
+    const struct service_backend *found = NULL;
+
+    for (size_t i = 0; i < service->n_backends; i++) {
+        const struct service_backend *backend = &service->backends[i];
+
+        if (belongs_to(flow, backend, is_by_host) &&
+            (found == NULL || backend->state < found->state)) {
+            found = backend;
+        }
+    }
+    return found;
+}
+
+static enum target_state find_backend_state(const struct service *service, const struct flow *flow)
+{
+    const struct service_backend *backend = nat_find_backend(service, flow);
+
+    return backend != NULL ? backend->state : TARGET_ACTIVE;
 }
 
 /* As nat_keeps_flow(), for a connection whose port no longer has its target, or is gone. */
@@ -103,12 +132,14 @@ static bool backend_keeps_connection(const struct service *service, const struct
 {
     const enum target_state state = find_backend_state(service, flow);
 
-    for (size_t i = 0;
-         busy_backends != NULL && state == TARGET_DRAIN && flow->is_open && i < service->n_backends;
-         i++) {
-        if (service->backends[i].state == TARGET_DRAIN &&
-            goes_to_backend(flow, &service->backends[i])) {
-            busy_backends[service->backends[i].index] = true;
+    if (busy_backends != NULL && state == TARGET_DRAIN && flow->is_open) {
+        const bool is_by_host = is_of_host(service, flow);
+
+        for (size_t i = 0; i < service->n_backends; i++) {
+            if (service->backends[i].state == TARGET_DRAIN &&
+                belongs_to(flow, &service->backends[i], is_by_host)) {
+                busy_backends[service->backends[i].index] = true;
+            }
         }
     }
     return state != TARGET_OFF;

@@ -55,6 +55,12 @@ static int want_backend(struct connection_list *list, size_t backend, struct err
             }
         }
     }
+    for (size_t i = 0; i < service->n_backends; i++) {
+        if (service->backends[i].index == backend) {
+            list->host = service->backends[i].address;
+        }
+    }
+    list->wanted_backend = backend;
     return ERROR_NONE;
 }
 
@@ -160,12 +166,31 @@ static bool goes_to(const struct connection_row *row, const struct target *targe
            ip_compare(&row->target, &target->address) == 0;
 }
 
+/* Returns the backend of a TCP connection whose port no longer has its target, or NULL. */
+static const struct service_backend *find_unnamed(const struct connection_list *list,
+                                                  const struct connection_row *row)
+{
+    const struct flow flow = {.protocol = row->protocol,
+                              .port = row->listen_port,
+                              .target = row->target,
+                              .target_port = row->target_port};
+
+    return row->protocol == IPPROTO_TCP && !nat_has_target_of(list->service, &flow)
+               ? nat_find_backend(list->service, &flow)
+               : NULL;
+}
+
 static bool has_backend(const struct connection_list *list, const struct connection_row *row)
 {
+    const struct service_backend *unnamed;
     const struct service_port *port;
 
     if (list->wanted == NULL) {
         return list->host.family == 0 || ip_compare(&list->host, &row->target) == 0;
+    }
+    unnamed = find_unnamed(list, row);
+    if (unnamed != NULL) {
+        return unnamed->index == list->wanted_backend;
     }
     port = service_find_port(list->service, row->protocol, row->listen_port);
     return port != NULL && list->wanted[port->index] != NULL &&
@@ -287,10 +312,15 @@ static void write_row(const struct connection_list *list, const struct listed_co
                       int64_t now_s, struct json_writer *w)
 {
     const struct target *target = find_target(list, listed);
+    const struct service_backend *unnamed =
+        target == NULL ? find_unnamed(list, &listed->row) : NULL;
     struct connection_row row = listed->row;
 
     row.target = target != NULL ? target->address : row.target;
-    row.backend = target != NULL && list->names != NULL ? list->names[target->backend] : "";
+    row.backend = list->names == NULL ? ""
+                  : target != NULL    ? list->names[target->backend]
+                  : unnamed != NULL   ? list->names[unnamed->index]
+                                      : "";
     if (listed->note.family != 0) {
         const int64_t silence_s = MIN(MAX(now_s - listed->note.seen_s, 0), NOTE_LIFETIME_S);
 

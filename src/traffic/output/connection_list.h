@@ -38,6 +38,7 @@ struct connection_list {
     struct ip_subnet clients;     /* The family 0: all. */
     struct ip host;               /* The family 0: all. */
     const struct target **wanted; /* The named backend's target for each port. NULL: no name. */
+    size_t wanted_backend;        /* Its index in the record. */
     uint32_t address_key;         /* These three are as in a note. */
     uint32_t client_key;
     uint32_t host_id;

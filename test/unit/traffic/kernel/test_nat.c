@@ -421,7 +421,8 @@ static void a_backend_keeps_its_connections_when_no_port_names_it(void **state)
             assert_int_equal(nat_drains_flow(&service, &flow), each == TARGET_DRAIN);
         }
         assert_false(keeps(IPPROTO_TCP, 1, 80, NULL));
-        assert_true(keeps(IPPROTO_TCP, 1, 9000, NULL));
+        assert_int_equal(keeps(IPPROTO_TCP, 1, 9000, NULL), service.has_other_ports);
+        assert_true(keeps(IPPROTO_TCP, 2, 9000, NULL));
     }
     service.n_ports = 1;
     assert_int_equal(count(SET_SENT_HOSTS), 1);
