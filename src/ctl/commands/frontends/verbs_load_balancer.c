@@ -237,7 +237,8 @@ const struct verb verbs_load_balancer[] = {
      .n_words_min = 2,
      .n_words_max = 2,
      .options = {WITH(OPTION_TARGET)},
-     .notes = NOTES_OF_EDIT,
+     .notes =
+         NOTES_OF_EDIT "\nBut a backend keeps its weight, state and backup if you leave them out.",
      .example = "lbctl lb show lan 192.0.2.80 >lb.yaml\n"
                 "lbctl lb edit lan 192.0.2.80 <lb.yaml"},
     {.name = "get",
