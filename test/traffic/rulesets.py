@@ -23,8 +23,8 @@ from peers import TCP, UDP, Connections, ask
 COSTS = {
     "sets": 85,
     "maps": 19,
-    "rules that the first connection meets": 237,
-    "rules that a later connection meets": 120,
+    "rules that the first connection meets": 227,
+    "rules that a later connection meets": 114,
     "threads": 12,
     "timers in the source": 36,
 }
