@@ -4,13 +4,14 @@
     lwip_end.py OWN_ADDRESS upload ADDRESS PORT N   sends a line on each of N open connections
 """
 import ctypes
+import ctypes.util
 import os
 import socket
 import struct
 import sys
 import threading
 
-LIBRARY = "liblwip.so.0"
+LIBRARY = ctypes.util.find_library("lwip")
 NETIF_SIZE = 4096  # More than the struct has.
 
 
