@@ -211,6 +211,11 @@ def await_line(read, port):
     return line
 
 
+def is_reset(site, client, address, backend):
+    """True for a flow through which lbtrafficd resets a client of an earlier test's deleted VIP."""
+    return client in (site.client.ipv4, site.client.ipv6) and backend == address
+
+
 def download(client, size):
     client.sendall(b"PAD %d\n" % size)
     with client.makefile("rb") as answer:
@@ -238,7 +243,8 @@ def test_the_log(site, readers):
                              getattr(b1, family)], line
         assert 1 <= int(line[6]) <= time.time() - start + 1, line
         assert 0 < int(line[7]) < 10000 and 50000 < int(line[8]) < 60000, line
-    assert {line[3] for read in readers.values() for line in read()} == set(VIPS.values())
+    assert {line[3] for read in readers.values() for line in read()
+            if not is_reset(site, line[1], line[3], line[5])} == set(VIPS.values())
 
 
 def test_a_carried_connection_is_listed_once_and_logged_by_each_holder(site, readers):
@@ -309,7 +315,9 @@ def test_the_log_of_converted_frontends(site):
         port = end_flow(address)
         line = wait_for("the line", lambda: find(address, port))[0]
         assert 50000 < line["reply.raw.pktlen"] < 60000 and line["flow.start.sec"] > 0, line
-    assert {line["dest_ip"] for read in readers for line in read()} == set(logged)
+    assert {line["dest_ip"] for read in readers for line in read()
+            if not is_reset(site, line["src_ip"], line["dest_ip"], line["reply.ip.saddr.str"])
+            } == set(logged)
 
 
 def test_a_stand_in_lists_without_a_majority(site):
