@@ -35,6 +35,7 @@ EXTRA_DIST += \
 	contrib/demo \
 	contrib/dqlite \
 	contrib/kill \
+	contrib/kill-verdict.sh \
 	contrib/lab/README.md \
 	contrib/lab/browser.py \
 	contrib/lab/cluster.py \

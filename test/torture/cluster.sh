@@ -88,6 +88,21 @@ for fault in kill9 crash restart stop heal term; do
         die "$fault isn't in the log of faults"
 done
 
+# Without a majority it waits for no write. The verdict comes when there is one again.
+exits 0 curl --silent --fail --unix-socket "$dir/node1/unix.socket" -d '{"name": "kept"}' http://lbstate/1.0/projects
+exits 0 timeout 100 "$top/contrib/kill" kill9 all "$dir"
+said 'no majority is left'
+exits 0 break_it heal "$dir"
+said 'node1 has 3 of 3 acknowledged records'
+said 'no acknowledged record is lost'
+
+# lbstate loses no record, so the list from before the fault gets one more.
+exits 0 break_it stop 1 "$dir"
+echo 'project vanished' >>"$dir/acknowledged"
+exits 1 break_it cont 1 "$dir"
+said 'node1 has 3 of 4 acknowledged records'
+said 'acknowledged records are lost: 1, such as project vanished'
+
 # A disk that is full, and has room again.
 if [ "$has_disk" = yes ]; then
     exits 0 break_it --no-probe fill 1 "$dir"
@@ -103,7 +118,7 @@ else
 fi
 
 # How each process ended is noted; a signal that nobody sent is a failure.
-[ "$(grep -c ' 137 ' "$dir/node1/ends")" = 2 ] || die "two kills aren't noted: $(cat "$dir/node1/ends")"
+[ "$(grep -c ' 137 ' "$dir/node1/ends")" = 3 ] || die "three kills aren't noted: $(cat "$dir/node1/ends")"
 [ "$(grep -c ' 0 ' "$dir/node1/ends")" = 2 ] || die "two clean ends aren't noted: $(cat "$dir/node1/ends")"
 
 # Clients notice nothing but pauses. The history is judged in two parts.

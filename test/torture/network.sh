@@ -111,6 +111,16 @@ break_it 0 heal
 await_ready "$alone"
 await '192.0.2.130' request "$alone" '/1.0/networks/ovn0/load-balancers?consistency=local'
 
+# The two are the nodes with the fault; then no side has a majority.
+break_it 0 partition 1,2
+said 'node[12] acknowledged a write'
+said 'no acknowledged record is lost'
+break_it 0 isolate 1
+said 'no majority is left'
+break_it 0 heal
+said 'node3 has \([0-9]*\) of \1 acknowledged records'
+said 'no acknowledged record is lost'
+
 # One direction only. A dropped connection never opens, so a short wait proves enough.
 connects() { # FROM TO SECONDS
     inside "$1" timeout "$3" bash -c \
