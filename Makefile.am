@@ -97,8 +97,8 @@ include doc/local.mk
 # Finds what compilers don't warn of (.clang-tidy). contrib/lint passes new files and further checks.
 # Tests get paths as macros, whose values don't matter here.
 CLANG_TIDY = clang-tidy
-TIDY_FILES = $$(find $(srcdir)/src -name '*.c' ! -name 'llhttp_*' ! -name '*.mapper.c' ! -name schema_sql.c \
-	! -name traffic_rules.c)
+TIDY_FILES = $$(find $(srcdir)/src -name '*.c' ! -name 'llhttp_*' ! -name '*.mapper.c' ! -name '*.queries.c' \
+	! -name schema_sql.c ! -name traffic_rules.c)
 TIDY_CHECKS =
 TIDY_CFLAGS =
 tidy_paths = $$(grep -hoE -e '-D[A-Z_]+=.?"' $(srcdir)/test/*/local.mk | sed 's/=.*/="path"/')

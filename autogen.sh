@@ -34,9 +34,13 @@ export LC_ALL
     list source_readmes $(find src -name README.md | sort)
     list base_sources $(ls src/base/*.[ch] | grep -v /llhttp_)
     list client_sources $(ls src/client/*.[ch] | grep -v '\.mapper\.c$')
-    list entity_headers $(ls src/entity/*.h | grep -v '\.mapper\.h$')
-    list entity_mapper_sources $(ls src/entity/*.h | sed -n '/\.mapper\.h$/d; s/h$/mapper.c/p')
-    list entity_mapper_headers $(ls src/entity/*.h | sed -n '/\.mapper\.h$/d; s/h$/mapper.h/p')
+    headers=$(ls src/entity/*.h | grep -vE '\.(mapper|queries)\.h$')
+    list entity_headers $headers
+    list entity_queries src/entity/*.sql
+    for ending in c h; do
+        list "entity_generated_$ending" $(echo "$headers" | sed "s/h\$/mapper.$ending/") \
+            $(ls src/entity/*.sql | sed "s/sql\$/queries.$ending/")
+    done
     list schema_files src/schema/checksums src/schema/released/*.sql src/schema/schema.sql \
         src/schema/update-*.sql
     list nft_files src/traffic/*/*.nft

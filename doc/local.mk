@@ -15,6 +15,7 @@ nobase_dist_doc_DATA = \
 	doc/development/direct-return.md \
 	doc/development/engine.md \
 	doc/development/generate-database.md \
+	doc/development/named-queries.md \
 	doc/development/packets.md \
 	doc/development/terms.md \
 	doc/development/threads.md \

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "entity/https.mapper.h"
+#include "entity/https.queries.h"
 #include "rules/records/body.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
@@ -180,13 +181,11 @@ static bool leads(const struct https *https)
 
 static int read_copy(struct db_tx *db, void *data, struct error *error)
 {
-    static const struct db_stmt get_revision = {"https.revision",
-                                                "SELECT max(revision) FROM store_revision", 0, 1};
     struct https *https = data;
     struct arena arena = {0};
     struct store_tx tx = {.db = db, .arena = &arena};
     struct https_settings settings;
-    struct db_rows rows;
+    int64_t revision = 0;
     int rv = schema_read_version(db, &tx.schema, error);
 
     if (rv != ERROR_NONE || tx.schema == 0) {
@@ -194,11 +193,11 @@ static int read_copy(struct db_tx *db, void *data, struct error *error)
     }
     rv = store_https_load(&tx, cluster_own_id(https->api->cluster), &settings, error);
     if (rv == ERROR_NONE) {
-        rv = db_query(db, &get_revision, NULL, &arena, &rows, error);
+        rv = query_https_revision(db, &revision, error);
     }
     /* The copy of a follower may be older than the leader's answer. */
-    if (rv == ERROR_NONE && (leads(https) || rows.values[0].integer >= https->revision)) {
-        adopt(https, &settings, rows.values[0].integer, &arena);
+    if (rv == ERROR_NONE && (leads(https) || revision >= https->revision)) {
+        adopt(https, &settings, revision, &arena);
     }
     arena_close(&arena);
     return rv;

@@ -3,8 +3,9 @@
 #include "base/clock.h"
 #include "daemon/recover.h"
 #include "db/tx.h"
+#include "entity/cluster_member.queries.h"
+#include "entity/holdings.queries.h"
 #include "node/node.h"
-#include "records/frontends/frontend_stmt.h"
 #include "store/journal.h"
 #include "store/change_log.h"
 #include "store/schema.h"
@@ -19,59 +20,6 @@
 #define TIMEOUT_US (120 * UINT64_C(1000000))
 #define PAUSE_NS   20000000L
 #define STOP_MS    20000
-
-static const struct db_stmt has_members = {
-    .name = "recover.has_members",
-    .sql = "SELECT COUNT(*) FROM sqlite_master WHERE name = 'cluster_members'",
-    .n_columns = 1,
-};
-
-static struct frontend_stmt get_counts = {
-    .template.name = "recover.get_counts",
-    .template.sql = "SELECT (SELECT count(*) FROM networks) || ' networks'"
-                    "{ || ', ' || (SELECT count(*) FROM $T) || ' $P';}",
-    .template.n_columns = 1,
-};
-
-static const struct db_stmt delete_others = {
-    .name = "recover.delete_others",
-    .sql = "DELETE FROM cluster_members WHERE id <> ?",
-    .n_params = 1,
-};
-
-static const struct db_stmt delete_tokens = {
-    .name = "recover.delete_tokens",
-    .sql = "DELETE FROM cluster_tokens",
-};
-
-static const struct db_stmt set_fingerprint = {
-    .name = "recover.set_fingerprint",
-    .sql = "UPDATE clusters SET fingerprint = ?",
-    .n_params = 1,
-};
-
-/* The only member must be a voter, whatever its role was. */
-static const struct db_stmt update_own = {
-    .name = "recover.update_own",
-    .sql = "UPDATE cluster_members SET key_pin = ?, next_key_pin = '', state = '',"
-           " roles = CASE WHEN roles LIKE '%database-client%' THEN '[]' ELSE roles END,"
-           " revision = ? WHERE id = ?",
-    .n_params = 3,
-};
-
-/* Ids must never be reused, not even that of a member whose record is missing in the log. */
-static const struct db_stmt raise_sequence = {
-    .name = "recover.raise_sequence",
-    .sql = "UPDATE sqlite_sequence SET seq = MAX(seq, ?) WHERE name = 'cluster_members'",
-    .n_params = 1,
-};
-
-static const struct db_stmt get_own = {
-    .name = "recover.get_own",
-    .sql = "SELECT name, address, raft_address FROM cluster_members WHERE id = ?",
-    .n_params = 1,
-    .n_columns = 3,
-};
 
 struct work {
     uint64_t own_id;
@@ -104,29 +52,23 @@ static int log_reset(struct db_tx *tx, int64_t schema, int64_t revision, struct 
 
 static int change_members(struct db_tx *tx, struct work *work, struct error *error)
 {
-    const struct db_value fingerprint[] = {db_text(work->fingerprint)};
-    const struct db_value sequence[] = {db_integer((int64_t)work->highest_id)};
-    const struct db_value own_id[] = {db_integer((int64_t)work->own_id)};
-    struct db_value own[3];
-    int rv = db_exec_deferred(tx, &delete_others, own_id, error);
+    int rv = query_recover_delete_others(tx, (int64_t)work->own_id, error);
 
     if (rv == ERROR_NONE) {
-        rv = db_exec_deferred(tx, &delete_tokens, NULL, error);
+        rv = query_recover_delete_tokens(tx, error);
     }
     if (rv == ERROR_NONE) {
-        rv = db_exec_deferred(tx, &set_fingerprint, fingerprint, error);
+        rv = query_recover_set_fingerprint(tx, work->fingerprint, error);
     }
     if (rv == ERROR_NONE) {
-        rv = db_exec_deferred(tx, &raise_sequence, sequence, error);
+        rv = query_recover_raise_sequence(tx, (int64_t)work->highest_id, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
     }
     work->result.revision++;
-    own[0] = db_text(work->pin);
-    own[1] = db_integer(work->result.revision);
-    own[2] = db_integer((int64_t)work->own_id);
-    rv = db_exec_deferred(tx, &update_own, own, error);
+    rv = query_recover_update_own(tx, (int64_t)work->own_id, work->pin, work->result.revision,
+                                  error);
     if (rv == ERROR_NONE && work->schema >= SCHEMA_WITH_CHANGES) {
         rv = log_reset(tx, work->schema, work->result.revision, error);
     }
@@ -135,12 +77,12 @@ static int change_members(struct db_tx *tx, struct work *work, struct error *err
 
 static int make_directory(struct db_tx *tx, struct work *work, struct error *error)
 {
-    const struct db_value params[] = {db_integer((int64_t)work->own_id)};
     struct directory_member *member;
-    struct db_rows rows;
-    int rv = db_query(tx, &get_own, params, &work->arena, &rows, error);
+    struct own_member own;
+    bool found = false;
+    int rv = query_recover_get_own(tx, (int64_t)work->own_id, &work->arena, &own, &found, error);
 
-    if (rv != ERROR_NONE || rows.n_rows == 0) {
+    if (!found) {
         return rv; /* A standalone node. */
     }
     rv = directory_new(1, 0, &work->result.directory, error);
@@ -152,9 +94,9 @@ static int make_directory(struct db_tx *tx, struct work *work, struct error *err
     snprintf(work->result.directory->fingerprint, PIN_TEXT_SIZE, "%s", work->fingerprint);
     member->id = work->own_id;
     pin_parse(work->pin, member->pin);
-    snprintf(member->name, sizeof member->name, "%s", rows.values[0].bytes.data);
-    snprintf(member->address, sizeof member->address, "%s", rows.values[1].bytes.data);
-    snprintf(member->raft_address, sizeof member->raft_address, "%s", rows.values[2].bytes.data);
+    snprintf(member->name, sizeof member->name, "%s", own.name);
+    snprintf(member->address, sizeof member->address, "%s", own.address);
+    snprintf(member->raft_address, sizeof member->raft_address, "%s", own.raft_address);
     return ERROR_NONE;
 }
 
@@ -181,10 +123,11 @@ static int read_time(struct db_tx *tx, struct work *work, struct error *error)
 
 static int change(struct db_tx *tx, struct work *work, struct error *error)
 {
-    struct db_rows rows;
-    int rv = db_query(tx, &has_members, NULL, &work->arena, &rows, error);
+    bool has_tables = false;
+    const char *counts;
+    int rv = query_recover_has_members(tx, &has_tables, error);
 
-    if (rv != ERROR_NONE || rows.values[0].integer == 0) {
+    if (!has_tables) {
         return rv; /* The database is empty. */
     }
     rv = journal_get_revision(tx, &work->result.revision, error);
@@ -192,13 +135,13 @@ static int change(struct db_tx *tx, struct work *work, struct error *error)
         rv = schema_read_version(tx, &work->schema, error);
     }
     if (rv == ERROR_NONE) {
-        rv = frontend_query(tx, work->schema, &get_counts, NULL, &work->arena, &rows, error);
+        rv = query_recover_get_counts(tx, work->schema, &work->arena, &counts, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
     }
     work->result.records_revision = work->result.revision;
-    snprintf(work->result.counts, sizeof work->result.counts, "%s", rows.values[0].bytes.data);
+    snprintf(work->result.counts, sizeof work->result.counts, "%s", counts);
     rv = read_time(tx, work, error);
     if (rv == ERROR_NONE) {
         rv = change_members(tx, work, error);

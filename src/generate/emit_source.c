@@ -8,66 +8,12 @@
 
 #include <string.h>
 
-#define SQL_LINE_SIZE 80
-
-/* Returns the position at which to break a clause that is longer than a line: after a comma, before
- * an AND, or at any blank. SIZE: it can't be broken. */
-static size_t find_break(const char *clause, size_t size)
-{
-    size_t blank = size;
-    size_t and = size;
-
-    for (size_t i = SQL_LINE_SIZE; i > 0; i--) {
-        if (clause[i] == ' ' && clause[i - 1] == ',') {
-            return i;
-        }
-        if (clause[i] == ' ' && and == size && strncmp(clause + i, " AND ", strlen(" AND ")) == 0) {
-            and = i;
-        }
-        if (clause[i] == ' ' && blank == size) {
-            blank = i;
-        }
-    }
-    return and < size ? and : blank;
-}
-
-/* Writes SQL as string literals, one for each clause. */
-static void emit_sql(struct emitter *e, const char *sql)
-{
-    const char *start = sql;
-
-    buffer_append_string(e->out, "    .sql = \"");
-    while (*start != '\0') {
-        size_t size = strcspn(start, "\n");
-        size_t part = size > SQL_LINE_SIZE ? find_break(start, size) : size;
-
-        buffer_append(e->out, start, part);
-        start += part;
-        if (*start != '\0') {
-            buffer_append_string(e->out, " \"\n           \"");
-            start++;
-        }
-    }
-    buffer_append_string(e->out, "\",\n");
-}
-
 static void emit_query(struct emitter *e, const struct entity *entity, const struct query *query)
 {
-    buffer_printf(e->out, "\nstatic const struct db_stmt stmt_%s_%s = {\n", entity->name,
-                  query->name);
-    if (query->label != NULL) {
-        buffer_printf(e->out, "    .name = \"%s\",\n", query->label);
-    } else {
-        buffer_printf(e->out, "    .name = \"%s.%s\",\n", entity->name, query->name);
-    }
-    emit_sql(e, query->sql);
-    if (query->n_params > 0) {
-        buffer_printf(e->out, "    .n_params = %u,\n", query->n_params);
-    }
-    if (query->n_columns > 0) {
-        buffer_printf(e->out, "    .n_columns = %u,\n", query->n_columns);
-    }
-    buffer_append_string(e->out, "};\n");
+    const char *name = memory_printf(e->arena, "%s.%s", entity->name, query->name);
+
+    emit_statement(memory_printf(e->arena, "stmt_%s_%s", entity->name, query->name),
+                   query->label != NULL ? query->label : name, query, e->out);
 }
 
 static void emit_keys(struct emitter *e, const struct entity *entity)

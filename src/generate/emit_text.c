@@ -6,6 +6,7 @@
 
 #define LINE_MAX_SIZE    100
 #define COMMENT_MAX_SIZE 80
+#define SQL_LINE_SIZE    80
 
 void emit_list(const struct emit_list *list, struct buffer *out)
 {
@@ -51,6 +52,68 @@ void emit_comment(const char *text, struct buffer *out)
         text += size + !is_last;
     }
     buffer_append_string(out, " */\n");
+}
+
+/* Returns the position at which to break a clause that is longer than a line: after a comma, before
+ * an AND, or at any blank. SIZE: it can't be broken. */
+static size_t find_break(const char *clause, size_t size)
+{
+    size_t blank = size;
+    size_t and = size;
+
+    for (size_t i = SQL_LINE_SIZE; i > 0; i--) {
+        if (clause[i] == ' ' && clause[i - 1] == ',') {
+            return i;
+        }
+        if (clause[i] == ' ' && and == size && strncmp(clause + i, " AND ", strlen(" AND ")) == 0) {
+            and = i;
+        }
+        if (clause[i] == ' ' && blank == size) {
+            blank = i;
+        }
+    }
+    return and < size ? and : blank;
+}
+
+/* Writes SQL as string literals, one for each clause. */
+static void emit_sql(const char *sql, struct buffer *out)
+{
+    const char *start = sql;
+
+    buffer_append_string(out, "    .sql = \"");
+    while (*start != '\0') {
+        size_t size = strcspn(start, "\n");
+        const char *end = start + (size > SQL_LINE_SIZE ? find_break(start, size) : size);
+
+        for (; start < end; start++) {
+            /* Two question marks could begin a trigraph. */
+            if (*start == '"' || *start == '\\' ||
+                (start > sql && strncmp(start - 1, "??", 2) == 0)) {
+                buffer_append_char(out, '\\');
+            }
+            buffer_append_char(out, *start);
+        }
+        if (*start != '\0') {
+            buffer_append_string(out, " \"\n           \"");
+            start++;
+        }
+    }
+    buffer_append_string(out, "\",\n");
+}
+
+void emit_statement(const char *variable, const char *label, const struct query *query,
+                    struct buffer *out)
+{
+    buffer_printf(out, "\nstatic const struct db_stmt %s = {\n    .name = \"%s\",\n", variable,
+                  label);
+    emit_sql(query->sql, out);
+    if (query->n_params > 0) {
+        buffer_printf(out, "    .n_params = %u,\n", query->n_params);
+    }
+    if (query->n_columns > 0) {
+        buffer_printf(out, "    .n_columns = %u,\n", query->n_columns);
+    }
+    buffer_append_string(out, "};\n");
 }
 
 const char *emit_argument(struct arena *arena, const struct member *member)

@@ -20,6 +20,10 @@ void emit_list(const struct emit_list *list, struct buffer *out);
 /* Writes TEXT as a block comment of up to 80 columns. */
 void emit_comment(const char *text, struct buffer *out);
 
+/* Writes the struct db_stmt of QUERY. LABEL is its name in the metrics. */
+void emit_statement(const char *variable, const char *label, const struct query *query,
+                    struct buffer *out);
+
 /* Returns the declaration of an argument, such as `int64_t network_id`. */
 const char *emit_argument(struct arena *arena, const struct member *member);
 

@@ -4,13 +4,14 @@
 #include "generate/output.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <string.h>
 
 struct sqlite3 *judge_open(struct generator *generator, const char *path)
 {
-    struct location whole = {.file = path, .file_index = (unsigned)generator->n_sources};
+    struct location whole = {.file = path, .file_index = UINT_MAX};
     struct buffer text = {0};
     struct sqlite3 *db = NULL;
     const char *sql;
@@ -28,6 +29,9 @@ struct sqlite3 *judge_open(struct generator *generator, const char *path)
         report(&generator->diagnostics, whole, "%s", sqlite3_errmsg(db));
         judge_close(db);
         db = NULL;
+    } else {
+        /* Else a misspelled column in double quotes would be a string. */
+        sqlite3_db_config(db, SQLITE_DBCONFIG_DQS_DML, 0, NULL);
     }
 
 err_after_buffer:

@@ -6,6 +6,7 @@
 #include "generate/model.h"
 
 struct sqlite3;
+struct sqlite3_stmt;
 
 /* Opens an in-memory database with the schema in the file PATH. NULL: failed; the error was
  * reported. */
@@ -16,7 +17,7 @@ void judge_close(struct sqlite3 *db);
 void judge_table(struct generator *generator, struct sqlite3 *db, const struct entity *entity);
 
 /* Prepares a statement and checks its result, side effects and plan (judge_query.c). Fills
- * query->n_columns and query->plan. */
+ * query->n_columns and query->plan. ENTITY is NULL for a named query. */
 void judge_query(struct generator *generator, struct sqlite3 *db, const struct entity *entity,
                  struct query *query);
 
@@ -24,11 +25,27 @@ void judge_query(struct generator *generator, struct sqlite3 *db, const struct e
 #define JUDGE_ROWS_FEW  32
 #define JUDGE_ROWS_MANY (8 * JUDGE_ROWS_FEW)
 
-/* Counts the steps of each statement with few and with many rows (judge_cost.c), in new databases
+/* As judge_open(), with N_ROWS in each table. In row K each column has the value K. The table of
+ * ENTITY, which may be NULL, lacks row 0 (judge_cost.c, as the next three). */
+struct sqlite3 *judge_open_sample(struct generator *generator, const char *path,
+                                  const struct entity *entity, unsigned n_rows);
+
+/* Runs STMT on its sample, undoes that, finalizes it, and returns its steps. A statement that fails
+ * on a constraint counts up to that point. */
+int judge_count_steps(struct sqlite3_stmt *stmt);
+
+/* Checks that the steps of QUERY don't grow, and sets query->grows. */
+void judge_steps(struct generator *generator, struct query *query);
+
+/* Counts the steps of each statement with few and with many rows, in new databases
  * with the schema in the file SCHEMA. All statements must have passed judge_query(). */
 void judge_cost(struct generator *generator, const char *schema, struct entity *entity);
 
 /* Reports exceptions that no statement needed. Must be called after the other checks. */
 void judge_exceptions(struct generator *generator, const struct entity *entity);
+
+/* The same for one exception of the statement NAME. WORD is "scan" or "sort". */
+void judge_exception(struct generator *generator, const char *name,
+                     const struct exception *exception, const char *word);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "generate/memory.h"
 
+#include <limits.h>
 #include <sqlite3.h>
 #include <string.h>
 
@@ -19,15 +20,16 @@
 struct sample {
     struct generator *generator;
     struct sqlite3 *db;
-    const struct entity *entity;
+    struct location at;          /* For errors. */
+    const struct entity *entity; /* May be NULL while the sample is filled. */
     unsigned n_rows;
 };
 
 static void run(const struct sample *sample, const char *sql)
 {
     if (sqlite3_exec(sample->db, sql, NULL, NULL, NULL) != SQLITE_OK) {
-        report(&sample->generator->diagnostics, sample->entity->at,
-               "the sample of rows can't be made: %s", sqlite3_errmsg(sample->db));
+        report(&sample->generator->diagnostics, sample->at, "the sample of rows can't be made: %s",
+               sqlite3_errmsg(sample->db));
     }
 }
 
@@ -55,7 +57,7 @@ static void fill_table(const struct sample *sample, const char *table)
     struct arena *arena = &sample->generator->arena;
     struct buffer names = {0};
     struct buffer values = {0};
-    bool is_own = sqlite3_stricmp(table, sample->entity->table) == 0;
+    bool is_own = sample->entity != NULL && sqlite3_stricmp(table, sample->entity->table) == 0;
     sqlite3_stmt *stmt = prepare(
         sample,
         memory_printf(arena, "SELECT name, type FROM pragma_table_xinfo('%s') WHERE hidden = 0",
@@ -102,6 +104,22 @@ static void fill(const struct sample *sample)
     }
     sqlite3_db_config(sample->db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 1, NULL);
     run(sample, "PRAGMA foreign_keys = ON");
+}
+
+struct sqlite3 *judge_open_sample(struct generator *generator, const char *path,
+                                  const struct entity *entity, unsigned n_rows)
+{
+    const struct location whole = {.file = path, .file_index = UINT_MAX};
+    const struct sample sample = {.generator = generator,
+                                  .db = judge_open(generator, path),
+                                  .at = entity != NULL ? entity->at : whole,
+                                  .entity = entity,
+                                  .n_rows = n_rows};
+
+    if (sample.db != NULL) {
+        fill(&sample);
+    }
+    return sample.db;
 }
 
 /* True: the column refers to the entity's own table. Then a new row refers to the first one. */
@@ -163,42 +181,54 @@ static void bind(const struct sample *sample, const struct query *query, sqlite3
     }
 }
 
-/* Runs the statement, rolls it back, and returns its steps. A statement that fails on a constraint
- * counts up to that point. */
-static int count_steps(const struct sample *sample, const struct query *query)
+int judge_count_steps(sqlite3_stmt *stmt)
 {
-    sqlite3_stmt *stmt;
+    sqlite3 *db = sqlite3_db_handle(stmt);
+    int rv = sqlite3_exec(db, "BEGIN", NULL, NULL, NULL);
     int steps;
 
-    run(sample, "BEGIN");
-    stmt = prepare(sample, query->sql);
-    bind(sample, query, stmt);
     while (sqlite3_step(stmt) == SQLITE_ROW) {
     }
     steps = sqlite3_stmt_status(stmt, SQLITE_STMTSTATUS_VM_STEP, 0);
     sqlite3_finalize(stmt);
     /* A trigger may have rolled back already. */
-    if (sqlite3_get_autocommit(sample->db) == 0) {
-        run(sample, "ROLLBACK");
+    if (rv == SQLITE_OK && sqlite3_get_autocommit(db) == 0) {
+        rv = sqlite3_exec(db, "ROLLBACK", NULL, NULL, NULL);
+    }
+    if (rv != SQLITE_OK) {
+        memory_exhausted();
     }
     return steps;
 }
 
-static void judge_steps(struct generator *generator, struct query *query)
+/* True: an exception of QUERY allows its steps to grow. */
+static bool may_grow(const struct query *query)
+{
+    bool is_allowed = query->statement != NULL && query->statement->scan.is_allowed;
+
+    if (is_allowed) {
+        query->statement->scan.was_needed = true;
+    }
+    for (size_t i = 0; i < query->n_scans; i++) {
+        query->scans[i].was_needed |= query->scans[i].is_searched;
+        is_allowed |= query->scans[i].was_needed;
+    }
+    return is_allowed;
+}
+
+void judge_steps(struct generator *generator, struct query *query)
 {
     query->grows = query->steps_many >= STEPS_FACTOR_MAX * query->steps_few;
-    if (!query->grows) {
-        return;
-    }
-    if (query->statement != NULL && query->statement->scan.is_allowed) {
-        query->statement->scan.was_needed = true;
+    if (!query->grows || may_grow(query)) {
         return;
     }
     report(&generator->diagnostics, query->at,
            "`%s` takes %d steps with %d unrelated rows in each table, and %d steps with %d",
            query->name, query->steps_few, JUDGE_ROWS_FEW, query->steps_many, JUDGE_ROWS_MANY);
-    report_note(&generator->diagnostics, "check the triggers, indexes and foreign keys of the "
-                                         "schema, or allow the cost by `scan=allowed`");
+    report_note(&generator->diagnostics,
+                "check the triggers, indexes and foreign keys of the schema, or allow the cost by "
+                "`scan=%s`",
+                query->is_named ? "TABLE" : "allowed");
 }
 
 void judge_cost(struct generator *generator, const char *schema, struct entity *entity)
@@ -207,18 +237,18 @@ void judge_cost(struct generator *generator, const char *schema, struct entity *
 
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
         struct sample sample = {.generator = generator,
-                                .db = judge_open(generator, schema),
-                                .entity = entity,
-                                .n_rows = sizes[i]};
+                                .db = judge_open_sample(generator, schema, entity, sizes[i]),
+                                .entity = entity};
 
         if (sample.db == NULL) {
             return;
         }
-        fill(&sample);
         for (size_t j = 0; j < entity->n_queries; j++) {
-            int *steps = i == 0 ? &entity->queries[j].steps_few : &entity->queries[j].steps_many;
+            struct query *query = &entity->queries[j];
+            sqlite3_stmt *stmt = prepare(&sample, query->sql);
 
-            *steps = count_steps(&sample, &entity->queries[j]);
+            bind(&sample, query, stmt);
+            *(i == 0 ? &query->steps_few : &query->steps_many) = judge_count_steps(stmt);
         }
         judge_close(sample.db);
     }

@@ -121,7 +121,7 @@ static bool starts_with(const char *text, const char *prefix)
 }
 
 static void except(struct generator *generator, const struct query *query,
-                   struct exception *exception, const char *what, const char *word,
+                   struct exception *exception, const char *what, const char *remedy,
                    const char *detail)
 {
     if (exception != NULL && exception->is_allowed) {
@@ -129,8 +129,8 @@ static void except(struct generator *generator, const struct query *query,
         return;
     }
     report(&generator->diagnostics, query->at, "`%s` %s", query->name, what);
-    report_note(&generator->diagnostics,
-                "SQLite's plan is: %s; add an index, or allow it by `%s=allowed`", detail, word);
+    report_note(&generator->diagnostics, "SQLite's plan is: %s; add an index, or allow it by `%s`",
+                detail, remedy);
 }
 
 /* True: a line of the plan, such as `SEARCH networks USING INDEX i (project_id=? AND name=?)`, uses
@@ -158,23 +158,54 @@ static bool constrains(const char *detail, const struct constraint *constraint)
     return false;
 }
 
-static void judge_plan_line(struct generator *generator, struct query *query, const char *detail)
+/* Returns the exception that lets QUERY read any number of rows of TABLE, or NULL. */
+static struct exception *find_scan(const struct query *query, const char *table)
 {
-    struct statement *statement = query->statement;
+    for (size_t i = 0; i < query->n_scans; i++) {
+        if (strcmp(query->scans[i].table, table) == 0) {
+            return &query->scans[i];
+        }
+    }
+    return query->statement != NULL ? &query->statement->scan : NULL;
+}
 
-    /* The only virtual table is json_each(), which reads the parameters. */
-    if (starts_with(detail, "SCAN ") && strstr(detail, " VIRTUAL TABLE ") == NULL &&
-        strcmp(detail, "SCAN CONSTANT ROW") != 0) {
-        except(generator, query, statement == NULL ? NULL : &statement->scan, "reads a whole table",
-               "scan", detail);
+/* True: the line DETAIL reads no table of the schema, but constants, a subquery that the PLAN has
+ * made before, or a function such as json_each(). TABLE is its second word. */
+static bool reads_no_table(struct arena *arena, const char *detail, const char *table,
+                           struct buffer *plan)
+{
+    const char *before = buffer_string(plan);
+
+    if (before == NULL) {
+        memory_exhausted();
     }
-    if (strstr(detail, " AUTOMATIC ") != NULL) {
-        except(generator, query, statement == NULL ? NULL : &statement->scan,
-               "builds a temporary index on each run", "scan", detail);
-    }
+    return strstr(detail, " VIRTUAL TABLE ") != NULL || strstr(detail, " CONSTANT ROW") != NULL ||
+           strstr(detail, " VALUES CLAUSE") != NULL ||
+           strstr(before, memory_printf(arena, "MATERIALIZE %s,", table)) != NULL ||
+           strstr(before, memory_printf(arena, "CO-ROUTINE %s,", table)) != NULL;
+}
+
+/* PLAN has the lines before DETAIL. */
+static void judge_plan_line(struct generator *generator, struct query *query, const char *detail,
+                            struct buffer *plan)
+{
+    struct arena *arena = &generator->arena;
+    const char *second = detail + strcspn(detail, " ") + (strchr(detail, ' ') != NULL);
+    const char *table = memory_copy(arena, second, strcspn(second, " "));
+    const char *remedy = memory_printf(arena, "scan=%s", query->is_named ? table : "allowed");
+    struct exception *scan = find_scan(query, table);
+
     if (starts_with(detail, "USE TEMP B-TREE")) {
-        except(generator, query, statement == NULL ? NULL : &statement->sort, "sorts its rows",
-               "sort", detail);
+        except(generator, query, query->statement != NULL ? &query->statement->sort : query->sort,
+               "sorts its rows", "sort=allowed", detail);
+    } else if (reads_no_table(arena, detail, table, plan)) {
+        return;
+    } else if (starts_with(detail, "SCAN ")) {
+        except(generator, query, scan, "reads a whole table", remedy, detail);
+    } else if (strstr(detail, " AUTOMATIC ") != NULL) {
+        except(generator, query, scan, "builds a temporary index on each run", remedy, detail);
+    } else if (starts_with(detail, "SEARCH ") && scan != NULL) {
+        scan->is_searched = true;
     }
 }
 
@@ -218,7 +249,7 @@ static void judge_plan(struct generator *generator, struct sqlite3 *db, struct q
         if (detail == NULL) {
             memory_exhausted();
         }
-        judge_plan_line(generator, query, detail);
+        judge_plan_line(generator, query, detail, &plan);
         buffer_printf(&plan, "%s%s", plan.size == 0 ? "" : ", ", detail);
         for (size_t i = 0; i < query->n_constraints; i++) {
             is_constrained[i] |= constrains(detail, &query->constraints[i]);
@@ -247,8 +278,9 @@ void judge_query(struct generator *generator, struct sqlite3 *db, const struct e
     if (findings.refused != NULL) {
         report(&generator->diagnostics, query->at, "`%s` calls %s()", query->name,
                findings.refused);
-        report_note(&generator->diagnostics, "its result would differ between nodes: remove the "
-                                             "call from the schema, for example from a trigger");
+        report_note(&generator->diagnostics,
+                    "its result would differ between nodes: pass the value as a "
+                    "parameter, or remove the call from the schema");
     } else if (rv != SQLITE_OK) {
         report(&generator->diagnostics, query->at, "`%s`: %s", query->name, sqlite3_errmsg(db));
     } else {
@@ -260,14 +292,18 @@ void judge_query(struct generator *generator, struct sqlite3 *db, const struct e
     sqlite3_finalize(stmt);
 }
 
-static void check_needed(struct generator *generator, const struct statement *statement,
-                         const struct exception *exception, const char *word, const char *deed)
+void judge_exception(struct generator *generator, const char *name,
+                     const struct exception *exception, const char *word)
 {
-    if (exception->is_allowed && !exception->was_needed) {
-        report(&generator->diagnostics, exception->at, "`%s=allowed` is not needed", word);
-        report_note(&generator->diagnostics, "`%s` doesn't %s: remove the parameter",
-                    statement->spelling, deed);
+    if (!exception->is_allowed || exception->was_needed) {
+        return;
     }
+    report(&generator->diagnostics, exception->at, "`%s=%s` is not needed", word,
+           exception->table != NULL ? exception->table : "allowed");
+    report_note(&generator->diagnostics, "`%s` doesn't %s: remove the parameter", name,
+                strcmp(word, "sort") == 0  ? "sort its rows"
+                : exception->table != NULL ? "read that whole table"
+                                           : "read a whole table");
 }
 
 void judge_exceptions(struct generator *generator, const struct entity *entity)
@@ -275,7 +311,7 @@ void judge_exceptions(struct generator *generator, const struct entity *entity)
     for (size_t i = 0; i < entity->n_statements; i++) {
         const struct statement *statement = &entity->statements[i];
 
-        check_needed(generator, statement, &statement->scan, "scan", "read a whole table");
-        check_needed(generator, statement, &statement->sort, "sort", "sort its rows");
+        judge_exception(generator, statement->spelling, &statement->scan, "scan");
+        judge_exception(generator, statement->spelling, &statement->sort, "sort");
     }
 }

@@ -33,33 +33,34 @@ struct template
 #define MARKS    "TNCJPW"
 #define LOWEST   "-9223372036854775807"
 #define FILTERED "\nAND (?2 IS NULL OR $P = ?2) AND (?3 IS NULL OR $W = ?3)"
+#define NAMES    "r.id, CAST(r.$N AS TEXT), CAST($P AS TEXT), CAST($W AS TEXT)"
 #define SCAN_BY_ID                                                                                 \
-    "SELECT r.id, $P, $W, r.$N FROM $T AS r$J\nWHERE r.id > coalesce(?1, " LOWEST ")" FILTERED     \
+    "SELECT " NAMES " FROM $T AS r$J\nWHERE r.id > coalesce(?1, " LOWEST ")" FILTERED              \
     "\nORDER BY r.id LIMIT 64"
 #define PAGE_IN_NETWORK                                                                            \
-    "SELECT id, '', $N FROM $T\nWHERE network_id = ?3 AND $N > ?1 ORDER BY $N LIMIT ?2"
+    "SELECT id, $N FROM $T\nWHERE network_id = ?3 AND $N > ?1 ORDER BY $N LIMIT ?2"
 
-/* ENTITY.NAME is a label of the metrics, so a released name stays. */
+/* mapper/kind.c runs them. ENTITY.NAME is a label of the metrics, so a released name stays. */
 static const struct template templates[] = {
     {"scan", IN_NOTHING, 3, SCAN_BY_ID},
     {"scan", IN_PROJECT, 3, SCAN_BY_ID},
     /* In the order of the table's index, so that other networks' records aren't read. */
     {"scan", IN_NETWORK, 3,
-     "SELECT r.id, $P, $W, r.$N\nFROM networks AS n CROSS JOIN projects AS p ON p.id = n.project_id"
+     "SELECT " NAMES "\nFROM networks AS n CROSS JOIN projects AS p ON p.id = n.project_id"
      "\nCROSS JOIN $T AS r ON r.network_id = n.id"
      "\nAND r.$N > coalesce((SELECT $N FROM $T WHERE id = ?1 AND network_id = n.id), '')"
      "\nWHERE n.id >= coalesce((SELECT network_id FROM $T WHERE id = ?1), " LOWEST ")" FILTERED
      "\nORDER BY n.id, r.$N LIMIT 64"},
     {"page", IN_NOTHING | HAS_CALLS, 2,
-     "SELECT id, '', $N FROM $T\nWHERE $N > ?1 ORDER BY $N LIMIT ?2"},
+     "SELECT id, $N FROM $T\nWHERE $N > ?1 ORDER BY $N LIMIT ?2"},
     {"page", IN_NETWORK | HAS_CALLS, 3, PAGE_IN_NETWORK},
     {"export", IN_NETWORK | HAS_CALLS, 3, PAGE_IN_NETWORK},
     {"exists", IN_NETWORK | HAS_NO_CALLS, 2, "SELECT 1 FROM $T WHERE network_id = ? AND $N = ?"},
-    {"owner", HAS_OWNERS, 1, "SELECT owner FROM $T_owners WHERE id = ?"},
+    {"owner", HAS_OWNERS, 1, "SELECT owner FROM $T_owners WHERE id = ? AND typeof(owner) = 'text'"},
     {"set_owner", HAS_OWNERS, 2, "INSERT OR REPLACE INTO $T_owners VALUES (?, ?)"},
     {"unset_owner", HAS_OWNERS, 1, "DELETE FROM $T_owners WHERE id = ?"},
     {"page_of_owner", HAS_OWNERS, 3,
-     "SELECT r.id, $P, $W, r.$N, r.revision\nFROM $T_owners AS o\nCROSS JOIN $T AS r ON r.id = o.id"
+     "SELECT r.id, r.$N, $P, $W, r.revision\nFROM $T_owners AS o\nCROSS JOIN $T AS r ON r.id = o.id"
      "$J\nWHERE o.owner = ? AND o.id > ? ORDER BY o.id LIMIT ?"},
     {"count", IN_NETWORK | HAS_CALLS, 2,
      "SELECT count(*) FROM (SELECT 1 FROM $T WHERE network_id = ? LIMIT ?)"},
@@ -132,10 +133,11 @@ static void add_query(struct builder *b, struct sqlite3 *db, const struct templa
     query->n_params = template->n_params;
     query->is_write = strncmp(template->sql, "SELECT", strlen("SELECT")) != 0;
     if (strcmp(template->name, "count") == 0) {
-        /* SQLite calls the reading of its subquery a scan. */
-        query->statement = memory_calloc(&b->generator->arena, 1, sizeof *query->statement);
-        query->statement->scan.is_allowed = true;
         query->label = "store.count_frontends";
+    } else if (strcmp(template->name, "page_of_owner") == 0) {
+        /* Without its index, the plan would still be a search: of all rows after the id. */
+        *MEMORY_APPEND(&b->generator->arena, query->constraints, query->n_constraints) =
+            (struct constraint){.table = "o", .column = "owner"};
     }
     judge_query(b->generator, db, b->entity, query);
     buffer_printf(&b->out, "    .%s = &stmt_%s_%s,\n", template->name, b->entity->name,

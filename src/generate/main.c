@@ -7,6 +7,7 @@
 #include "generate/kind.h"
 #include "generate/lexer.h"
 #include "generate/memory.h"
+#include "generate/named.h"
 #include "generate/openapi.h"
 #include "generate/output.h"
 #include "generate/reader.h"
@@ -17,10 +18,13 @@
 #include <errno.h>
 #include <getopt.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 struct options {
     const char *schema;
+    const char *released; /* This and PREVIOUS are both NULL, or neither. */
+    const char *previous;
     const char *output_dir;
     const char *source_prefix;
     const char *report;        /* NULL: no report. */
@@ -33,14 +37,17 @@ struct options {
 
 static const char usage[] =
     "Usage: generate-database --schema FILE --output-dir DIR [--source-prefix PREFIX]\n"
+    "                         [--released DIR --previous VERSION]\n"
     "                         [--openapi-template FILE --openapi FILE]\n"
     "                         [--report FILE] [--client-header FILE]\n"
-    "                         [--client-source FILE] [--kinds FILE] HEADER...\n"
+    "                         [--client-source FILE] [--kinds FILE] INPUT...\n"
     "\n"
-    "Writes a mapper pair (.h and .c) for each annotated header, after it has checked\n"
-    "every statement against the schema.\n"
+    "Writes a mapper pair (.h and .c) for each annotated header and for each file\n"
+    "*.sql with named queries, after it has checked every statement against the schema.\n"
     "\n"
     "  --schema FILE          SQL that creates the tables\n"
+    "  --released DIR         folder with the earlier schemas: schema-1.sql and so on\n"
+    "  --previous VERSION     the one of them on which named queries must run, too\n"
     "  --output-dir DIR       folder for the mappers\n"
     "  --openapi FILE         file for the OpenAPI document\n"
     "  --openapi-template FILE\n"
@@ -52,6 +59,11 @@ static const char usage[] =
     "  --kinds FILE           file for the lists of the kinds, and their fields for lbctl\n"
     "  --help                 print this text\n";
 
+static bool is_version(const char *text)
+{
+    return text[0] != '\0' && strlen(text) < 4 && text[strspn(text, "0123456789")] == '\0';
+}
+
 /* Returns 0 to continue, else the exit status plus 1. */
 static int read_options(int argc, char **argv, struct options *options)
 {
@@ -60,6 +72,8 @@ static int read_options(int argc, char **argv, struct options *options)
         const char **value;
     } files[] = {
         {"schema", &options->schema},
+        {"released", &options->released},
+        {"previous", &options->previous},
         {"output-dir", &options->output_dir},
         {"openapi", &options->openapi},
         {"openapi-template", &options->openapi_template},
@@ -83,7 +97,9 @@ static int read_options(int argc, char **argv, struct options *options)
         *files[c].value = optarg;
     }
     if (options->schema == NULL || options->output_dir == NULL || optind == argc ||
-        (options->openapi == NULL) != (options->openapi_template == NULL)) {
+        (options->openapi == NULL) != (options->openapi_template == NULL) ||
+        (options->released == NULL) != (options->previous == NULL) ||
+        (options->previous != NULL && !is_version(options->previous))) {
         fputs(usage, stderr);
         return 2;
     }
@@ -126,6 +142,28 @@ static void read_source(struct generator *generator, struct source *source)
     reader_run(generator, source);
     entity_resolve_all(generator, source);
     statement_resolve_all(generator, source, n_errors);
+}
+
+/* Reads the N files at PATHS. */
+static void read_inputs(struct generator *generator, char *const *paths, size_t n)
+{
+    generator->sources = memory_calloc(&generator->arena, n, sizeof *generator->sources);
+    generator->named_files = memory_calloc(&generator->arena, n, sizeof *generator->named_files);
+    for (size_t i = 0; i < n; i++) {
+        const struct source source = {.path = paths[i], .index = (unsigned)i};
+        const char *ending = strrchr(paths[i], '.');
+
+        if (ending != NULL && strcmp(ending, ".sql") == 0) {
+            struct named_file *file = &generator->named_files[generator->n_named_files++];
+
+            file->source = source;
+            load_source(generator, &file->source);
+            named_read(generator, file);
+        } else {
+            generator->sources[generator->n_sources] = source;
+            read_source(generator, &generator->sources[generator->n_sources++]);
+        }
+    }
 }
 
 /* Checks that no two headers have the same names, because the mappers would define them twice. */
@@ -206,6 +244,17 @@ static void judge_all(struct generator *generator, const char *schema, struct cl
     judge_close(db);
 }
 
+static void judge_named(struct generator *generator, const struct options *options,
+                        const struct client *client)
+{
+    const struct named_schemas schemas = {
+        .current = options->schema,
+        .released = options->released,
+        .previous = options->previous != NULL ? (unsigned)strtoul(options->previous, NULL, 10) : 0};
+
+    named_judge_all(generator, &schemas, client);
+}
+
 /* Writes TEXT to PATH, unless that is NULL, and releases it. */
 static bool finish_file(const char *path, struct buffer *text)
 {
@@ -233,10 +282,21 @@ static bool write_mappers(struct generator *generator, const struct options *opt
                                          source->target.text, is_header ? 'h' : 'c'),
                            &text);
     }
+    for (size_t i = 0; i < 2 * generator->n_named_files && good; i++) {
+        const struct named_file *file = &generator->named_files[i / 2];
+        const bool is_header = i % 2 == 0;
+        struct buffer text = {0};
+
+        (is_header ? emit_named_header : emit_named_source)(&generator->arena, file,
+                                                            options->source_prefix, &text);
+        good = finish_file(memory_printf(&generator->arena, "%s/%s.%c", options->output_dir,
+                                         file->target, is_header ? 'h' : 'c'),
+                           &text);
+    }
     return good;
 }
 
-static bool write_report(const struct generator *generator, const char *path)
+static bool write_report(struct generator *generator, const char *path)
 {
     struct buffer text = {0};
 
@@ -267,17 +327,13 @@ int main(int argc, char **argv)
     if (status != 0) {
         return status - 1;
     }
-    generator.n_sources = (size_t)(argc - optind);
-    generator.sources =
-        memory_calloc(&generator.arena, generator.n_sources, sizeof *generator.sources);
-    for (size_t i = 0; i < generator.n_sources; i++) {
-        generator.sources[i].path = argv[optind + (int)i];
-        generator.sources[i].index = (unsigned)i;
-        read_source(&generator, &generator.sources[i]);
-    }
+    read_inputs(&generator, argv + optind, (size_t)(argc - optind));
     check_across_sources(&generator);
     if (generator.diagnostics.n_items == 0) {
         judge_all(&generator, options.schema, &client);
+    }
+    if (generator.diagnostics.n_items == 0) {
+        judge_named(&generator, &options, &client);
     }
     if (generator.diagnostics.n_items == 0 && options.openapi != NULL) {
         openapi_make(&generator, &client, options.openapi_template, &openapi);

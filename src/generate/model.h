@@ -136,12 +136,14 @@ enum statement_kind {
     STATEMENT_DELETE, /* Always with -by-. */
 };
 
-/* scan=allowed or sort=allowed: permits what judge.h would reject. An exception that no query needs
+/* scan= or sort=allowed: permits what judge.h would reject. An exception that no query needs
  * is an error. */
 struct exception {
     struct location at;
     bool is_allowed;
     bool was_needed;
+    const char *table; /* scan=TABLE of a named query: its name or alias in the SQL. */
+    bool is_searched;  /* A plan has searched TABLE by an index. */
 };
 
 struct statement {
@@ -224,9 +226,13 @@ struct query {
     struct constraint *constraints;
     size_t n_constraints;
     struct statement *statement; /* Its exceptions apply to the query; NULL: none apply. */
-    unsigned n_columns;          /* Columns of the result; set by judge_query(). */
-    const char *json_sample;     /* Value for the last parameter if that is JSON; else NULL. */
-    const char *plan;            /* This member and those below are results of judge.h. */
+    bool is_named;               /* It has the exceptions below instead (named.h). */
+    struct exception *scans;
+    size_t n_scans;
+    struct exception *sort;
+    unsigned n_columns;      /* Columns of the result; set by judge_query(). */
+    const char *json_sample; /* Value for the last parameter if that is JSON; else NULL. */
+    const char *plan;        /* This member and those below are results of judge.h. */
     int steps_few;
     int steps_many;
     bool grows; /* The number of steps depends on the number of unrelated rows. */
@@ -291,11 +297,15 @@ struct source {
     size_t n_entities;
 };
 
+struct named_file;
+
 struct generator {
     struct arena arena;
     struct diagnostics diagnostics;
     struct source *sources;
     size_t n_sources;
+    struct named_file *named_files; /* See named.h. */
+    size_t n_named_files;
 };
 
 struct entity *source_find_entity(struct source *source, const char *name);

@@ -2,54 +2,70 @@
 
 #include "generate/judge.h"
 #include "generate/memory.h"
+#include "generate/named.h"
 
-#include <string.h>
+typedef void (*query_fn)(const char *name, const struct query *query, struct buffer *out);
 
-typedef void (*query_fn)(const struct entity *entity, const struct query *query,
-                         struct buffer *out);
+static void for_each_named(struct arena *arena, const struct named_file *file, query_fn act,
+                           struct buffer *out)
+{
+    for (size_t i = 0; i < file->n_queries; i++) {
+        const struct named_query *query = &file->queries[i];
 
-static void for_each(const struct generator *generator, query_fn act, struct buffer *out)
+        for (size_t j = 0; j < query->n_statements; j++) {
+            const unsigned until = query->statements[j].until;
+
+            act(until == 0 ? query->name : memory_printf(arena, "%s until=%u", query->name, until),
+                &query->statements[j].query, out);
+        }
+    }
+}
+
+static void for_each(struct generator *generator, query_fn act, struct buffer *out)
 {
     for (size_t i = 0; i < generator->n_sources; i++) {
         for (size_t j = 0; j < generator->sources[i].n_entities; j++) {
             const struct entity *entity = &generator->sources[i].entities[j];
 
             for (size_t k = 0; k < entity->n_queries; k++) {
-                act(entity, &entity->queries[k], out);
+                act(memory_printf(&generator->arena, "%s.%s", entity->name,
+                                  entity->queries[k].name),
+                    &entity->queries[k], out);
             }
         }
+    }
+    for (size_t i = 0; i < generator->n_named_files; i++) {
+        for_each_named(&generator->arena, &generator->named_files[i], act, out);
     }
 }
 
 static const char *verdict_of(const struct query *query)
 {
     const struct statement *statement = query->statement;
+    const struct exception *sort = statement != NULL ? &statement->sort : query->sort;
 
     if (query->grows) {
         return "grows, scan=allowed";
     }
-    if (statement != NULL && statement->scan.is_allowed && query->selects_columns) {
+    if (query->n_scans > 0 ||
+        (statement != NULL && statement->scan.is_allowed && query->selects_columns)) {
         return "constant here, scan=allowed";
     }
-    return statement != NULL && statement->sort.is_allowed ? "constant, sort=allowed" : "constant";
+    return sort != NULL && sort->is_allowed ? "constant, sort=allowed" : "constant";
 }
 
-static void append_line(const struct entity *entity, const struct query *query, struct buffer *out)
+static void append_line(const char *name, const struct query *query, struct buffer *out)
 {
-    int size = (int)(strlen(entity->name) + 1 + strlen(query->name));
-
     if (query->steps_many == 0) { /* A statement of kind.h, of which only the plan is judged. */
         return;
     }
-    buffer_printf(out, "%s.%s%*s %9d %9d  %s\n", entity->name, query->name,
-                  size < 64 ? 64 - size : 0, "", query->steps_few, query->steps_many,
+    buffer_printf(out, "%-64s %9d %9d  %s\n", name, query->steps_few, query->steps_many,
                   verdict_of(query));
 }
 
-static void append_details(const struct entity *entity, const struct query *query,
-                           struct buffer *out)
+static void append_details(const char *name, const struct query *query, struct buffer *out)
 {
-    buffer_printf(out, "\n%s.%s\n    ", entity->name, query->name);
+    buffer_printf(out, "\n%s\n    ", name);
     for (const char *c = query->sql; *c != '\0'; c++) {
         buffer_append_char(out, *c);
         if (*c == '\n') {
@@ -59,7 +75,7 @@ static void append_details(const struct entity *entity, const struct query *quer
     buffer_printf(out, "\n    Plan: %s\n", query->plan[0] == '\0' ? "-" : query->plan);
 }
 
-void report_queries(const struct generator *generator, struct buffer *out)
+void report_queries(struct generator *generator, struct buffer *out)
 {
     buffer_printf(
         out,

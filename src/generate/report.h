@@ -7,6 +7,6 @@
 
 /* Writes a table of all statements with their costs, then the SQL and plan of each. The statements
  * must have been checked. */
-void report_queries(const struct generator *generator, struct buffer *out);
+void report_queries(struct generator *generator, struct buffer *out);
 
 #endif

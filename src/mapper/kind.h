@@ -5,16 +5,7 @@
 #define LBSTATE_MAPPER_KIND_H
 
 #include "mapper/mapper.h"
-
-/* The columns of the statements `scan` and `page_of_owner`; `scan` lacks the last one. The texts name
- * a record as a change does (store/change.h). */
-enum {
-    KIND_COLUMN_ID,
-    KIND_COLUMN_PROJECT,
-    KIND_COLUMN_NETWORK,
-    KIND_COLUMN_NAME,
-    KIND_COLUMN_REVISION
-};
+#include "mapper/query.h"
 
 struct mapper_kind {
     const char *name;       /* In the API: "load-balancer". */
@@ -35,36 +26,116 @@ struct mapper_kind {
 
     const struct mapper *mapper;
     const struct mapper_selection *by_id;
-    /* The next 64 records, parents first. Parameters: the id of the last record, the project and
-     * the network; each may be NULL. */
-    const struct db_stmt *scan;
-    /* The id, '' and name of the next records by name. Parameters: the last name, the number of
-     * rows, and the network's id if there is one. NULL for a kind that is directly in a project,
-     * because projects share such records. */
-    const struct db_stmt *page;
-
-    /* For a kind with owners, which are in the table TABLE_owners. */
-    const struct db_stmt *owner;       /* Parameter: the id. */
-    const struct db_stmt *set_owner;   /* Parameters: the id, the owner. */
-    const struct db_stmt *unset_owner; /* Parameter: the id. */
-    /* An owner's next records by id. Parameters: the owner, the last id, the number of rows. */
-    const struct db_stmt *page_of_owner;
 
     /* For a kind in networks. The key is the network's id and the name. */
     const struct mapper_selection *by_key;
     const struct db_stmt *delete_by_key;
-    const struct db_stmt
-        *exists; /* Only if is_only_watched. Returns a row if a record has the key. */
-    /* The others only if clients write the kind. */
-    const struct db_stmt *export; /* As `page`; the metrics count it apart. */
-    /* The first parameter of the others is the network's id. */
-    const struct db_stmt *names;
-    const struct db_stmt *count; /* Counts at most as many records as its second parameter says. */
-    /* These three return id, revision, name and the other stored columns: of the network's records,
-     * of the record with a key, and, with its owner, of the record with an id. */
+    const struct db_stmt *names; /* For mapper_get_names(), with the network's id. */
+
+    /* Private: the statements of the functions below. A kind lacks those that don't apply to it. */
+    const struct db_stmt *scan;
+    const struct db_stmt *page;
+    const struct db_stmt *export;
+    const struct db_stmt *owner;
+    const struct db_stmt *set_owner;
+    const struct db_stmt *unset_owner;
+    const struct db_stmt *page_of_owner;
+    const struct db_stmt *exists;
+    const struct db_stmt *count;
     const struct db_stmt *versions;
     const struct db_stmt *version;
     const struct db_stmt *version_by_id;
 };
+
+/* The texts name a record as a change does (store/change.h). */
+struct kind_key {
+    int64_t id;
+    const char *name;
+    const char *project; /* This and the next: not of mapper_kind_page(). */
+    const char *network;
+    int64_t revision; /* Only of mapper_kind_page_of_owner(). */
+};
+
+struct kind_key_list {
+    struct kind_key *objects;
+    size_t n_objects;
+};
+
+/* The results of these functions are in ARENA. Their errors are those of mapper/query.h. */
+
+/* Returns the next 64 records after the one with the id AFTER, parents first. PROJECT and NETWORK
+ * may be NULL for any. */
+MUST_CHECK int mapper_kind_scan(struct db_tx *tx, const struct mapper_kind *kind,
+                                struct opt_i64 after, const char *project, const char *network,
+                                struct arena *arena, struct kind_key_list *ret_list,
+                                struct error *error);
+
+struct kind_page {
+    int64_t network_id; /* Unused for a kind that isn't in networks. */
+    const char *after;  /* The name of the last record. */
+    size_t n_rows;
+    bool is_export; /* The metrics count it apart. */
+};
+
+/* Returns the next records by name. Not for a kind that is directly in a project, because projects
+ * share such records, and not for one that is only watched. */
+MUST_CHECK int mapper_kind_page(struct db_tx *tx, const struct mapper_kind *kind,
+                                const struct kind_page *page, struct arena *arena,
+                                struct kind_key_list *ret_list, struct error *error);
+
+/* -- Kinds with owners, which are in the table TABLE_owners ---------------- */
+
+/* An owner is "" if there is none, here and below. */
+MUST_CHECK int mapper_kind_get_owner(struct db_tx *tx, const struct mapper_kind *kind, int64_t id,
+                                     struct arena *arena, const char **ret_owner,
+                                     struct error *error);
+
+/* The write is deferred (db/tx.h). */
+MUST_CHECK int mapper_kind_set_owner(struct db_tx *tx, const struct mapper_kind *kind, int64_t id,
+                                     const char *owner, struct error *error);
+
+/* Returns up to N_ROWS records of OWNER whose ids are above AFTER, by id. */
+MUST_CHECK int mapper_kind_page_of_owner(struct db_tx *tx, const struct mapper_kind *kind,
+                                         const char *owner, int64_t after, size_t n_rows,
+                                         struct arena *arena, struct kind_key_list *ret_list,
+                                         struct error *error);
+
+/* -- Kinds in networks ----------------------------------------------------- */
+
+/* Only for a kind that is only watched. The others are for kinds that clients write. */
+MUST_CHECK int mapper_kind_exists(struct db_tx *tx, const struct mapper_kind *kind,
+                                  int64_t network_id, const char *name, bool *ret_exists,
+                                  struct error *error);
+
+/* Counts the network's records, but at most MAX. */
+MUST_CHECK int mapper_kind_count(struct db_tx *tx, const struct mapper_kind *kind,
+                                 int64_t network_id, size_t max, size_t *ret_count,
+                                 struct error *error);
+
+/* Returns the names of the network's records. Unlike mapper_get_names(), it leaves out those that an
+ * administrator's SQL has made something else than text. */
+MUST_CHECK int mapper_kind_text_names(struct db_tx *tx, const struct mapper_kind *kind,
+                                      int64_t network_id, struct arena *arena,
+                                      const char ***ret_names, size_t *ret_n_names,
+                                      struct error *error);
+
+/* What tells the versions of a record apart without decoding it. */
+struct kind_version {
+    int64_t id;
+    const char *name; /* NULL: it isn't text. */
+    uint64_t stamp;   /* Of the revision, and a checksum of the other stored columns. */
+    size_t size;      /* Bytes of their texts. */
+};
+
+/* Passes a struct kind_version of each record of the network to TAKE, as mapper_query_each() does;
+ * with NAME, only of that record. */
+MUST_CHECK int mapper_kind_each_version(struct db_tx *tx, const struct mapper_kind *kind,
+                                        int64_t network_id, const char *name, mapper_take_fn take,
+                                        void *data, struct error *error);
+
+/* Gets the stamp of the record with ID, which here also covers its owner; 0: there is no such record.
+ * TX is a read on a copy. */
+MUST_CHECK int mapper_kind_get_stamp(struct db_tx *tx, const struct mapper_kind *kind, int64_t id,
+                                     uint64_t *ret_stamp, struct error *error);
 
 #endif

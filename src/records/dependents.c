@@ -2,10 +2,11 @@
 
 #include "entity/network.mapper.h"
 #include "entity/network_frontend.mapper.h"
+#include "entity/network_frontend.queries.h"
+#include "entity/project.queries.h"
 #include "records/addresses/source_pool_table.h"
 #include "records/dependent_list.h"
 #include "records/frontends/floating_targets.h"
-#include "records/frontends/frontend_stmt.h"
 #include "records/lookup.h"
 #include "rules/keys/config_key.h"
 #include "rules/keys/holder_keys.h"
@@ -363,17 +364,6 @@ static int check_external(struct store_tx *tx, const struct network *network,
     return check_listen_addresses(tx, network, current, changed, obstacles, error);
 }
 
-/* Only the values that may name the uplink. CROSS JOIN keeps the order of the loops. */
-static const struct db_stmt projects_with_subnets = {
-    .name = "store.restricted_subnets",
-    .sql = "SELECT projects.name, projects_config.value FROM projects_config"
-           " CROSS JOIN projects ON projects_config.project_id = projects.id"
-           " WHERE projects_config.key = 'restricted.networks.subnets'"
-           " AND instr(projects_config.value, ? || ':') > 0 ORDER BY projects.name",
-    .n_params = 1,
-    .n_columns = 2,
-};
-
 /* Adds PROJECT if its restricted.networks.subnets, which is VALUE, has a subnet that the uplink
  * routes before the change and not afterwards. CHANGED is NULL for a deleted or renamed uplink. */
 static int check_restricted_subnets(const char *project, const char *value,
@@ -415,8 +405,7 @@ static int check_projects(struct store_tx *tx, const struct network *current,
                           const struct network *changed, struct dependent_list *obstacles,
                           struct error *error)
 {
-    const struct db_value name = db_text(current->name);
-    struct db_rows rows;
+    struct project_subnets_list found;
     int rv;
 
     if (strcmp(current->project_name, PROJECT_DEFAULT) != 0) {
@@ -426,12 +415,10 @@ static int check_projects(struct store_tx *tx, const struct network *current,
         same_value(current, changed, "ipv6.routes")) {
         return ERROR_NONE; /* Only the routes decide what is routed. */
     }
-    rv = db_query(tx->db, &projects_with_subnets, &name, tx->arena, &rows, error);
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        const struct db_value *row = &rows.values[i * rows.n_columns];
-
-        rv = check_restricted_subnets(row[0].bytes.data, row[1].bytes.data, current, changed,
-                                      obstacles, error);
+    rv = query_store_restricted_subnets(tx->db, current->name, tx->arena, &found, error);
+    for (size_t i = 0; rv == ERROR_NONE && i < found.n_objects; i++) {
+        rv = check_restricted_subnets(found.objects[i].project, found.objects[i].subnets, current,
+                                      changed, obstacles, error);
     }
     return rv;
 }
@@ -485,22 +472,14 @@ static int check_load_balancers(struct store_tx *tx, int64_t network_id,
     return rv;
 }
 
-static struct frontend_stmt find_staged = {
-    .template = {"dependents.staged",
-                 "{SELECT CAST(listen_address AS TEXT) FROM $T WHERE network_id = ?1"
-                 " AND json_valid(config) AND json_extract(config, '$.\"" STAGED_KEY "\"') != ''"
-                 "; UNION ALL } LIMIT 1",
-                 1, 1}};
-
 static int check_staged(struct store_tx *tx, int64_t network_id, struct error *error)
 {
-    const struct db_value id = db_integer(network_id);
-    struct db_rows rows = {.n_rows = 0};
-    int rv = frontend_query(tx->db, tx->schema, &find_staged, &id, tx->arena, &rows, error);
+    const char *address = NULL;
+    int rv =
+        query_dependents_staged(tx->db, tx->schema, network_id, tx->arena, &address, NULL, error);
 
-    if (rv == ERROR_NONE && rows.n_rows > 0) {
-        error_set(error, ERROR_INVALID, STAGED_NO_BGP ". Change %s first",
-                  rows.values[0].bytes.data);
+    if (address != NULL) {
+        error_set(error, ERROR_INVALID, STAGED_NO_BGP ". Change %s first", address);
         rv = error_in_field(error, "config." ANNOUNCE_KEY);
     }
     return rv;

@@ -4,6 +4,7 @@
 #include "entity/client_certificate.mapper.h"
 #include "entity/network.mapper.h"
 #include "entity/network_frontend.mapper.h"
+#include "entity/network_frontend.queries.h"
 #include "entity/project.mapper.h"
 #include "entity/request_body.mapper.h"
 #include "entity/traffic.mapper.h"
@@ -102,12 +103,10 @@ static int validate_floating(const void *current, const void *record, const stru
 
 static int check_room_for_floating(struct store_tx *tx, struct error *error)
 {
-    static const struct db_stmt count = {"network_address.count_all",
-                                         "SELECT count(*) FROM networks_addresses", 0, 1};
-    struct db_rows rows;
-    int rv = db_query(tx->db, &count, NULL, tx->arena, &rows, error);
+    int64_t count;
+    int rv = query_network_address_count_all(tx->db, &count, error);
 
-    if (rv == ERROR_NONE && rows.values[0].integer >= FLOATING_ADDRESSES_MAX) {
+    if (rv == ERROR_NONE && count >= FLOATING_ADDRESSES_MAX) {
         rv = error_set(error, ERROR_INVALID, "A cluster can have at most %d floating addresses",
                        FLOATING_ADDRESSES_MAX);
     }

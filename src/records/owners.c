@@ -8,18 +8,11 @@
 int owner_get(struct store_tx *tx, enum record_kind kind, int64_t id, struct arena *arena,
               const char **ret_owner, struct error *error)
 {
-    const struct db_value param = db_integer(id);
-    struct db_rows rows = {.n_rows = 0};
-    int rv = ERROR_NONE;
-
-    if (tx->schema >= SCHEMA_WITH_OWNERS) {
-        rv = db_query(tx->db, record_entity(kind)->owner, &param, arena, &rows, error);
+    if (tx->schema < SCHEMA_WITH_OWNERS) {
+        *ret_owner = "";
+        return ERROR_NONE;
     }
-    if (rv == ERROR_NONE) {
-        *ret_owner =
-            rows.n_rows == 1 && rows.values[0].type == DB_TEXT ? rows.values[0].bytes.data : "";
-    }
-    return rv;
+    return mapper_kind_get_owner(tx->db, record_entity(kind), id, arena, ret_owner, error);
 }
 
 int owner_get_record(struct store_tx *tx, enum record_kind kind, int64_t id, struct arena *arena,
@@ -41,16 +34,12 @@ bool owner_equal(const char *a, const char *b)
 int owner_set(struct store_tx *tx, enum record_kind kind, int64_t id, const char *before,
               const char *owner, struct error *error)
 {
-    const struct mapper_kind *entity = record_entity(kind);
-    const char *text = owner == NULL ? "" : owner;
-    const struct db_value params[] = {db_integer(id), db_text(text)};
-
     if (owner_equal(before, owner)) {
         return ERROR_NONE;
     }
     assert(tx->schema >= SCHEMA_WITH_OWNERS);
-    return db_exec_deferred(tx->db, text[0] == '\0' ? entity->unset_owner : entity->set_owner,
-                            params, error);
+    return mapper_kind_set_owner(tx->db, record_entity(kind), id, owner == NULL ? "" : owner,
+                                 error);
 }
 
 int owner_adopt(struct store_tx *tx, enum record_kind kind, int64_t id, const char *owner,
@@ -71,35 +60,26 @@ int owner_adopt(struct store_tx *tx, enum record_kind kind, int64_t id, const ch
 static int add_records(struct store_owned_request *r, struct store_tx *tx, enum record_kind kind,
                        int64_t after_id, struct error *error)
 {
-    const struct db_stmt *stmt = record_entity(kind)->page_of_owner;
     const size_t room = r->limit - r->n_records;
-    const struct db_value params[] = {db_text(r->owner), db_integer(after_id),
-                                      db_integer((int64_t)room + 1)};
-    struct db_rows rows;
-    int rv = db_query(tx->db, stmt, params, tx->arena, &rows, error);
+    struct kind_key_list keys;
+    int rv = mapper_kind_page_of_owner(tx->db, record_entity(kind), r->owner, after_id, room + 1,
+                                       tx->arena, &keys, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    r->has_more = rows.n_rows > room;
-    for (size_t i = 0; i < rows.n_rows && i < room; i++) {
-        const struct db_value *row = &rows.values[i * stmt->n_columns];
+    r->has_more = keys.n_objects > room;
+    for (size_t i = 0; i < keys.n_objects && i < room; i++) {
+        const struct kind_key *key = &keys.objects[i];
 
-        if (row[KIND_COLUMN_PROJECT].type != DB_TEXT || row[KIND_COLUMN_NETWORK].type != DB_TEXT ||
-            row[KIND_COLUMN_NAME].type != DB_TEXT || row[KIND_COLUMN_REVISION].type != DB_INTEGER) {
-            return error_set(error, ERROR_CORRUPT, "The %s in row %lld is damaged",
-                             record_kind_name(kind), (long long)row[KIND_COLUMN_ID].integer);
-        }
-        r->records[r->n_records++] = (struct owned_record){
-            .kind = kind,
-            .id = row[KIND_COLUMN_ID].integer,
-            .project = row[KIND_COLUMN_PROJECT].bytes.data,
-            .network = row[KIND_COLUMN_NETWORK].bytes.data,
-            .name = row[KIND_COLUMN_NAME].bytes.data,
-            .revision = row[KIND_COLUMN_REVISION].integer,
-        };
+        r->records[r->n_records++] = (struct owned_record){.kind = kind,
+                                                           .id = key->id,
+                                                           .project = key->project,
+                                                           .network = key->network,
+                                                           .name = key->name,
+                                                           .revision = key->revision};
     }
-    return store_tx_count(tx, rows.n_rows, error);
+    return store_tx_count(tx, keys.n_objects, error);
 }
 
 int store_owned_find(struct store_request *request, struct store_tx *tx, struct error *error)
@@ -115,7 +95,7 @@ int store_owned_find(struct store_request *request, struct store_tx *tx, struct 
     }
     for (enum record_kind kind = r->after_kind;
          rv == ERROR_NONE && !r->has_more && kind < RECORD_N_KINDS; kind++) {
-        if (record_kind_is_stored(tx, kind) && record_entity(kind)->page_of_owner != NULL) {
+        if (record_kind_is_stored(tx, kind) && record_entity(kind)->owner_offset != 0) {
             rv = add_records(r, tx, kind, kind == r->after_kind ? r->after_id : INT64_MIN, error);
         }
     }

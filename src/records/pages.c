@@ -7,89 +7,25 @@
 #include "rules/records/rights.h"
 #include "rules/text.h"
 
-/* Projects share networks, so their statements aren't generated.
- * Each statement returns the fields of struct page_key. ?1 is the name after which the page begins,
- * ?2 the number of rows. */
-#define N_COLUMNS  3
-#define PARAMS_MAX 4
-
-/* CROSS JOIN fixes the order of the loops. */
-static const struct db_stmt select_all_networks = {
-    .name = "network.page_of_all",
-    .sql = "SELECT networks.id, projects.name, networks.name"
-           " FROM projects CROSS JOIN networks ON networks.project_id = projects.id"
-           " WHERE projects.name >= ?3"
-           " AND networks.name > CASE WHEN projects.name = ?3 THEN ?1 ELSE '' END"
-           " ORDER BY projects.name, networks.name LIMIT ?2",
-    .n_params = 3,
-    .n_columns = N_COLUMNS,
-};
-
-/* These two have only the projects in a JSON array, their last parameter. */
-static const struct db_stmt select_granted_projects = {
-    .name = "project.page_of_granted",
-    .sql = "SELECT id, '', name FROM projects"
-           " WHERE name IN (SELECT value FROM json_each(?3) WHERE value > ?1)"
-           " ORDER BY name LIMIT ?2",
-    .n_params = 3,
-    .n_columns = N_COLUMNS,
-};
-
-static const struct db_stmt select_granted_networks = {
-    .name = "network.page_of_granted",
-    .sql = "SELECT networks.id, projects.name, networks.name"
-           " FROM projects CROSS JOIN networks ON networks.project_id = projects.id"
-           " WHERE projects.name IN (SELECT value FROM json_each(?4) WHERE value >= ?3)"
-           " AND networks.name > CASE WHEN projects.name = ?3 THEN ?1 ELSE '' END"
-           " ORDER BY projects.name, networks.name LIMIT ?2",
-    .n_params = 4,
-    .n_columns = N_COLUMNS,
-};
-
-/* The networks of the project ?3, and those of the default project in the JSON array ?4 that they
- * don't hide. */
-static const struct db_stmt select_networks = {
-    .name = "network.page",
-    .sql = "SELECT id, '', name FROM networks WHERE project_id = ?3 AND name > ?1"
-           " UNION ALL SELECT id, '', name FROM networks"
-           " WHERE project_id = (SELECT id FROM projects WHERE name = '" PROJECT_DEFAULT "')"
-           " AND name IN (SELECT value FROM json_each(?4) WHERE value > ?1)"
-           " AND NOT EXISTS (SELECT 1 FROM networks AS own"
-           " WHERE own.project_id = ?3 AND own.name = networks.name)"
-           " ORDER BY 3 LIMIT ?2",
-    .n_params = 4,
-    .n_columns = N_COLUMNS,
-};
-
-/* Runs STMT with the first of PARAMS, whose first two are set here. */
-static int find_keys(struct store_page_request *r, struct store_tx *tx, const struct db_stmt *stmt,
-                     struct db_value params[PARAMS_MAX], struct error *error)
+int store_page_of_kind(struct db_tx *tx, enum record_kind kind, const struct kind_page *page,
+                       struct arena *arena, struct page_key_list *ret_list, struct error *error)
 {
-    struct db_rows rows;
-    int rv;
+    struct kind_key_list found;
+    struct page_key *keys;
+    int rv = mapper_kind_page(tx, record_entity(kind), page, arena, &found, error);
 
-    params[0] = db_text(r->after.name);
-    params[1] = db_integer((int64_t)r->limit + 1);
-    rv = db_query(tx->db, stmt, params, tx->arena, &rows, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
-    r->has_more = rows.n_rows > r->limit;
-    r->n_keys = r->has_more ? r->limit : rows.n_rows;
-    r->keys = arena_calloc(tx->arena, r->n_keys, sizeof *r->keys);
-    if (r->keys == NULL) {
+    keys = arena_calloc(arena, found.n_objects, sizeof *keys);
+    if (keys == NULL) {
         return error_no_memory(error);
     }
-    for (size_t i = 0; i < r->n_keys; i++) {
-        const struct db_value *row = &rows.values[i * N_COLUMNS];
-
-        if (row[1].type != DB_TEXT || row[2].type != DB_TEXT) {
-            return error_set(error, ERROR_CORRUPT, "The name in row %lld isn't a text",
-                             (long long)row[0].integer);
-        }
-        r->keys[i] = (struct page_key){row[0].integer, row[1].bytes.data, row[2].bytes.data};
+    for (size_t i = 0; i < found.n_objects; i++) {
+        keys[i] = (struct page_key){found.objects[i].id, "", found.objects[i].name};
     }
-    return store_tx_count(tx, r->n_keys, error);
+    *ret_list = (struct page_key_list){keys, found.n_objects};
+    return ERROR_NONE;
 }
 
 /* True: the project sees every network of its effective project. No list of names has "". */
@@ -123,9 +59,10 @@ static const char *write_named_networks(struct buffer *out, const struct project
     return buffer_string(out);
 }
 
-static int find_networks(struct store_page_request *r, struct store_tx *tx, struct error *error)
+/* Here and below, a page has one more key than R asks for, if there is one. */
+static int find_networks(const struct store_page_request *r, struct store_tx *tx,
+                         struct page_key_list *ret_page, struct error *error)
 {
-    struct db_value params[PARAMS_MAX];
     struct store_projects projects;
     struct buffer named = {0};
     const char *names;
@@ -140,33 +77,35 @@ static int find_networks(struct store_page_request *r, struct store_tx *tx, stru
     if (names == NULL) {
         rv = error_no_memory(error);
     } else {
-        params[2] =
-            sees_all_networks(&projects.requested) ? db_integer(projects.effective.id) : db_null();
-        params[3] = db_text(names);
-        rv = find_keys(r, tx, &select_networks, params, error);
+        const struct opt_i64 id = {sees_all_networks(&projects.requested), projects.effective.id};
+
+        rv = query_network_page(tx->db, id, names, r->after.name, (int64_t)r->limit + 1, tx->arena,
+                                ret_page, error);
     }
     buffer_close(&named);
     return rv;
 }
 
-static int find_frontends(struct store_page_request *r, struct store_tx *tx, struct error *error)
+static int find_of_kind(const struct store_page_request *r, struct store_tx *tx,
+                        struct page_key_list *ret_page, struct error *error)
 {
     struct store_frontend_request list = {
-        .kind = r->kind,
-        .project = r->project,
-        .network = r->network,
-    };
-    struct db_value params[PARAMS_MAX];
-    int rv = store_frontend_list(&list.base, tx, error);
+        .kind = r->kind, .project = r->project, .network = r->network};
+    int rv = record_entity(r->kind)->n_parents == 0 ? ERROR_NONE
+                                                    : store_frontend_list(&list.base, tx, error);
+    const struct kind_page page = {
+        .network_id = list.network_id, .after = r->after.name, .n_rows = r->limit + 1};
 
-    params[2] = db_integer(list.network_id);
-    return rv != ERROR_NONE ? rv : find_keys(r, tx, record_entity(r->kind)->page, params, error);
+    return rv != ERROR_NONE
+               ? rv
+               : store_page_of_kind(tx->db, r->kind, &page, tx->arena, ret_page, error);
 }
 
 /* Finds projects, or the networks of all projects, for a restricted client. */
-static int find_granted(struct store_page_request *r, struct store_tx *tx, struct error *error)
+static int find_granted(const struct store_page_request *r, struct store_tx *tx,
+                        struct page_key_list *ret_page, struct error *error)
 {
-    struct db_value params[PARAMS_MAX];
+    const int64_t n_rows = (int64_t)r->limit + 1;
     struct buffer names = {0};
     struct json_writer w;
     int rv;
@@ -175,11 +114,12 @@ static int find_granted(struct store_page_request *r, struct store_tx *tx, struc
     json_write_strings(&w, tx->rights->projects, tx->rights->n_projects);
     if (buffer_string(&names) == NULL) {
         rv = error_no_memory(error);
+    } else if (r->all_projects) {
+        rv = query_network_page_of_granted(tx->db, names.data, r->after.project, r->after.name,
+                                           n_rows, tx->arena, ret_page, error);
     } else {
-        params[3] = db_text(names.data);
-        params[2] = r->all_projects ? db_text(r->after.project) : params[3];
-        rv = find_keys(r, tx, r->all_projects ? &select_granted_networks : &select_granted_projects,
-                       params, error);
+        rv = query_project_page_of_granted(tx->db, names.data, r->after.name, n_rows, tx->arena,
+                                           ret_page, error);
     }
     buffer_close(&names);
     return rv;
@@ -188,20 +128,24 @@ static int find_granted(struct store_page_request *r, struct store_tx *tx, struc
 int store_page_find(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct store_page_request *r = (struct store_page_request *)request;
-    struct db_value params[PARAMS_MAX];
+    struct page_key_list page = {0};
+    int rv;
 
     if (rights_are_restricted(tx->rights) && (r->kind == RECORD_PROJECT || r->all_projects)) {
-        return find_granted(r, tx, error);
+        rv = find_granted(r, tx, &page, error);
+    } else if (r->kind != RECORD_NETWORK) {
+        rv = find_of_kind(r, tx, &page, error);
+    } else if (!r->all_projects) {
+        rv = find_networks(r, tx, &page, error);
+    } else {
+        rv = query_network_page_of_all(tx->db, r->after.project, r->after.name,
+                                       (int64_t)r->limit + 1, tx->arena, &page, error);
     }
-    if (record_entity(r->kind)->n_parents == 0) {
-        return find_keys(r, tx, record_entity(r->kind)->page, params, error);
+    if (rv != ERROR_NONE) {
+        return rv;
     }
-    if (r->kind != RECORD_NETWORK) {
-        return find_frontends(r, tx, error);
-    }
-    if (!r->all_projects) {
-        return find_networks(r, tx, error);
-    }
-    params[2] = db_text(r->after.project);
-    return find_keys(r, tx, &select_all_networks, params, error);
+    r->keys = page.objects;
+    r->has_more = page.n_objects > r->limit;
+    r->n_keys = r->has_more ? r->limit : page.n_objects;
+    return store_tx_count(tx, r->n_keys, error);
 }

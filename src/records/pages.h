@@ -4,15 +4,9 @@
 #ifndef LBSTATE_RECORDS_PAGES_H
 #define LBSTATE_RECORDS_PAGES_H
 
+#include "entity/page.queries.h"
 #include "records/kind.h"
 #include "store/store.h"
-
-/* A record, and its place in a list. */
-struct page_key {
-    int64_t id;
-    const char *project; /* "" unless the list has the networks of all projects. */
-    const char *name;
-};
 
 struct store_page_request {
     struct store_request base;
@@ -35,5 +29,10 @@ struct store_page_request {
  * lists in networks.h and frontends.h. */
 MUST_CHECK int store_page_find(struct store_request *request, struct store_tx *tx,
                                struct error *error);
+
+/* mapper_kind_page() with the rows of entity/page.sql. */
+MUST_CHECK int store_page_of_kind(struct db_tx *tx, enum record_kind kind,
+                                  const struct kind_page *page, struct arena *arena,
+                                  struct page_key_list *ret_list, struct error *error);
 
 #endif

@@ -1,6 +1,7 @@
 #include "records/record_scan.h"
 
 #include "base/log.h"
+#include "entity/traffic.queries.h"
 #include "records/frontends/target_search.h"
 #include "records/owners.h"
 
@@ -22,11 +23,6 @@ bool record_filter_passes(const struct record_filter *filter, const struct chang
            rights_have_project(filter->rights, change->project) &&
            (filter->project == NULL || strcmp(filter->project, change->project) == 0) &&
            (filter->network == NULL || strcmp(filter->network, change->network) == 0);
-}
-
-static const char *text_of(const struct db_value *value)
-{
-    return value->type == DB_TEXT ? value->bytes.data : "";
 }
 
 /* CHANGE has the names of the record of KIND with ID. */
@@ -68,26 +64,22 @@ static int read_page(struct scan *scan, struct error *error)
     const struct record_filter *filter = scan->filter;
     struct record_cursor *cursor = scan->cursor;
     const enum record_kind kind = (enum record_kind)cursor->kind;
-    const struct db_value params[] = {
-        cursor->has_id ? db_integer(cursor->id) : db_null(),
-        filter->project != NULL ? db_text(filter->project) : db_null(),
-        filter->network != NULL ? db_text(filter->network) : db_null(),
-    };
-    struct db_rows rows = {.n_rows = 0};
+    const struct opt_i64 after = {.set = cursor->has_id, .value = cursor->id};
+    struct kind_key_list keys = {0};
     struct arena arena = {0};
-    int rv = db_query(scan->tx->db, record_entity(kind)->scan, params, &arena, &rows, error);
+    int rv = mapper_kind_scan(scan->tx->db, record_entity(kind), after, filter->project,
+                              filter->network, &arena, &keys, error);
 
-    if (rv == ERROR_NONE && rows.n_rows == 0) {
+    if (rv == ERROR_NONE && keys.n_objects == 0) {
         end_kind(scan);
     }
-    for (size_t i = 0; rv == ERROR_NONE && scan->goes_on && i < rows.n_rows; i++) {
-        const struct db_value *row = &rows.values[i * (KIND_COLUMN_NAME + 1)];
-        const struct change names = {.project = text_of(&row[KIND_COLUMN_PROJECT]),
-                                     .network = text_of(&row[KIND_COLUMN_NETWORK]),
-                                     .name = text_of(&row[KIND_COLUMN_NAME])};
+    for (size_t i = 0; rv == ERROR_NONE && scan->goes_on && i < keys.n_objects; i++) {
+        const struct kind_key *key = &keys.objects[i];
+        const struct change names = {
+            .project = key->project, .network = key->network, .name = key->name};
 
         cursor->has_id = true;
-        cursor->id = row[KIND_COLUMN_ID].integer;
+        cursor->id = key->id;
         if (rights_have_project(filter->rights, names.project)) {
             rv = pass_on(scan, kind, cursor->id, names, error);
         }
@@ -100,29 +92,21 @@ static int read_page(struct scan *scan, struct error *error)
 static int pass_on_found(struct scan *scan, enum record_kind kind, const struct target_row *row,
                          struct error *error)
 {
-    static const struct db_stmt select_ids = {
-        .name = "record_scan.holder_and_health",
-        .sql = "SELECT ?3,"
-               " (SELECT id FROM traffic_holders WHERE network_id = ?1 AND listen_address = ?2),"
-               " (SELECT id FROM traffic_health WHERE network_id = ?1 AND listen_address = ?2)",
-        .n_params = 3,
-        .n_columns = 3,
-    };
-    const enum record_kind kinds[] = {kind, RECORD_HOLDER, RECORD_HEALTH};
-    const struct db_value params[] = {db_integer(row->network_id), db_text(row->listen_address),
-                                      db_integer(row->id)};
     const struct change names = {
         .project = row->project, .network = row->network, .name = row->listen_address};
-    struct arena arena = {0};
-    struct db_rows ids;
-    int rv = db_query(scan->tx->db, &select_ids, params, &arena, &ids, error);
+    struct traffic_ids ids = {0};
+    int rv = query_record_scan_holder_and_health(scan->tx->db, row->network_id, row->listen_address,
+                                                 &ids, error);
 
-    for (size_t i = 0; rv == ERROR_NONE && i < sizeof kinds / sizeof kinds[0]; i++) {
-        if (ids.values[i].type == DB_INTEGER && wants(scan, kinds[i])) {
-            rv = pass_on(scan, kinds[i], ids.values[i].integer, names, error);
-        }
+    if (rv == ERROR_NONE && wants(scan, kind)) {
+        rv = pass_on(scan, kind, row->id, names, error);
     }
-    arena_close(&arena);
+    if (rv == ERROR_NONE && ids.holder_id.set && wants(scan, RECORD_HOLDER)) {
+        rv = pass_on(scan, RECORD_HOLDER, ids.holder_id.value, names, error);
+    }
+    if (rv == ERROR_NONE && ids.health_id.set && wants(scan, RECORD_HEALTH)) {
+        rv = pass_on(scan, RECORD_HEALTH, ids.health_id.value, names, error);
+    }
     return rv;
 }
 

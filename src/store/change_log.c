@@ -1,6 +1,7 @@
 #include "store/change_log.h"
 
 #include "base/clock.h"
+#include "entity/store_change.queries.h"
 #include "store/change_packing.h"
 #include "store/schema.h"
 #include "store/store.h"
@@ -14,131 +15,7 @@
 
 /* One pruning deletes at most this much, because it occupies the engine's thread. */
 #define PRUNE_ROWS_MAX 4096
-#define PRUNE_SIZE_MAX (2 * 1024 * 1024)
-
-#define IS_ROUTINE "events_size = 0"
-
-#define NEWEST(VALUE) "(SELECT " VALUE " FROM store_changes ORDER BY revision DESC LIMIT 1)"
-#define OLDEST(VALUE) "(SELECT " VALUE " FROM store_changes ORDER BY revision LIMIT 1)"
-
-#define OF_PROJECT(FUNCTION, NAME)                                                                 \
-    "(SELECT " FUNCTION "(project_position) FROM store_changes WHERE project = " NAME ")"
-
-// clang-format off
-static const struct db_stmt add_without_formers = {
-    .name = "store_changes.create_v4",
-    .sql = "INSERT INTO store_changes (revision, position, events_size, changes_size, packed)"
-           " VALUES (?, coalesce(" NEWEST("position") ", 0) + ?, ?, ?, ?)",
-    .n_params = 5,
-};
-
-static const struct db_stmt add = {
-    .name = "store_changes.create",
-    .sql = "INSERT INTO store_changes (revision, position, events_size, changes_size, packed,"
-           " routine_position, logged_at, formers_size, formers)"
-           " VALUES (?, coalesce(" NEWEST("position") ", 0) + ?, ?, ?, ?,"
-           " coalesce(" NEWEST("routine_position") ", 0) + ?, ?, ?, ?)",
-    .n_params = 9,
-};
-
-static const struct db_stmt add_to_quota = {
-    .name = "store_changes.create_in_share",
-    .sql = "INSERT INTO store_changes (revision, position, events_size, changes_size, packed,"
-           " routine_position, logged_at, formers_size, formers, project, project_position)"
-           " VALUES (?1, coalesce(" NEWEST("position") ", 0) + ?2, ?3, ?4, ?5,"
-           " coalesce(" NEWEST("routine_position") ", 0) + ?6, ?7, ?8, ?9,"
-           " ?10, coalesce(" OF_PROJECT("max", "?10") ", 0) + ?2)",
-    .n_params = 10,
-};
-// clang-format on
-
-enum { COLUMN_REVISION, COLUMN_EVENTS_SIZE, COLUMN_CHANGES_SIZE, COLUMN_PACKED, N_COLUMNS };
-enum { COLUMN_LOGGED_AT = N_COLUMNS, COLUMN_FORMERS_SIZE, COLUMN_FORMERS, N_ALL_COLUMNS };
-
-static const struct db_stmt get_older = {
-    .name = "store_changes.get_older",
-    .sql = "SELECT revision, events_size, changes_size, packed, logged_at, formers_size, formers"
-           " FROM store_changes WHERE revision <= ? ORDER BY revision DESC LIMIT 1",
-    .n_params = 1,
-    .n_columns = N_ALL_COLUMNS,
-};
-
-static const struct db_stmt get_oldest = {
-    .name = "store_changes.get_oldest",
-    .sql = "SELECT coalesce(min(revision), 0) FROM store_changes",
-    .n_columns = 1,
-};
-
-static const struct db_stmt get_page = {
-    .name = "store_changes.get_page",
-    .sql = "SELECT revision, events_size, changes_size, packed FROM store_changes"
-           " WHERE revision > ? AND revision <= ? ORDER BY revision",
-    .n_params = 2,
-    .n_columns = N_COLUMNS,
-};
-
-/* Reads no entry's texts, so that a page of large entries doesn't load more than it needs. */
-static const struct db_stmt get_positions = {
-    .name = "store_changes.get_positions",
-    .sql = "SELECT revision, position FROM store_changes"
-           " WHERE revision > ? AND revision <= ? ORDER BY revision",
-    .n_params = 2,
-    .n_columns = 2,
-};
-
-// clang-format off
-#define PRUNE(POSITION)                                                                            \
-    "DELETE FROM store_changes WHERE revision <= (SELECT max(revision) FROM"                       \
-    " (SELECT revision, " POSITION " AS reached FROM store_changes ORDER BY revision LIMIT ?)"     \
-    " WHERE reached <= min(" NEWEST(POSITION) " - ?, " OLDEST(POSITION) " + ?))"
-
-static const struct db_stmt prune_any = {"store_changes.prune_v4", PRUNE("position"), 3, 0};
-static const struct db_stmt prune = {
-    "store_changes.prune", PRUNE("position - routine_position"), 3, 0};
-
-/* Finds the last row of the next part that is too old for routine entries. Its parameters are those
- * of PRUNE(), and the revision before that part. */
-#define PART                                                                                       \
-    "(SELECT revision, position, events_size FROM store_changes WHERE revision > ?4"               \
-    " ORDER BY revision LIMIT ?1)"
-
-static const struct db_stmt find_part = {
-    .name = "store_changes.find_part",
-    .sql = "SELECT coalesce(max(revision), ?4) FROM " PART
-           " WHERE position <= " NEWEST("position") " - ?2 AND position <= coalesce("
-           "(SELECT min(position) FROM " PART " WHERE " IS_ROUTINE ") + ?3, position)",
-    .n_params = 4,
-    .n_columns = 1,
-};
-
-/* Has the parameters of PRUNE() with the size of a quota, and the last revision that may go. The
- * names come from the log's own index, because a project may be gone or renamed. */
-static const struct db_stmt prune_quotas = {
-    .name = "store_changes.prune_shares",
-    .sql = "DELETE FROM store_changes WHERE revision IN (WITH RECURSIVE shares (name) AS ("
-           "SELECT min(project) FROM store_changes WHERE project IS NOT NULL UNION ALL"
-           " SELECT (SELECT min(project) FROM store_changes WHERE project > name) FROM shares"
-           " WHERE name IS NOT NULL)"
-           " SELECT revision FROM shares CROSS JOIN store_changes WHERE project = name AND"
-           " project_position <= min(" OF_PROJECT("max", "name") " - ?2, "
-           OF_PROJECT("min", "name") " + ?3) AND +revision <= ?4 LIMIT ?1)",
-    .n_params = 4,
-};
-// clang-format on
-
-static const struct db_stmt prune_routine = {
-    .name = "store_changes.prune_routine",
-    .sql = "DELETE FROM store_changes WHERE revision > ? AND revision <= ? AND " IS_ROUTINE,
-    .n_params = 2,
-};
-
-/* Finds a trigger whose text isn't part of the program's schema. */
-static const struct db_stmt find_trigger = {
-    .name = "store_changes.find_trigger",
-    .sql = "SELECT 1 FROM sqlite_master WHERE type = 'trigger' AND instr(?, sql) = 0 LIMIT 1",
-    .n_params = 1,
-    .n_columns = 1,
-};
+#define PRUNE_SIZE_MAX (INT64_C(2) * 1024 * 1024)
 
 size_t change_entry_size(const struct change_entry *entry)
 {
@@ -150,9 +27,6 @@ int change_log_add(struct db_tx *tx, int64_t schema, const struct change_entry *
 {
     const int64_t size = (int64_t)change_entry_size(entry);
     const bool is_routine = entry->events_size == 0;
-    const struct db_stmt *stmt = entry->project != NULL          ? &add_to_quota
-                                 : schema >= SCHEMA_WITH_FORMERS ? &add
-                                                                 : &add_without_formers;
     struct buffer packed = {0};
     size_t first_size;
     int rv;
@@ -168,28 +42,30 @@ int change_log_add(struct db_tx *tx, int64_t schema, const struct change_entry *
     if (buffer_failed(&packed)) {
         rv = error_no_memory(error);
     } else {
-        const struct db_value params[] = {
-            db_integer(entry->revision),
-            db_integer(size),
-            db_integer((int64_t)entry->events_size),
-            db_integer((int64_t)entry->changes.size),
-            db_blob(packed.data, first_size),
-            db_integer(is_routine || entry->project != NULL ? size : 0),
-            db_integer(is_routine ? clock_wall_s() : 0), /* Events have their own time. */
-            db_integer((int64_t)entry->formers.size),
-            db_blob(packed.data + first_size, packed.size - first_size),
-            db_text(entry->project != NULL ? entry->project : ""),
-        };
+        const struct bytes first = {packed.data, first_size};
+        const struct bytes formers = {packed.data + first_size, packed.size - first_size};
+        const int64_t logged_at = is_routine ? clock_wall_s() : 0; /* Events have their own time. */
+        const int64_t events_size = (int64_t)entry->events_size;
+        const int64_t changes_size = (int64_t)entry->changes.size;
+        const int64_t formers_size = (int64_t)entry->formers.size;
 
-        rv = db_exec_unread(tx, stmt, params, error);
+        if (entry->project != NULL) {
+            rv = query_store_changes_create_in_share(tx, entry->revision, size, events_size,
+                                                     changes_size, first, logged_at, formers_size,
+                                                     formers, entry->project, error);
+        } else {
+            rv = query_store_changes_create(tx, schema, entry->revision, size, events_size,
+                                            changes_size, first, is_routine ? size : 0, logged_at,
+                                            formers_size, formers, error);
+        }
     }
     buffer_close(&packed);
     return rv;
 }
 
-static bool is_size(const struct db_value *value)
+static bool is_size(int64_t value)
 {
-    return value->type == DB_INTEGER && (uint64_t)value->integer <= STORE_CHANGES_SIZE_MAX;
+    return (uint64_t)value <= STORE_CHANGES_SIZE_MAX;
 }
 
 static int refuse_damaged(int64_t revision, struct error *error)
@@ -198,54 +74,48 @@ static int refuse_damaged(int64_t revision, struct error *error)
                      revision);
 }
 
-static int unpack(const struct db_value *row, struct arena *arena, struct change_entry *ret_entry,
-                  struct error *error)
+static int unpack(const struct packed_changes *row, struct arena *arena,
+                  struct change_entry *ret_entry, struct error *error)
 {
-    const struct db_value *packed = &row[COLUMN_PACKED];
-    const int64_t revision = row[COLUMN_REVISION].integer;
-
-    if (is_size(&row[COLUMN_EVENTS_SIZE]) && is_size(&row[COLUMN_CHANGES_SIZE]) &&
-        packed->type == DB_BLOB) {
-        size_t events_size = (size_t)row[COLUMN_EVENTS_SIZE].integer;
-        size_t changes_size = (size_t)row[COLUMN_CHANGES_SIZE].integer;
+    if (is_size(row->events_size) && is_size(row->changes_size)) {
+        size_t events_size = (size_t)row->events_size;
+        size_t changes_size = (size_t)row->changes_size;
         char *text = arena_alloc(arena, events_size + changes_size + 1);
 
         if (text == NULL) {
             return error_no_memory(error);
         }
-        if (change_unpack(packed->bytes.data, packed->bytes.size, text,
-                          events_size + changes_size)) {
-            *ret_entry = (struct change_entry){.revision = revision,
+        if (change_unpack(row->packed.data, row->packed.size, text, events_size + changes_size)) {
+            *ret_entry = (struct change_entry){.revision = row->revision,
                                                .events = text,
                                                .events_size = events_size,
                                                .changes = {text + events_size, changes_size}};
             return ERROR_NONE;
         }
     }
-    return refuse_damaged(revision, error);
+    return refuse_damaged(row->revision, error);
 }
 
-static int unpack_formers(const struct db_value *row, struct arena *arena,
+static int unpack_formers(const struct packed_entry *row, struct arena *arena,
                           struct changes *ret_formers, struct error *error)
 {
-    const struct db_value *stored = &row[COLUMN_FORMERS];
-    const size_t size = (size_t)row[COLUMN_FORMERS_SIZE].integer;
+    const size_t size = (size_t)row->formers_size;
     char *text;
 
-    if (!is_size(&row[COLUMN_FORMERS_SIZE]) || (size > 0 && stored->type != DB_BLOB)) {
-        return refuse_damaged(row[COLUMN_REVISION].integer, error);
+    if (!is_size(row->formers_size) || (size > 0 && row->formers.size == 0)) {
+        return refuse_damaged(row->revision, error);
     }
     if (size < FORMERS_PACKED_SIZE_MIN) {
         *ret_formers = size == 0 ? (struct changes){.data = NULL}
-                                 : (struct changes){stored->bytes.data, stored->bytes.size};
+                                 : (struct changes){row->formers.data, row->formers.size};
         return ERROR_NONE;
     }
     text = arena_alloc(arena, size);
     if (text == NULL) {
         return error_no_memory(error);
     }
-    if (!change_unpack(stored->bytes.data, stored->bytes.size, text, size)) {
-        return refuse_damaged(row[COLUMN_REVISION].integer, error);
+    if (!change_unpack(row->formers.data, row->formers.size, text, size)) {
+        return refuse_damaged(row->revision, error);
     }
     *ret_formers = (struct changes){text, size};
     return ERROR_NONE;
@@ -255,18 +125,18 @@ static int unpack_formers(const struct db_value *row, struct arena *arena,
 static int measure_page(struct db_tx *tx, int64_t after, struct arena *arena, size_t *ret_n,
                         struct error *error)
 {
-    const struct db_value params[] = {db_integer(after),
-                                      db_integer(after + CHANGE_PAGE_ENTRIES_MAX)};
-    struct db_rows rows;
+    struct change_position_list list;
+    const struct change_position *rows;
     size_t n = 0;
-    int rv = db_query(tx, &get_positions, params, arena, &rows, error);
+    int rv = query_store_changes_get_positions(tx, after, after + CHANGE_PAGE_ENTRIES_MAX, arena,
+                                               &list, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    while (n < rows.n_rows && rows.values[2 * n].integer == after + 1 + (int64_t)n &&
-           (n == 0 ||
-            rows.values[2 * n + 1].integer - rows.values[1].integer < (int64_t)CHANGE_PAGE_SIZE)) {
+    rows = list.objects;
+    while (n < list.n_objects && rows[n].revision == after + 1 + (int64_t)n &&
+           rows[n].position - rows[0].position < (int64_t)CHANGE_PAGE_SIZE) {
         n++;
     }
     *ret_n = n;
@@ -277,21 +147,19 @@ int change_log_read(struct db_tx *tx, int64_t after, struct arena *arena,
                     struct change_page *ret_page, struct error *error)
 {
     struct change_page page = {.n_entries = 0};
-    struct db_rows rows = {.n_rows = 0};
+    struct packed_changes_list rows = {0};
     size_t n = 0;
     int rv = measure_page(tx, after, arena, &n, error);
 
     if (rv == ERROR_NONE && n > 0) {
-        const struct db_value params[] = {db_integer(after), db_integer(after + (int64_t)n)};
-
         page.entries = arena_calloc(arena, n, sizeof *page.entries);
-        rv = page.entries == NULL ? error_no_memory(error)
-                                  : db_query(tx, &get_page, params, arena, &rows, error);
+        rv = page.entries == NULL
+                 ? error_no_memory(error)
+                 : query_store_changes_get_page(tx, after, after + (int64_t)n, arena, &rows, error);
     }
-    for (; rv == ERROR_NONE && page.n_entries < n && page.n_entries < rows.n_rows;
+    for (; rv == ERROR_NONE && page.n_entries < n && page.n_entries < rows.n_objects;
          page.n_entries++) {
-        rv = unpack(&rows.values[N_COLUMNS * page.n_entries], arena, &page.entries[page.n_entries],
-                    error);
+        rv = unpack(&rows.objects[page.n_entries], arena, &page.entries[page.n_entries], error);
     }
     if (rv == ERROR_NONE) {
         *ret_page = page;
@@ -301,13 +169,12 @@ int change_log_read(struct db_tx *tx, int64_t after, struct arena *arena,
 
 int change_log_has(struct db_tx *tx, int64_t revision, bool *ret_has, struct error *error)
 {
-    const struct db_value params[] = {db_integer(revision - 1), db_integer(revision)};
+    struct change_position_list rows;
     struct arena arena = {0};
-    struct db_rows rows;
-    int rv = db_query(tx, &get_positions, params, &arena, &rows, error);
+    int rv = query_store_changes_get_positions(tx, revision - 1, revision, &arena, &rows, error);
 
     if (rv == ERROR_NONE) {
-        *ret_has = rows.n_rows > 0;
+        *ret_has = rows.n_objects > 0;
     }
     arena_close(&arena);
     return rv;
@@ -316,13 +183,12 @@ int change_log_has(struct db_tx *tx, int64_t revision, bool *ret_has, struct err
 int change_log_get(struct db_tx *tx, int64_t revision, struct arena *arena,
                    struct changes *ret_changes, struct error *error)
 {
-    const struct db_value params[] = {db_integer(revision - 1), db_integer(revision)};
     struct change_entry entry = {.changes = {.data = NULL}};
-    struct db_rows rows;
-    int rv = db_query(tx, &get_page, params, arena, &rows, error);
+    struct packed_changes_list rows;
+    int rv = query_store_changes_get_page(tx, revision - 1, revision, arena, &rows, error);
 
-    if (rv == ERROR_NONE && rows.n_rows == 1) {
-        rv = unpack(rows.values, arena, &entry, error);
+    if (rv == ERROR_NONE && rows.n_objects == 1) {
+        rv = unpack(rows.objects, arena, &entry, error);
     }
     if (rv == ERROR_NONE) {
         *ret_changes = entry.changes;
@@ -333,16 +199,19 @@ int change_log_get(struct db_tx *tx, int64_t revision, struct arena *arena,
 int change_log_get_older(struct db_tx *tx, int64_t revision, struct arena *arena,
                          struct change_entry *ret_entry, struct error *error)
 {
-    const struct db_value param = db_integer(revision);
     struct change_entry entry = {.revision = 0};
-    struct db_rows rows;
-    int rv = db_query(tx, &get_older, &param, arena, &rows, error);
+    struct packed_entry row;
+    bool found = false;
+    int rv = query_store_changes_get_older(tx, revision, arena, &row, &found, error);
 
-    if (rv == ERROR_NONE && rows.n_rows == 1) {
-        rv = unpack(rows.values, arena, &entry, error);
-        entry.logged_at_s = rows.values[COLUMN_LOGGED_AT].integer;
+    if (found) {
+        const struct packed_changes changes = {row.revision, row.events_size, row.changes_size,
+                                               row.packed};
+
+        rv = unpack(&changes, arena, &entry, error);
+        entry.logged_at_s = row.logged_at;
         if (rv == ERROR_NONE) {
-            rv = unpack_formers(rows.values, arena, &entry.formers, error);
+            rv = unpack_formers(&row, arena, &entry.formers, error);
         }
     }
     if (rv == ERROR_NONE) {
@@ -351,67 +220,46 @@ int change_log_get_older(struct db_tx *tx, int64_t revision, struct arena *arena
     return rv;
 }
 
-static int query_revision(struct db_tx *tx, const struct db_stmt *stmt,
-                          const struct db_value *params, int64_t *ret_revision, struct error *error)
-{
-    struct arena arena = {0};
-    struct db_rows rows;
-    int rv = db_query(tx, stmt, params, &arena, &rows, error);
-
-    if (rv == ERROR_NONE) {
-        *ret_revision = rows.values[0].integer;
-    }
-    arena_close(&arena);
-    return rv;
-}
-
 int change_log_find_oldest(struct db_tx *tx, int64_t *ret_revision, struct error *error)
 {
-    return query_revision(tx, &get_oldest, NULL, ret_revision, error);
+    return query_store_changes_get_oldest(tx, ret_revision, error);
 }
 
 int change_log_is_complete(struct db_tx *tx, bool *ret_is_complete, struct error *error)
 {
-    const struct db_value param = db_text(schema_of_program.sql);
-    struct arena arena = {0};
-    struct db_rows rows;
-    int rv = db_query(tx, &find_trigger, &param, &arena, &rows, error);
+    bool has_other = false;
+    int rv = query_store_changes_find_trigger(tx, schema_of_program.sql, &has_other, error);
 
     if (rv == ERROR_NONE) {
-        *ret_is_complete = rows.n_rows == 0;
+        *ret_is_complete = !has_other;
     }
-    arena_close(&arena);
     return rv;
 }
 
 int change_log_prune(struct db_tx *tx, int64_t schema, size_t size, int64_t *thinned,
                      bool *ret_done, struct error *error)
 {
-    const struct db_value params[] = {db_integer(PRUNE_ROWS_MAX), db_integer((int64_t)size),
-                                      db_integer(PRUNE_SIZE_MAX), db_integer(*thinned)};
-    const bool keeps_users = schema >= SCHEMA_WITH_FORMERS;
     struct db_exec_result of_quotas = {.rows_affected = 0};
     struct db_exec_result result;
     int64_t last = *thinned;
-    int rv = keeps_users ? query_revision(tx, &find_part, params, &last, error) : ERROR_NONE;
+    int rv = schema < SCHEMA_WITH_FORMERS
+                 ? ERROR_NONE
+                 : query_store_changes_find_part(tx, *thinned, (int64_t)size, PRUNE_ROWS_MAX,
+                                                 PRUNE_SIZE_MAX, &last, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
     if (last > *thinned) {
-        const struct db_value part[] = {db_integer(*thinned), db_integer(last)};
-
-        rv = db_exec(tx, &prune_routine, part, &result, error);
+        rv = query_store_changes_prune_routine(tx, *thinned, last, &result, error);
     }
     if (rv == ERROR_NONE && schema >= SCHEMA_WITH_QUOTAS) {
-        const struct db_value quota[] = {params[0],
-                                         db_integer((int64_t)size / CHANGE_QUOTA_DIVISOR),
-                                         params[2], db_integer(last)};
-
-        rv = db_exec(tx, &prune_quotas, quota, &of_quotas, error);
+        rv = query_store_changes_prune_shares(tx, last, (int64_t)size / CHANGE_QUOTA_DIVISOR,
+                                              PRUNE_ROWS_MAX, PRUNE_SIZE_MAX, &of_quotas, error);
     }
     if (rv == ERROR_NONE) {
-        rv = db_exec(tx, keeps_users ? &prune : &prune_any, params, &result, error);
+        rv = query_store_changes_prune(tx, schema, (int64_t)size, PRUNE_ROWS_MAX, PRUNE_SIZE_MAX,
+                                       &result, error);
     }
     if (rv == ERROR_NONE) {
         *ret_done = last == *thinned && result.rows_affected == 0 && of_quotas.rows_affected == 0;

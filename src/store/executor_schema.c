@@ -2,6 +2,7 @@
  * restored database also gets a new history then. */
 #include "base/clock.h"
 #include "base/log.h"
+#include "entity/cluster_member.queries.h"
 #include "store/batch.h"
 #include "store/journal.h"
 #include "store/schema.h"
@@ -12,31 +13,17 @@
 /* Pause after an update has failed for a lasting reason. Writes wait during each attempt. */
 #define RETRY_PAUSE_US (10 * UINT64_C(1000000))
 
-static const struct db_stmt count_members = {
-    .name = "schema.count_members",
-    .sql = "SELECT COUNT(*) FROM cluster_members WHERE id > ?",
-    .n_params = 1,
-    .n_columns = 1,
-};
-
 /* Counts the members that joined after member ID. Ids only grow. */
 static int count_members_after(struct worker *worker, uint64_t id, int64_t *ret_n,
                                struct error *error)
 {
-    const struct db_value param = db_integer((int64_t)id);
-    struct arena arena = {0};
-    struct db_rows rows;
     struct db_tx db;
     int rv = db_tx_begin(&db, worker->conn, DB_READ, &worker->context, error);
 
     if (rv == ERROR_NONE) {
-        rv = db_query(&db, &count_members, &param, &arena, &rows, error);
+        rv = query_schema_count_members(&db, (int64_t)id, ret_n, error);
         db_tx_rollback(&db);
     }
-    if (rv == ERROR_NONE) {
-        *ret_n = rows.values[0].integer;
-    }
-    arena_close(&arena);
     return rv;
 }
 

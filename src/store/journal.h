@@ -55,20 +55,6 @@ MUST_CHECK int journal_find_request(struct db_tx *tx, int64_t schema, struct are
                                     struct journal_request *request, bool *ret_found,
                                     struct error *error);
 
-/* Gets revision, id and is_short_lived of up to MAX requests with revisions above AFTER, in order. */
-MUST_CHECK int journal_get_requests(struct db_tx *tx, int64_t schema, int64_t after, size_t max,
-                                    struct arena *arena, struct db_rows *ret_rows,
-                                    struct error *error);
-
-/* Gets the revision of the oldest stored request; 0: there is none. */
-MUST_CHECK int journal_get_oldest_request(struct db_tx *tx, int64_t *ret_revision,
-                                          struct error *error);
-
-/* Gets the lowest revision from FROM on that has a short-lived id; 0: there is none. Needs
- * SCHEMA_WITH_CHANGES. */
-MUST_CHECK int journal_find_short_lived(struct db_tx *tx, int64_t from, int64_t *ret_revision,
-                                        struct error *error);
-
 /* The write is deferred. On a copy, the transaction can't read the row (db_exec_unread()). */
 MUST_CHECK int journal_add_request(struct db_tx *tx, int64_t schema,
                                    const struct journal_request *request, struct error *error);

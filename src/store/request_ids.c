@@ -1,6 +1,7 @@
 #include "store/request_ids.h"
 
 #include "base/fnv.h"
+#include "entity/store_journal.queries.h"
 #include "store/schema.h"
 
 #include <stdlib.h>
@@ -54,7 +55,7 @@ static int make_room(struct request_ids *ids, size_t n, struct db_tx *tx, struct
 {
     struct request_ids next = *ids;
     int64_t oldest = 0;
-    int rv = journal_get_oldest_request(tx, &oldest, error);
+    int rv = query_store_requests_get_oldest(tx, &oldest, error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -84,22 +85,22 @@ static int make_room(struct request_ids *ids, size_t n, struct db_tx *tx, struct
 int request_ids_follow(struct request_ids *ids, struct db_tx *tx, int64_t schema,
                        struct error *error)
 {
-    struct db_rows rows = {.n_rows = ROWS_MAX};
+    struct request_id_row_list rows = {.n_objects = ROWS_MAX};
     int rv = ERROR_NONE;
 
-    while (rv == ERROR_NONE && rows.n_rows == ROWS_MAX) {
+    while (rv == ERROR_NONE && rows.n_objects == ROWS_MAX) {
         struct arena arena = {0};
 
-        rv = journal_get_requests(tx, schema, ids->known, ROWS_MAX, &arena, &rows, error);
-        if (rv == ERROR_NONE && 4 * (ids->n_used + rows.n_rows) >= 3 * ids->n_slots) {
-            rv = make_room(ids, rows.n_rows, tx, error);
+        rv = query_store_requests_get(tx, schema, ids->known, ROWS_MAX, &arena, &rows, error);
+        if (rv == ERROR_NONE && 4 * (ids->n_used + rows.n_objects) >= 3 * ids->n_slots) {
+            rv = make_room(ids, rows.n_objects, tx, error);
         }
-        for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-            const struct db_value *row = &rows.values[3 * i];
+        for (size_t i = 0; rv == ERROR_NONE && i < rows.n_objects; i++) {
+            const struct request_id_row *row = &rows.objects[i];
             const struct request_id_slot slot = {
-                .hash = request_ids_hash(ids, row[1].bytes.data),
-                .revision = row[0].integer,
-                .is_short_lived = row[2].type == DB_INTEGER && row[2].integer != 0,
+                .hash = request_ids_hash(ids, row->id),
+                .revision = row->revision,
+                .is_short_lived = row->is_short_lived,
             };
 
             add(ids, &slot);
@@ -118,7 +119,8 @@ int request_ids_follow_leader(struct request_ids *ids, struct db_tx *tx, int64_t
 {
     if (schema >= SCHEMA_WITH_CHANGES) {
         int64_t oldest = 0;
-        int rv = journal_find_short_lived(tx, ids->short_lived_pruned, &oldest, error);
+        int rv = query_store_requests_find_short_lived(tx, ids->short_lived_pruned, &oldest, NULL,
+                                                       error);
 
         if (rv != ERROR_NONE) {
             return rv;

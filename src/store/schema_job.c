@@ -2,41 +2,12 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "entity/store_journal.queries.h"
 #include "store/journal.h"
 #include "store/schema_script.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-
-static const struct db_stmt has_schema = {
-    .name = "schema.exists",
-    .sql = "SELECT COUNT(*) FROM sqlite_master WHERE type = 'table' AND name = 'schema'",
-    .n_columns = 1,
-};
-
-static const struct db_stmt get_version = {
-    .name = "schema.get_version",
-    .sql = "SELECT MAX(version) FROM schema",
-    .n_columns = 1,
-};
-
-static const struct db_stmt add_version = {
-    .name = "schema.create",
-    .sql = "INSERT INTO schema (version, updated_at) VALUES (?, ?)",
-    .n_params = 2,
-};
-
-/* Triggers come first, because they refer to the tables. */
-static const struct db_stmt find_leftover = {
-    .name = "schema.find_leftover",
-    .sql = "SELECT type, name,"
-           " coalesce((SELECT 'rowid' FROM pragma_table_list(m.name) WHERE wr = 0),"
-           " (SELECT group_concat(name, ', ') FROM pragma_table_info(m.name) WHERE pk > 0))"
-           " FROM sqlite_master AS m"
-           " WHERE type IN ('trigger', 'table') AND substr(name, 1, 15) = 'lbstate_update_'"
-           " ORDER BY type DESC, rowid DESC LIMIT 1",
-    .n_columns = 3,
-};
 
 int schema_run(struct db_tx *tx, const char *sql, uint64_t *ret_n_rows, struct error *error)
 {
@@ -60,33 +31,20 @@ int schema_run(struct db_tx *tx, const char *sql, uint64_t *ret_n_rows, struct e
     return rv;
 }
 
-static int get_integer(struct db_tx *tx, const struct db_stmt *stmt, int64_t *ret_value,
-                       struct error *error)
+int schema_read_version(struct db_tx *tx, int64_t *ret_version, struct error *error)
 {
-    struct arena arena = {0};
-    struct db_rows rows;
-    int rv = db_query(tx, stmt, NULL, &arena, &rows, error);
+    struct opt_i64 version = some_i64(0);
+    bool has_table = false;
+    int rv = query_schema_exists(tx, &has_table, error);
 
-    if (rv == ERROR_NONE && (rows.n_rows != 1 || rows.values[0].type != DB_INTEGER)) {
+    if (has_table) {
+        rv = query_schema_get_version(tx, &version, error);
+    }
+    if (rv == ERROR_NONE && !version.set) {
         rv = error_set(error, ERROR_CORRUPT, "The database has no schema version");
     }
     if (rv == ERROR_NONE) {
-        *ret_value = rows.values[0].integer;
-    }
-    arena_close(&arena);
-    return rv;
-}
-
-int schema_read_version(struct db_tx *tx, int64_t *ret_version, struct error *error)
-{
-    int64_t n_tables;
-    int rv = get_integer(tx, &has_schema, &n_tables, error);
-
-    if (rv == ERROR_NONE && n_tables > 0) {
-        return get_integer(tx, &get_version, ret_version, error);
-    }
-    if (rv == ERROR_NONE) {
-        *ret_version = 0;
+        *ret_version = version.value;
     }
     return rv;
 }
@@ -166,28 +124,28 @@ int schema_job_clean(struct schema_job *job, bool *ret_done, struct error *error
 {
     char sql[5 * SCHEMA_NAME_SIZE + 64];
     struct arena arena = {0};
-    struct db_rows rows;
+    struct schema_leftover leftover;
     struct db_tx tx;
+    bool found = false;
     uint64_t n_rows = 0;
     int rv = schema_job_begin(job, &tx, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = db_query(&tx, &find_leftover, NULL, &arena, &rows, error);
-    *ret_done = rv == ERROR_NONE && rows.n_rows == 0;
-    if (rv == ERROR_NONE && !*ret_done) {
-        const char *type = rows.values[0].bytes.data;
-        const char *name = rows.values[1].bytes.data;
-        const char *key = rows.values[2].type == DB_TEXT ? rows.values[2].bytes.data : NULL;
+    rv = query_schema_find_leftover(&tx, &arena, &leftover, &found, error);
+    *ret_done = rv == ERROR_NONE && !found;
+    if (found) {
+        const char *name = leftover.name;
+        const char *key = leftover.row_key.value;
 
-        if (key != NULL) {
+        if (leftover.row_key.set) {
             snprintf(sql, sizeof sql, "DELETE FROM %s WHERE (%s) IN (SELECT %s FROM %s LIMIT 250)",
                      name, key, key, name);
             rv = schema_run(&tx, sql, &n_rows, error);
         }
         if (rv == ERROR_NONE && n_rows == 0) {
-            snprintf(sql, sizeof sql, "DROP %s %s", type, name);
+            snprintf(sql, sizeof sql, "DROP %s %s", leftover.type, name);
             rv = schema_run(&tx, sql, &n_rows, error);
         }
     }
@@ -202,7 +160,6 @@ int schema_job_clean(struct schema_job *job, bool *ret_done, struct error *error
 int schema_write_version(struct db_tx *tx, int64_t version, struct error *error)
 {
     char now[CLOCK_TEXT_SIZE];
-    struct db_value params[2];
     uint64_t n_rows;
     /* Readers notice a new version by SQLite's schema cookie. An update that only changes rows
      * wouldn't change the cookie. */
@@ -215,9 +172,7 @@ int schema_write_version(struct db_tx *tx, int64_t version, struct error *error)
         return rv;
     }
     clock_wall_text(now);
-    params[0] = db_integer(version);
-    params[1] = db_text(now);
-    return db_exec(tx, &add_version, params, NULL, error);
+    return query_schema_create(tx, version, now, NULL, error);
 }
 
 int schema_fail_update(int64_t version, struct error *error)

@@ -5,6 +5,7 @@
 #include "db/vacuum.h"
 #include "db/vacuum_check.h"
 #include "db/vacuum_format.h"
+#include "entity/store_journal.queries.h"
 #include "store/batch.h"
 #include "store/schema.h"
 
@@ -16,14 +17,6 @@
 
 #define PASSING_FAILURE_PAUSE_US UINT64_C(1000000)
 #define LASTING_FAILURE_PAUSE_US (600 * UINT64_C(1000000))
-
-/* The function returns 0, so no row changes. */
-static const struct db_stmt commit_step = {
-    .name = "store_revision.vacuum",
-    .sql =
-        "UPDATE store_revision SET revision = revision WHERE id = 1 AND " VACUUM_FUNCTION "(?, ?)",
-    .n_params = 2,
-};
 
 static bool is_running(const struct vacuum *vacuum)
 {
@@ -76,14 +69,13 @@ static void stop_for_good(struct vacuum *vacuum, struct store *store, const stru
 static int commit(struct worker *worker, const struct db_image *image, const struct buffer *step,
                   struct error *error)
 {
-    const struct db_value params[] = {db_blob(step->data, step->size),
-                                      db_integer((int64_t)db_image_digest(image))};
     struct db_exec_result result;
     enum db_outcome outcome; /* The next step begins with whatever the database has then. */
 
     worker_renew(worker);
-    return db_exec_alone(worker->conn, &worker->context, &commit_step, params, &result, &outcome,
-                         error);
+    return query_store_revision_vacuum(worker->conn, &worker->context,
+                                       (struct bytes){step->data, step->size},
+                                       (int64_t)db_image_digest(image), &result, &outcome, error);
 }
 
 static int step_on(struct vacuum *vacuum, struct worker *worker, struct db_image *image,

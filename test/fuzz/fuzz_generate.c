@@ -1,10 +1,12 @@
-/* Headers: whatever one holds, generate-database tells what is wrong with it or
+/* Headers, and named queries if the input begins with a dash: whatever one holds,
+ * generate-database tells what is wrong with it or
  * writes a mapper. (Without a schema: SQLite is not what is tried here.) */
 #include "generate/directive.h"
 #include "generate/emit.h"
 #include "generate/entity.h"
 #include "generate/lexer.h"
 #include "generate/memory.h"
+#include "generate/named.h"
 #include "generate/reader.h"
 #include "generate/sql.h"
 #include "generate/statement.h"
@@ -43,6 +45,31 @@ static void write_mapper(struct generator *generator, struct source *source)
     buffer_close(&code);
 }
 
+static void try_named(struct generator *generator, const struct source *source)
+{
+    struct entity entity = {.table = "things"};
+    const struct client_type kind = {
+        .api_name = "thing", .noun = "thing", .nouns = "things", .entity = &entity};
+    const struct client_type *const kinds[] = {&kind, &kind};
+    struct named_file file = {.source = *source};
+    struct buffer header = {0};
+
+    generator->named_files = &file;
+    named_read(generator, &file);
+    generator->named_files = NULL;
+    if (generator->diagnostics.n_items > 0) {
+        return;
+    }
+    for (size_t i = 0; i < file.n_queries; i++) {
+        for (size_t j = 0; j < file.queries[i].n_variants; j++) {
+            named_make_sql(&generator->arena, &file.queries[i], &file.queries[i].variants[j], kinds,
+                           2);
+        }
+    }
+    emit_named_header(&generator->arena, &file, "", &header);
+    buffer_close(&header);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct generator generator = {.diagnostics.arena = &generator.arena};
@@ -55,7 +82,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     generator.sources = &source;
     generator.n_sources = 1;
     source.text = memory_copy(&generator.arena, (const char *)data, size);
-    read_source(&generator, &source);
+    if (data[0] == '-') {
+        source.path = source.base = "input.sql";
+        try_named(&generator, &source);
+    } else {
+        read_source(&generator, &source);
+    }
     if (generator.diagnostics.n_items == 0 && source.n_directives > 0) {
         write_mapper(&generator, &source);
     }

@@ -45,6 +45,7 @@ int64_t golden_integer(const char *sql);
     DO(left_join)                                                                                  \
     DO(marshal)                                                                                    \
     DO(minimal)                                                                                    \
+    DO(named)                                                                                      \
     DO(names)                                                                                      \
     DO(omit)                                                                                       \
     DO(order)                                                                                      \

@@ -4,8 +4,10 @@
 #   right/CASE/input.h schema.sql -> expect.mapper.h expect.mapper.c
 #   wrong/CASE/input.h schema.sql -> expect.stderr, status 1, nothing written
 #
-# A case without a schema.sql takes the one of this folder. With --update the
-# expected files are rewritten (make update-golden): read the difference.
+# A case of named queries has input.sql, from which input.queries.h and input.queries.c are made. The
+# last schema in its folder released/ is the previous one. A case without a schema.sql takes
+# the one of this folder. With --update the expected files are rewritten (make update-golden):
+# read the difference.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 generate=${GENERATE:-$PWD/src/generate/generate-database}
@@ -22,13 +24,23 @@ fail() {
     failed=1
 }
 
+# options CASE RELEASED: prints the options for the earlier schemas, which are in RELEASED.
+options() {
+    test ! -d "$1/released" || echo "--released $2 --previous $(find "$1/released" -type f | wc -l)"
+}
+
+input_of() {
+    if test -f "$1/input.sql"; then echo input.sql; else echo input.h; fi
+}
+
 # run CASE OUT: in the case's folder, so that messages don't name ours.
 run() {
     schema=schema.sql
     test -f "$1/schema.sql" || schema=../../schema.sql
     mkdir -p "$2"
-    (cd "$1" && "$generate" --schema "$schema" --output-dir "$2" \
-        --source-prefix "test/golden/right/$(basename "$1")/" input.h)
+    # shellcheck disable=SC2046 # Words.
+    (cd "$1" && "$generate" --schema "$schema" --output-dir "$2" $(options . released) \
+        --source-prefix "test/golden/right/$(basename "$1")/" "$(input_of .)")
 }
 
 expect() {
@@ -46,8 +58,10 @@ for case in "$here"/right/*/; do
         fail "$case is refused"
         continue
     fi
-    expect "$case/expect.mapper.h" "$out/expect.mapper.h"
-    expect "$case/expect.mapper.c" "$out/expect.mapper.c"
+    input=$(input_of "$case")
+    if test "$input" = input.h; then target=expect.mapper; else target=input.queries; fi
+    expect "$case/$target.h" "$out/$target.h"
+    expect "$case/$target.c" "$out/$target.c"
 
     # The same bytes wherever it runs, from another folder, in another language (C's rules are
     # told where that isn't installed) and with the line ends of other systems; a file that would
@@ -55,12 +69,14 @@ for case in "$here"/right/*/; do
     elsewhere=$work/else/where/$(basename "$case")
     there=$work/copy/of/$(basename "$case")
     mkdir -p "$there" "$elsewhere"
-    sed 's/$/\r/' "$case/input.h" >"$there/input.h"
+    sed 's/$/\r/' "$case/$input" >"$there/$input"
+    test ! -d "$case/released" || cp -R "$case/released" "$there"
     schema=$case/schema.sql
     test -f "$schema" || schema=$here/schema.sql
+    # shellcheck disable=SC2046 # Words.
     (cd / && LC_ALL=$language TZ=Asia/Tokyo "$generate" --schema "$schema" \
         --output-dir "$elsewhere" --source-prefix "test/golden/right/$(basename "$case")/" \
-        "$there/input.h") >&2
+        $(options "$case" "$there/released") "$there/$input") >&2
     diff -r "$out" "$elsewhere" >&2 || fail "$case depends on where it is made"
     touch -t 200001010000 "$out"/*
     touch -t 200101010000 "$work/stamp"
@@ -79,7 +95,9 @@ for case in "$here"/wrong/*/; do
 done
 
 # Words of the command line.
-for words in "" "--schema x" "--output-dir . input.h" "--unknown"; do
+for words in "" "--schema x" "--output-dir . input.h" "--unknown" \
+    "--schema x --output-dir . --previous 1 input.sql" \
+    "--schema x --output-dir . --released . --previous one input.sql"; do
     status=0
     # shellcheck disable=SC2086
     "$generate" $words >"$work/stdout" 2>"$work/stderr" || status=$?

@@ -31,7 +31,8 @@ test_golden_behaviour_SOURCES = test/golden/behaviour.c test/golden/behaviour.h 
 	test/golden/right/cost/expect.mapper.c test/golden/right/versions/behaviour.c \
 	test/golden/right/versions/expect.mapper.c test/golden/right/embed/behaviour.c \
 	test/golden/right/embed/expect.mapper.c test/golden/right/members/behaviour.c \
-	test/golden/right/members/expect.mapper.c
+	test/golden/right/members/expect.mapper.c test/golden/right/named/behaviour.c \
+	test/golden/right/named/input.queries.c
 test_golden_behaviour_CPPFLAGS = $(AM_CPPFLAGS) -DCASES_DIR='"$(abs_top_srcdir)/test/golden/right"'
 
 TESTS += test/golden/golden.sh
@@ -44,6 +45,8 @@ update-golden: src/generate/generate-database$(EXEEXT)
 
 # What is built stands beside the cases of right/, so their files are named.
 EXTRA_DIST += \
+	test/golden/right/named/input.sql test/golden/right/named/schema.sql \
+	test/golden/right/named/released test/golden/right/named/input.queries.h \
 	test/golden/right/embed/input.h test/golden/right/embed/schema.sql \
 	test/golden/right/embed/expect.mapper.h \
 	test/golden/right/members/input.h test/golden/right/members/schema.sql \

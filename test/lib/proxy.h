@@ -15,12 +15,12 @@ struct proxy;
 
 /* The statement by which a store commits what it has written to its own database. */
 #define STORE_COMMIT                                                                               \
-    "UPDATE store_revision SET revision = lbstate_write(?, ?) WHERE id = 1 AND revision = ?"
+    "UPDATE store_revision SET revision = lbstate_write(?1, ?2) WHERE id = 1 AND revision = ?3"
 
 /* The statement by which it looks for the id of a request whose COMMIT was in doubt. */
 #define STORE_LOOK_UP                                                                              \
-    "SELECT revision, id, is_short_lived FROM store_requests WHERE revision > ?"                   \
-    " ORDER BY revision LIMIT ?"
+    "SELECT revision, id, is_short_lived IS TRUE AS is_short_lived FROM store_requests"            \
+    " WHERE revision > ?1 ORDER BY revision LIMIT ?2"
 
 enum proxy_fault {
     PROXY_CUT_BEFORE,     /* The engine never gets the statement. */

@@ -173,7 +173,7 @@ test_unit_test_node_LINK = $(LINK) -Wl,--wrap=$(ENGINE_PREFIX)_node_stop
 test_unit_test_notice_SOURCES = test/unit/test_notice.c src/daemon/notice.c
 # The generator reads the product's headers and gadget.h. It embeds only structs of the same header,
 # so it gets a copy with the frontend's struct. The test has its own objects of the files that expand
-# the lists of kinds.
+# the lists of kinds, and its own named queries.
 gadget = test/unit/kind/gadget
 $(gadget).mapper.c: $(entity_stamp) $(gadget).h $(gadget).sql
 	$(AM_V_GEN)$(MKDIR_P) $(gadget).in test/unit/kind/entity && \
@@ -182,9 +182,10 @@ $(gadget).mapper.c: $(entity_stamp) $(gadget).h $(gadget).sql
 		cat - $(srcdir)/$(gadget).h | \
 		sed "s/=NEXT1/=$$((n + 1))/; s/=NEXT2/=$$((n + 2))/" >$(gadget).in/gadget.h && \
 	cat $(srcdir)/src/schema/schema.sql $(srcdir)/$(gadget).sql >$(gadget).in/schema.sql && \
-	$(EMULATOR) src/generate/generate-database$(EXEEXT) --schema $(gadget).in/schema.sql \
+	$(run_generator) --schema $(gadget).in/schema.sql \
 		--output-dir $(gadget).in --source-prefix test/unit/kind/ --kinds $(gadget_kinds) \
-		`for header in $(entity_headers); do echo $(srcdir)/$$header; done` $(gadget).in/gadget.h && \
+		$(entity_inputs) $(gadget).in/gadget.h && \
+	sed 's,"test/unit/kind/,"entity/,' $(gadget).in/*.queries.c >>$(gadget).in/gadget.mapper.c && \
 	mv $(gadget).in/gadget.mapper.h $(gadget).in/gadget.mapper.c test/unit/kind && rm -r $(gadget).in
 gadget_kinds = test/unit/kind/entity/kinds.mapper.h
 BUILT_SOURCES += $(gadget).mapper.c

@@ -309,11 +309,13 @@ static void other_entities_come_back_too(void **state)
     address.network_id = create_network("n", (struct opt_i64){0});
     address.uplink_id = address.network_id;
     succeed(external_address_create(&store, &address, &last_error));
-    succeed(external_address_of_uplink(&store, address.uplink_id, "203.", &addresses, &last_error));
+    succeed(query_networks_external_addresses_get_by_prefix(store.db, address.uplink_id, "203.",
+                                                            store.arena, &addresses, &last_error));
     assert_int_equal(addresses.n_objects, 1);
     assert_true(external_address_is_own(&addresses.objects[0]));
     assert_string_equal(addresses.objects[0].address, "203.0.113.9");
-    succeed(external_address_own(&store, address.network_id, &addresses, &last_error));
+    succeed(query_networks_external_addresses_get_own(store.db, address.network_id, store.arena,
+                                                      &addresses, &last_error));
     assert_int_equal(addresses.n_objects, 1);
 }
 

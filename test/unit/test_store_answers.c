@@ -83,10 +83,10 @@ static void passing_answer_to_any_statement_harms_nobody(void **state)
         {"SELECT revision FROM store_revision WHERE id = 1", 1},
         {"INSERT INTO config (key, value) VALUES (?, ?)", 1},
         {"INSERT INTO store_requests (id, revision, result, committed_at, key_note, "
-         "is_short_lived) VALUES (?, ?, ?, ?, ?, ?)",
+         "is_short_lived) VALUES (?1, ?2, ?3, ?4, ?5, ?6)",
          1},
         {"RELEASE s", 2},
-        {"UPDATE store_revision SET revision = ? WHERE id = 1", 0},
+        {"UPDATE store_revision SET revision = ?1 WHERE id = 1", 0},
         {"COMMIT", 1},
     };
     enum { N_STATEMENTS = sizeof statements / sizeof statements[0] };

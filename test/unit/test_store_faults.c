@@ -128,7 +128,8 @@ static void lost_look_up_is_repeated(void **state)
     snprintf(again->request.id, sizeof again->request.id, "mine");
     task_perform(task, ERROR_NONE);
     proxy_set_fault(f->proxy, PROXY_CUT_BEFORE,
-                    "SELECT result, key_note FROM store_requests WHERE revision = ? AND id = ?", 0);
+                    "SELECT result, key_note FROM store_requests WHERE revision = ?1 AND id = ?2",
+                    0);
     task_perform(again, ERROR_NONE);
     assert_true(proxy_fault_happened(f->proxy));
     assert_true(again->request.replayed);
@@ -179,11 +180,11 @@ static void cut_at_any_statement_harms_nobody(void **state)
         {"SELECT revision FROM store_revision WHERE id = 1", 1, true},
         {"INSERT INTO config (key, value) VALUES (?, ?)", 2, true},
         {"INSERT INTO store_requests (id, revision, result, committed_at, key_note, "
-         "is_short_lived) VALUES (?, ?, ?, ?, ?, ?)",
+         "is_short_lived) VALUES (?1, ?2, ?3, ?4, ?5, ?6)",
          2, true},
         {"RELEASE s", 3, true},
         {"ROLLBACK TO s", 0, true},
-        {"UPDATE store_revision SET revision = ? WHERE id = 1", 0, true},
+        {"UPDATE store_revision SET revision = ?1 WHERE id = 1", 0, true},
         {"COMMIT", 1, true},
         {STORE_COMMIT, 0, false},
     };
@@ -546,7 +547,7 @@ static void schema_is_applied_once_whatever_breaks(void **state)
 
     for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
         proxy_set_fault(f->proxy, faults[i],
-                        "INSERT INTO schema (version, updated_at) VALUES (?, ?)", 0);
+                        "INSERT INTO schema (version, updated_at) VALUES (?1, ?2)", 0);
         if (i == 1) {
             proxy_set_fault(f->proxy, faults[i], "COMMIT", 0);
         }
@@ -564,7 +565,7 @@ static void schema_is_applied_when_the_disk_has_space(void **state)
 
     proxy_set_failure(f->proxy, 13); /* SQLITE_FULL */
     proxy_set_fault(f->proxy, PROXY_FAIL_BEFORE,
-                    "INSERT INTO schema (version, updated_at) VALUES (?, ?)", 0);
+                    "INSERT INTO schema (version, updated_at) VALUES (?1, ?2)", 0);
     store_fixture_open(f);
     assert_true(proxy_fault_happened(f->proxy));
 }

@@ -6,6 +6,7 @@
 #include "api/query.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
+#include "entity/store_journal.queries.h"
 #include "store/schema.h"
 #include "store/upgrade.h"
 
@@ -36,18 +37,8 @@ static void answer(struct api_call *call, const struct store_upgrade_state *stat
  * schema. */
 static int read_update_time(struct store_request *request, struct store_tx *tx, struct error *error)
 {
-    static const struct db_stmt select = {
-        .name = "schema.get_update_time",
-        .sql = "SELECT substr(updated_at, 1, 19) || 'Z' FROM schema"
-               " WHERE version > (SELECT MIN(version) FROM schema) ORDER BY version DESC LIMIT 1",
-        .n_columns = 1};
-    struct db_rows rows;
-    int rv = db_query(tx->db, &select, NULL, tx->arena, &rows, error);
-
-    request->result = rv == ERROR_NONE && rows.n_rows == 1 && rows.values[0].type == DB_TEXT
-                          ? rows.values[0].bytes.data
-                          : NULL;
-    return rv;
+    request->result = NULL;
+    return query_schema_get_update_time(tx->db, tx->arena, &request->result, NULL, error);
 }
 
 static void finish_updated(struct api_call *call, struct store_request *done)

@@ -217,12 +217,13 @@ static int read_ties(struct reading *r, struct error *error)
         return error_no_memory(error);
     }
     for (size_t i = 0; rv == ERROR_NONE && i < ties->n; i++) {
-        struct db_rows networks = {.n_rows = 0};
+        size_t n_networks = 0;
+        int64_t *ids;
 
         if (ties->all[i].with.family != 0) {
-            rv = traffic_ties_find_networks(r->tx, &ties->all[i].with, &networks, error);
+            rv = traffic_ties_find_networks(r->tx, &ties->all[i].with, &ids, &n_networks, error);
         }
-        is_served[i] = networks.n_rows > 0;
+        is_served[i] = n_networks > 0;
     }
     r->facts.is_with_served = is_served;
     return rv;

@@ -22,13 +22,6 @@
  * all of them, instead of trying one after the other. */
 #define CONFLICTS_MAX 32
 
-static const struct db_stmt select_external = {
-    .name = "networks_external_addresses.get_addresses",
-    .sql = "SELECT address FROM networks_external_addresses WHERE uplink_id = ?",
-    .n_params = 1,
-    .n_columns = 1,
-};
-
 /* -- The addresses in use -------------------------------------------------- */
 
 struct used_addresses {
@@ -74,36 +67,36 @@ static int sort_used(struct buffer *used, struct error *error)
     return ERROR_NONE;
 }
 
-/* STMT selects addresses by the id of the uplink. */
-static int load_with(const struct db_stmt *stmt, struct used_addresses *used, struct store_tx *tx,
-                     struct error *error)
+static void append_parsed(struct buffer *used, const char *const *addresses, size_t n)
 {
-    const struct db_value param = db_integer(used->uplink_id);
-    struct arena arena = {0};
-    struct db_rows rows;
-    int rv = db_query(tx->db, stmt, &param, &arena, &rows, error);
-
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
+    for (size_t i = 0; i < n; i++) {
         struct ip ip;
 
-        if (rows.values[i].type == DB_TEXT && ip_parse(rows.values[i].bytes.data, &ip)) {
-            buffer_append(&used->ips, &ip, sizeof ip);
+        if (ip_parse(addresses[i], &ip)) {
+            buffer_append(used, &ip, sizeof ip);
         }
     }
-    arena_close(&arena);
-    return rv;
 }
 
 /* An uplink has external addresses, and a lan network has frontends. */
 static int load_used(struct used_addresses *used, struct store_tx *tx, struct error *error)
 {
-    int rv = load_with(&select_external, used, tx, error);
+    const char **addresses = NULL;
+    struct arena arena = {0};
+    size_t n = 0;
+    int rv = query_networks_external_addresses_get_addresses(tx->db, used->uplink_id, &arena,
+                                                             &addresses, &n, error);
 
+    append_parsed(&used->ips, addresses, n);
     for (enum record_kind kind = 0; rv == ERROR_NONE && kind < RECORD_N_KINDS; kind++) {
+        n = 0;
         if (record_kind_is_stored_frontend(tx, kind)) {
-            rv = load_with(record_entity(kind)->names, used, tx, error);
+            rv = mapper_kind_text_names(tx->db, record_entity(kind), used->uplink_id, &arena,
+                                        &addresses, &n, error);
         }
+        append_parsed(&used->ips, addresses, n);
     }
+    arena_close(&arena);
     return rv != ERROR_NONE ? rv : sort_used(&used->ips, error);
 }
 

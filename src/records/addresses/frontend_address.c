@@ -211,7 +211,7 @@ int frontend_address_hold(struct store_tx *tx, const struct frontend_address *ad
         return ERROR_NONE;
     }
     if (address->is_networks_own) {
-        rv = external_address_delete(tx, held.uplink_id, held.address, error);
+        rv = query_networks_external_addresses_delete(tx->db, held.uplink_id, held.address, error);
         if (rv != ERROR_NONE) {
             return rv;
         }

@@ -1,37 +1,6 @@
 #include "records/addresses/routed_subnet.h"
 
-#define SELECT "SELECT CAST(subnet AS TEXT), network_id FROM networks_external_subnets"
-
-static const struct db_stmt get_any = {
-    .name = "networks_external_subnets.get_any",
-    .sql = SELECT " WHERE uplink_id = ? LIMIT 1",
-    .n_params = 1,
-    .n_columns = 2,
-};
-
-static const struct db_stmt get_one = {
-    .name = "networks_external_subnets.get_one",
-    .sql = SELECT " WHERE uplink_id = ? AND subnet = ?",
-    .n_params = 2,
-    .n_columns = 2,
-};
-
-/* CROSS JOIN keeps the order of the loops. */
-static const struct db_stmt get_listed = {
-    .name = "networks_external_subnets.get_listed",
-    .sql = "SELECT CAST(subnet AS TEXT), network_id FROM json_each(?2) AS listed"
-           " CROSS JOIN networks_external_subnets ON uplink_id = ?1 AND subnet = listed.value",
-    .n_params = 2,
-    .n_columns = 2,
-};
-
-/* '~' comes after all characters of subnets. */
-static const struct db_stmt get_by_prefix = {
-    .name = "networks_external_subnets.get_by_prefix",
-    .sql = SELECT " WHERE uplink_id = ?1 AND subnet >= ?2 AND subnet < ?2 || '~'",
-    .n_params = 2,
-    .n_columns = 2,
-};
+#include "entity/network_external_subnet.queries.h"
 
 struct search {
     struct store_tx *tx;
@@ -41,23 +10,25 @@ struct search {
     struct network_external_subnet found;
 };
 
-/* Runs STMT with the uplink and TEXT, and takes its first row that SEARCH looks for. */
-static int query(struct search *search, const struct db_stmt *stmt, const char *text,
-                 struct error *error)
-{
-    const struct db_value params[] = {db_integer(search->uplink_id), db_text(text)};
-    struct db_rows rows;
-    int rv = db_query(search->tx->db, stmt, params, search->tx->arena, &rows, error);
+typedef int (*subnet_query)(struct db_tx *tx, int64_t uplink_id, const char *text,
+                            struct arena *arena, struct routed_subnet_list *ret_list,
+                            struct error *error);
 
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        const struct db_value *row = &rows.values[i * rows.n_columns];
+/* Runs FIND with the uplink and TEXT, and takes its first row that SEARCH looks for. */
+static int query(struct search *search, subnet_query find, const char *text, struct error *error)
+{
+    struct routed_subnet_list rows;
+    int rv = find(search->tx->db, search->uplink_id, text, search->tx->arena, &rows, error);
+
+    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_objects; i++) {
+        const struct routed_subnet *row = &rows.objects[i];
         struct ip_subnet subnet;
 
-        if (row[1].integer != search->except_id && ip_subnet_parse(row[0].bytes.data, &subnet) &&
+        if (row->network_id != search->except_id && ip_subnet_parse(row->subnet, &subnet) &&
             ip_subnet_overlaps(&subnet, search->subnet)) {
             search->found = (struct network_external_subnet){.uplink_id = search->uplink_id,
-                                                             .subnet = row[0].bytes.data,
-                                                             .network_id = row[1].integer};
+                                                             .subnet = row->subnet,
+                                                             .network_id = row->network_id};
             break;
         }
     }
@@ -72,7 +43,7 @@ int routed_subnet_get(struct store_tx *tx, int64_t uplink_id, const struct ip_su
     int rv;
 
     ip_subnet_format(subnet, text);
-    rv = query(&search, &get_one, text, error);
+    rv = query(&search, query_networks_external_subnets_get_one, text, error);
     if (rv == ERROR_NONE) {
         *ret_found = search.found;
     }
@@ -93,8 +64,9 @@ static int find_containing(struct search *search, struct error *error)
         buffer_printf(&list, "%c\"%s\"", prefix == 0 ? '[' : ',', text);
     }
     buffer_append_char(&list, ']');
-    rv = buffer_string(&list) == NULL ? error_no_memory(error)
-                                      : query(search, &get_listed, list.data, error);
+    rv = buffer_string(&list) == NULL
+             ? error_no_memory(error)
+             : query(search, query_networks_external_subnets_get_listed, list.data, error);
     buffer_close(&list);
     return rv;
 }
@@ -107,7 +79,7 @@ static int find_contained(struct search *search, struct error *error)
     for (unsigned i = 0; rv == ERROR_NONE && search->found.subnet == NULL &&
                          ip_subnet_text_prefix(search->subnet, i, prefix);
          i++) {
-        rv = query(search, &get_by_prefix, prefix, error);
+        rv = query(search, query_networks_external_subnets_get_by_prefix, prefix, error);
     }
     return rv;
 }
@@ -119,12 +91,11 @@ int routed_subnet_find(struct store_tx *tx, int64_t uplink_id, const struct ip_s
     struct search search = {
         .tx = tx, .uplink_id = uplink_id, .subnet = subnet, .except_id = except_id};
     const bool is_host = subnet->prefix == (subnet->address.family == 4 ? 32 : 128);
-    const struct db_value param = db_integer(uplink_id);
-    struct db_rows any;
+    bool has_any = false;
     /* Most uplinks have no such subnets. */
-    int rv = db_query(tx->db, &get_any, &param, tx->arena, &any, error);
+    int rv = query_networks_external_subnets_get_any(tx->db, uplink_id, &has_any, error);
 
-    if (rv == ERROR_NONE && any.n_rows > 0) {
+    if (has_any) {
         rv = find_containing(&search, error);
         if (rv == ERROR_NONE && !is_host) {
             rv = find_contained(&search, error);

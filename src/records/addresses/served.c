@@ -1,5 +1,7 @@
 #include "records/addresses/served.h"
 
+#include "entity/cluster_member.queries.h"
+#include "entity/served_address.queries.h"
 #include "records/addresses/source_pool_table.h"
 #include "records/frontends/frontend_record.h"
 #include "records/users.h"
@@ -12,60 +14,11 @@
 
 #include <string.h>
 
-enum {
-    COLUMN_TYPE,
-    COLUMN_SERVE,
-    COLUMN_ADDRESS,
-    COLUMN_NETWORK,
-    COLUMN_PROJECT,
-    COLUMN_ID,
-    N_COLUMNS
-};
-
-/* The addresses in TABLE with their networks. CROSS JOIN keeps the order of the loops. */
-#define SELECT_ADDRESSES(TABLE)                                                                    \
-    "SELECT networks.type, CAST(coalesce((SELECT value FROM networks_config"                       \
-    " WHERE network_id = networks.id AND key = 'traffic.serve'), '') AS TEXT),"                    \
-    " CAST(found.address AS TEXT), CAST(networks.name AS TEXT), CAST(projects.name AS TEXT),"      \
-    " networks.id FROM " TABLE " AS found CROSS JOIN networks ON networks.id = found.network_id"   \
-    " CROSS JOIN projects ON projects.id = networks.project_id"
-
-static const struct db_stmt select_owners = {
-    .name = "served.get_owners",
-    .sql = SELECT_ADDRESSES("networks_served_addresses") " WHERE found.address = ?",
-    .n_params = 1,
-    .n_columns = N_COLUMNS,
-};
-
-/* For a database without that table. It asks each lan network and each uplink. */
-static const struct db_stmt search_owners = {
-    .name = "served.search_owners",
-    .sql = SELECT_ADDRESSES(
-        "(SELECT ?1 AS address, id AS network_id FROM networks WHERE uplink_id IS NULL"
-        " UNION ALL SELECT ?1, held.network_id FROM networks AS uplink"
-        " CROSS JOIN networks_external_addresses AS held ON held.uplink_id = uplink.id"
-        " WHERE uplink.uplink_id IS NULL AND held.address = ?1)"),
-    .n_params = 1,
-    .n_columns = N_COLUMNS,
-};
-
-static const struct db_stmt select_all = {
-    .name = "served.get_all",
-    .sql = SELECT_ADDRESSES("networks_served_addresses"),
-    .n_columns = N_COLUMNS,
-};
-
-static const struct db_stmt select_members = {
-    .name = "served.get_members",
-    .sql = "SELECT CAST(name AS TEXT), CAST(address AS TEXT) FROM cluster_members",
-    .n_columns = 2,
-};
-
-static bool is_served(const struct db_value *row)
+static bool is_served(const struct served_address *row)
 {
-    struct string_pair serve = {"traffic.serve", row[COLUMN_SERVE].bytes.data};
+    struct string_pair serve = {"traffic.serve", row->serve};
     const struct network network = {
-        .type = (enum network_type)row[COLUMN_TYPE].integer,
+        .type = (enum network_type)row->type,
         .config = {.pairs = &serve, .n_pairs = 1},
     };
 
@@ -73,7 +26,7 @@ static bool is_served(const struct db_value *row)
 }
 
 /* *RET_EXISTS: the network of ROW has a frontend of any kind with ADDRESS. */
-static int find_frontend(struct store_tx *tx, const struct db_value *row, const char *address,
+static int find_frontend(struct store_tx *tx, const struct served_address *row, const char *address,
                          bool *ret_exists, struct error *error)
 {
     int rv = ERROR_NONE;
@@ -82,8 +35,7 @@ static int find_frontend(struct store_tx *tx, const struct db_value *row, const 
     for (enum record_kind kind = 0; rv == ERROR_NONE && !*ret_exists && kind < RECORD_N_KINDS;
          kind++) {
         if (record_kind_is_stored_frontend(tx, kind)) {
-            rv = frontend_record_exists(tx, kind, row[COLUMN_ID].integer, address, ret_exists,
-                                        error);
+            rv = frontend_record_exists(tx, kind, row->network_id, address, ret_exists, error);
         }
     }
     return rv;
@@ -111,28 +63,23 @@ static int check_source_pools(struct store_tx *tx, const char *address, struct e
 /* ERROR_CONFLICT: a served network has a record for ADDRESS, or one with it in its source pool. */
 static int check_records(struct store_tx *tx, const char *address, struct error *error)
 {
-    const struct db_stmt *stmt =
-        tx->schema >= SCHEMA_WITH_SERVED_ADDRESSES ? &select_owners : &search_owners;
-    const struct db_value param = db_text(address);
-    struct db_rows rows;
-    int rv = db_query(tx->db, stmt, &param, tx->arena, &rows, error);
+    struct served_address_list rows;
+    int rv = query_served_get_owners(tx->db, tx->schema, address, tx->arena, &rows, error);
 
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        const struct db_value *row = &rows.values[i * N_COLUMNS];
+    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_objects; i++) {
+        const struct served_address *row = &rows.objects[i];
         struct text_quoted quoted;
         bool exists = false;
 
         if (is_served(row)) {
             rv = find_frontend(tx, row, address, &exists, error);
         }
-        if (rv == ERROR_NONE && exists &&
-            !rights_have_project(tx->rights, row[COLUMN_PROJECT].bytes.data)) {
+        if (rv == ERROR_NONE && exists && !rights_have_project(tx->rights, row->project)) {
             rv = error_set(error, ERROR_CONFLICT, "Address \"%s\" is in use", address);
         } else if (rv == ERROR_NONE && exists) {
             rv = error_set(error, ERROR_CONFLICT,
                            "Address \"%s\" is a listen address of network %s in project %s",
-                           address, text_quote(&quoted, row[COLUMN_NETWORK].bytes.data),
-                           TEXT_QUOTED(row[COLUMN_PROJECT].bytes.data));
+                           address, text_quote(&quoted, row->network), TEXT_QUOTED(row->project));
         }
     }
     return rv != ERROR_NONE ? rv : check_source_pools(tx, address, error);
@@ -140,15 +87,14 @@ static int check_records(struct store_tx *tx, const char *address, struct error 
 
 int served_check_rights(struct store_tx *tx, const char *address, struct error *error)
 {
-    const struct db_value param = db_text(address);
-    struct db_rows rows;
+    struct served_address_list rows;
     bool exists = false;
-    int rv = db_query(tx->db, &select_owners, &param, tx->arena, &rows, error);
+    int rv = query_served_get_owners(tx->db, tx->schema, address, tx->arena, &rows, error);
 
-    for (size_t i = 0; rv == ERROR_NONE && !exists && i < rows.n_rows; i++) {
-        const struct db_value *row = &rows.values[i * N_COLUMNS];
+    for (size_t i = 0; rv == ERROR_NONE && !exists && i < rows.n_objects; i++) {
+        const struct served_address *row = &rows.objects[i];
 
-        if (is_served(row) && rights_have_project(tx->rights, row[COLUMN_PROJECT].bytes.data)) {
+        if (is_served(row) && rights_have_project(tx->rights, row->project)) {
             rv = find_frontend(tx, row, address, &exists, error);
         }
     }
@@ -161,7 +107,7 @@ int served_check_rights(struct store_tx *tx, const char *address, struct error *
 int served_list_addresses(struct store_tx *tx, struct buffer *ips, struct error *error)
 {
     struct source_address_list sources = {0};
-    struct db_rows rows = {.n_rows = 0};
+    struct served_address_list rows = {0};
     struct arena arena = {0};
     int rv = source_pool_table_of_all(tx, &sources, error);
 
@@ -169,11 +115,11 @@ int served_list_addresses(struct store_tx *tx, struct buffer *ips, struct error 
         buffer_append(ips, &sources.objects[i].ip, sizeof(struct ip));
     }
     if (rv == ERROR_NONE && tx->schema >= SCHEMA_WITH_SERVED_ADDRESSES) {
-        rv = db_query(tx->db, &select_all, NULL, &arena, &rows, error);
+        rv = query_served_get_all(tx->db, &arena, &rows, error);
     }
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        const struct db_value *row = &rows.values[i * N_COLUMNS];
-        const char *address = row[COLUMN_ADDRESS].bytes.data;
+    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_objects; i++) {
+        const struct served_address *row = &rows.objects[i];
+        const char *address = row->address;
         bool exists = false;
         struct ip ip;
 
@@ -199,16 +145,16 @@ bool served_parse_host(const char *endpoint, struct ip *ret_ip)
 int served_find_member(struct store_tx *tx, const struct ip_subnet *subnet, const char **ret_name,
                        struct error *error)
 {
-    struct db_rows rows;
-    int rv = db_query(tx->db, &select_members, NULL, tx->arena, &rows, error);
+    struct member_address_list rows;
+    int rv = query_served_get_members(tx->db, tx->arena, &rows, error);
 
     *ret_name = NULL;
-    for (size_t i = 0; rv == ERROR_NONE && *ret_name == NULL && i < rows.n_rows; i++) {
-        const struct db_value *row = &rows.values[i * rows.n_columns];
+    for (size_t i = 0; rv == ERROR_NONE && *ret_name == NULL && i < rows.n_objects; i++) {
+        const struct member_address *row = &rows.objects[i];
         struct ip ip;
 
-        if (served_parse_host(row[1].bytes.data, &ip) && ip_subnet_contains(subnet, &ip)) {
-            *ret_name = row[0].bytes.data;
+        if (served_parse_host(row->address, &ip) && ip_subnet_contains(subnet, &ip)) {
+            *ret_name = row->name;
         }
     }
     return rv;

@@ -1,5 +1,6 @@
 #include "records/addresses/source_pool_reservation.h"
 
+#include "entity/served_address.queries.h"
 #include "records/addresses/frontend_address.h"
 #include "records/addresses/served.h"
 #include "records/addresses/source_pool_table.h"
@@ -56,13 +57,15 @@ int source_pool_reservation_hold(struct store_tx *tx, const struct network_front
     if (rv == ERROR_NONE && pool.n > 0 && network->type != NETWORK_LAN) {
         rv = error_set(error, ERROR_INVALID, "It needs a network of the type lan");
     }
-    rv = rv != ERROR_NONE ? rv : source_pool_table_clear(tx, id, error);
+    rv = rv != ERROR_NONE ? rv : query_networks_source_addresses_delete(tx->db, id, NULL, error);
     for (size_t i = 0; rv == ERROR_NONE && i < pool.n; i++) {
         char address[IP_TEXT_SIZE];
 
         ip_format(&pool.addresses[i], address);
         rv = served_check_address(tx, address, error);
-        rv = rv != ERROR_NONE ? rv : source_pool_table_add(tx, id, address, error);
+        rv = rv != ERROR_NONE
+                 ? rv
+                 : query_networks_source_addresses_create(tx->db, id, address, NULL, error);
     }
     return blame_key(rv, error);
 }

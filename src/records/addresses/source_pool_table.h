@@ -34,10 +34,4 @@ MUST_CHECK int source_pool_table_of_network(struct store_tx *tx, int64_t network
 MUST_CHECK int source_pool_table_of_all(struct store_tx *tx, struct source_address_list *ret_list,
                                         struct error *error);
 
-/* These take the id of a load balancer. The schema deletes the rows with their record. ADDRESS is
- * canonical, and source_pool_table_find() doesn't find it. */
-MUST_CHECK int source_pool_table_clear(struct store_tx *tx, int64_t id, struct error *error);
-MUST_CHECK int source_pool_table_add(struct store_tx *tx, int64_t id, const char *address,
-                                     struct error *error);
-
 #endif

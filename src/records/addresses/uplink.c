@@ -1,5 +1,6 @@
 #include "records/addresses/uplink.h"
 
+#include "entity/network.queries.h"
 #include "entity/network_external_subnet.mapper.h"
 #include "records/addresses/external_address.h"
 #include "records/addresses/routed_subnet.h"
@@ -30,32 +31,23 @@ static const struct {
 
 #define N_FAMILIES (sizeof families / sizeof families[0])
 
-/* The condition is spelled as in the index; else SQLite wouldn't use it. */
-#define SELECT_UPLINKS                                                                             \
-    "SELECT CAST(name AS TEXT) FROM networks WHERE type IN (0, 4)"                                 \
-    " AND project_id = (SELECT id FROM projects WHERE name = '" PROJECT_DEFAULT "')"
-
-_Static_assert(NETWORK_BRIDGE == 0 && NETWORK_PHYSICAL == 4, "SELECT_UPLINKS has the numbers");
+_Static_assert(NETWORK_BRIDGE == 0 && NETWORK_PHYSICAL == 4, "the named queries have the numbers");
 
 /* Finds the uplinks that PROJECT may use, but at most two. */
 static int find_allowed(struct store_tx *tx, const struct project *project, const char **ret_name,
                         size_t *ret_n_found, struct error *error)
 {
-    static const struct db_stmt select_two = {"networks.get_uplinks", SELECT_UPLINKS " LIMIT 2", 0,
-                                              1};
-    static const struct db_stmt select_named = {"networks.get_uplink",
-                                                SELECT_UPLINKS " AND name = ?", 1, 1};
     struct text_list list;
-    struct db_rows rows;
     const char *name;
     int rv = ERROR_NONE;
 
     *ret_n_found = 0;
     if (!project_is_restricted(project)) {
-        rv = db_query(tx->db, &select_two, NULL, tx->arena, &rows, error);
-        if (rv == ERROR_NONE && rows.n_rows > 0) {
-            *ret_name = rows.values[0].bytes.data;
-            *ret_n_found = rows.n_rows;
+        const char **names = NULL;
+
+        rv = query_networks_get_uplinks(tx->db, tx->arena, &names, ret_n_found, error);
+        if (*ret_n_found > 0) {
+            *ret_name = names[0];
         }
         return rv;
     }
@@ -64,12 +56,11 @@ static int find_allowed(struct store_tx *tx, const struct project *project, cons
         return error_no_memory(error);
     }
     while (rv == ERROR_NONE && *ret_n_found < 2 && (name = text_list_next(&list)) != NULL) {
-        const struct db_value param = db_text(name);
+        const char *found = NULL;
 
-        rv = db_query(tx->db, &select_named, &param, tx->arena, &rows, error);
-        if (rv == ERROR_NONE && rows.n_rows > 0 &&
-            (*ret_n_found == 0 || strcmp(*ret_name, name) != 0)) {
-            *ret_name = rows.values[0].bytes.data;
+        rv = query_networks_get_uplink(tx->db, name, tx->arena, &found, NULL, error);
+        if (found != NULL && (*ret_n_found == 0 || strcmp(*ret_name, name) != 0)) {
+            *ret_name = found;
             ++*ret_n_found;
         }
     }
@@ -468,7 +459,8 @@ static int release_addresses(struct store_tx *tx, const struct network *network,
                              char own[][IP_TEXT_SIZE], size_t n_own, struct error *error)
 {
     struct external_address_list held;
-    int rv = external_address_own(tx, network->id, &held, error);
+    int rv =
+        query_networks_external_addresses_get_own(tx->db, network->id, tx->arena, &held, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < held.n_objects; i++) {
         const struct external_address *h = &held.objects[i];
@@ -478,7 +470,7 @@ static int release_addresses(struct store_tx *tx, const struct network *network,
             wanted = wanted || strcmp(h->address, own[j]) == 0;
         }
         if (!wanted) {
-            rv = external_address_delete(tx, h->uplink_id, h->address, error);
+            rv = query_networks_external_addresses_delete(tx->db, h->uplink_id, h->address, error);
         }
     }
     return rv;
@@ -526,7 +518,8 @@ static int check_addresses_in(struct store_tx *tx, const struct network *network
     for (unsigned i = 0; rv == ERROR_NONE && ip_subnet_text_prefix(subnet, i, prefix); i++) {
         struct external_address_list near;
 
-        rv = external_address_of_uplink(tx, network->uplink_id.value, prefix, &near, error);
+        rv = query_networks_external_addresses_get_by_prefix(tx->db, network->uplink_id.value,
+                                                             prefix, tx->arena, &near, error);
         for (size_t j = 0; rv == ERROR_NONE && j < near.n_objects; j++) {
             const struct external_address *other = &near.objects[j];
             struct ip ip;

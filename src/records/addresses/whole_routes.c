@@ -1,6 +1,7 @@
 #include "records/addresses/whole_routes.h"
 
 #include "base/buffer.h"
+#include "entity/network.queries.h"
 #include "records/addresses/served.h"
 #include "records/lookup.h"
 #include "rules/keys/mode.h"
@@ -14,30 +15,17 @@ static const char *const route_keys[] = {"ipv4.routes", "ipv6.routes"};
 
 #define N_ROUTE_KEYS (sizeof route_keys / sizeof route_keys[0])
 
-/* The networks with bgp-routes. CROSS JOIN keeps the order of the loops. */
-#define SELECT_IDS                                                                                 \
-    "SELECT networks.id FROM networks CROSS JOIN networks_config ON network_id = networks.id"      \
-    " WHERE key = '" ANNOUNCE_KEY "' AND value = 'bgp-routes'"
-
-static const struct db_stmt select_all = {
-    .name = "whole_routes.get_all", .sql = SELECT_IDS, .n_columns = 1};
-
-static const struct db_stmt select_users = {.name = "whole_routes.get_users",
-                                            .sql = SELECT_IDS " AND uplink_id = ?",
-                                            .n_params = 1,
-                                            .n_columns = 1};
-
 static int find_pool_of_uplink(struct store_tx *tx, const struct network *uplink,
                                struct network *ret_pool, struct error *error)
 {
-    const struct db_value id = db_integer(uplink->id);
-    struct db_rows rows;
-    int rv = db_query(tx->db, &select_users, &id, tx->arena, &rows, error);
+    int64_t *ids;
+    size_t n_ids;
+    int rv = query_whole_routes_get_users(tx->db, uplink->id, tx->arena, &ids, &n_ids, error);
 
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
+    for (size_t i = 0; rv == ERROR_NONE && i < n_ids; i++) {
         struct network user;
 
-        rv = store_follow_network(tx, rows.values[i].integer, tx->arena, &user, error);
+        rv = store_follow_network(tx, ids[i], tx->arena, &user, error);
         if (rv == ERROR_NONE && network_is_served(&user)) {
             *ret_pool = *uplink;
             break;
@@ -186,17 +174,18 @@ static int check_address(struct store_tx *tx, int64_t id, const struct ip *addre
 int whole_routes_check_member(struct store_tx *tx, const struct cluster_member *member,
                               struct error *error)
 {
-    struct db_rows rows;
     struct ip address;
+    int64_t *ids;
+    size_t n_ids;
     int rv;
 
     /* Members also change under older schemas, which have other tables and nothing served. */
     if (tx->schema < SCHEMA_WITH_CHANGES || !served_parse_host(member->address, &address)) {
         return ERROR_NONE;
     }
-    rv = db_query(tx->db, &select_all, NULL, tx->arena, &rows, error);
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        rv = check_address(tx, rows.values[i].integer, &address, error);
+    rv = query_whole_routes_get_all(tx->db, tx->arena, &ids, &n_ids, error);
+    for (size_t i = 0; rv == ERROR_NONE && i < n_ids; i++) {
+        rv = check_address(tx, ids[i], &address, error);
     }
     if (rv == ERROR_CONFLICT) {
         error_prefix(error, "Member %s needs another address: ", TEXT_QUOTED(member->name));

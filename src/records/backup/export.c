@@ -3,12 +3,13 @@
 #include "entity/cluster_group.mapper.h"
 #include "entity/network.mapper.h"
 #include "entity/project.mapper.h"
+#include "entity/store_journal.queries.h"
 #include "records/cluster/certificates.h"
 #include "records/cluster/groups.h"
 #include "records/cluster/server.h"
 #include "records/lookup.h"
 #include "records/owners.h"
-#include "rules/records/cluster_member.h"
+#include "records/pages.h"
 #include "rules/records/network.h"
 #include "rules/records/project.h"
 #include "store/schema_views.h"
@@ -62,32 +63,53 @@ static int end_record(struct exporter *e, enum record_kind kind, int64_t id, str
 
 /* -- Going through a table ------------------------------------------------- */
 
-/* Each statement returns the next rows in the order of their names, which a restore keeps, unlike
- * ids. They extend mapper_kind.page: ?1 and ?4 are the name and the project of the last row, ?2 is
- * the number of rows, and ?3 selects the rows. */
-enum { COLUMN_ID, COLUMN_PROJECT, COLUMN_NAME, N_COLUMNS };
 #define PAGE_ROWS 256
-#define LIMIT     " LIMIT ?2"
 
-typedef int (*write_row)(struct exporter *e, const struct db_value *row, struct error *error);
+/* What an export goes through. Each is in the order of its names, which a restore keeps, unlike ids. */
+enum table { GROUPS, DEFAULT_GROUP, PROJECTS, UPLINKS, OTHER_NETWORKS, RECORDS_OF_KIND };
+
+typedef int (*write_row)(struct exporter *e, const struct page_key *row, struct error *error);
+
+/* Reads the page after LAST. NETWORK_ID is for the records of a kind in networks. */
+static int read_page(const struct exporter *e, enum table table, int64_t network_id,
+                     const struct page_key *last, struct arena *arena,
+                     struct page_key_list *ret_page, struct error *error)
+{
+    const char *project = e->request->project[0] == '\0' ? NULL : e->request->project;
+    const struct kind_page page = {network_id, last->name, PAGE_ROWS, .is_export = true};
+    struct db_tx *db = e->tx->db;
+
+    switch (table) {
+    case GROUPS:
+    case DEFAULT_GROUP:
+        return query_cluster_group_export(db, table == DEFAULT_GROUP, last->name, PAGE_ROWS, arena,
+                                          ret_page, error);
+    case PROJECTS:
+        return query_project_export(db, project, last->name, PAGE_ROWS, arena, ret_page, error);
+    case UPLINKS:
+        return query_network_export_uplinks(db, project, last->project, last->name, PAGE_ROWS,
+                                            arena, ret_page, error);
+    case OTHER_NETWORKS:
+        return query_network_export(db, project, last->project, last->name, PAGE_ROWS, arena,
+                                    ret_page, error);
+    case RECORDS_OF_KIND:
+        break;
+    }
+    return store_page_of_kind(db, e->kind, &page, arena, ret_page, error);
+}
 
 /* What WRITE reads is freed after each row. */
-static int write_page(struct exporter *e, const struct db_rows *page, write_row write,
+static int write_page(struct exporter *e, const struct page_key_list *page, write_row write,
                       struct error *error)
 {
     struct arena *arena = e->tx->arena;
     int rv = ERROR_NONE;
 
-    for (size_t i = 0; rv == ERROR_NONE && i < page->n_rows; i++) {
-        const struct db_value *row = &page->values[i * N_COLUMNS];
+    for (size_t i = 0; rv == ERROR_NONE && i < page->n_objects; i++) {
         struct arena scratch = {0};
 
-        if (row[COLUMN_NAME].type != DB_TEXT || row[COLUMN_PROJECT].type != DB_TEXT) {
-            return error_set(error, ERROR_CORRUPT, "The name in row %lld isn't a text",
-                             (long long)row[COLUMN_ID].integer);
-        }
         e->tx->arena = &scratch;
-        rv = write(e, row, error);
+        rv = write(e, &page->objects[i], error);
         e->tx->arena = arena;
         arena_close(&scratch);
         if (rv == ERROR_NONE) {
@@ -97,36 +119,30 @@ static int write_page(struct exporter *e, const struct db_rows *page, write_row 
     return rv;
 }
 
-static int write_rows(struct exporter *e, const struct db_stmt *stmt, struct db_value selection,
-                      write_row write, struct error *error)
+static int write_rows(struct exporter *e, enum table table, int64_t network_id, write_row write,
+                      struct error *error)
 {
-    struct db_value params[] = {db_text(""), db_integer(PAGE_ROWS), selection, db_text("")};
-    struct arena arena = {0}; /* Of the page that PARAMS point into. */
+    struct page_key last = {.project = "", .name = ""};
+    struct arena arena = {0}; /* Of the page that LAST points into. */
     int rv;
 
     for (;;) {
+        struct page_key_list page = {0};
         struct arena next = {0};
-        struct db_rows page;
 
-        rv = db_query(e->tx->db, stmt, params, &next, &page, error);
+        rv = read_page(e, table, network_id, &last, &next, &page, error);
         arena_close(&arena);
         arena_take(&arena, &next);
         if (rv == ERROR_NONE) {
             rv = write_page(e, &page, write, error);
         }
-        if (rv != ERROR_NONE || page.n_rows < PAGE_ROWS) {
+        if (rv != ERROR_NONE || page.n_objects < PAGE_ROWS) {
             break;
         }
-        params[0] = page.values[(PAGE_ROWS - 1) * N_COLUMNS + COLUMN_NAME];
-        params[3] = page.values[(PAGE_ROWS - 1) * N_COLUMNS + COLUMN_PROJECT];
+        last = page.objects[PAGE_ROWS - 1];
     }
     arena_close(&arena);
     return rv;
-}
-
-static struct db_value selected_project(const struct exporter *e)
-{
-    return e->request->project[0] == '\0' ? db_null() : db_text(e->request->project);
 }
 
 /* -- The server ------------------------------------------------------------ */
@@ -142,9 +158,9 @@ static int write_settings(struct exporter *e, struct error *error)
     return rv;
 }
 
-static int write_group(struct exporter *e, const struct db_value *row, struct error *error)
+static int write_group(struct exporter *e, const struct page_key *row, struct error *error)
 {
-    struct store_group_request get = {.name = row[COLUMN_NAME].bytes.data};
+    struct store_group_request get = {.name = row->name};
     int rv = store_group_get(&get.base, e->tx, error);
 
     if (rv == ERROR_NONE) {
@@ -156,17 +172,12 @@ static int write_group(struct exporter *e, const struct db_value *row, struct er
 /* The default group is the last one: a member can leave it only when it has another group. */
 static int write_groups(struct exporter *e, struct error *error)
 {
-    static const struct db_stmt next = {"cluster_group.export",
-                                        "SELECT id, '', name FROM cluster_groups WHERE name > ?1"
-                                        " AND (name = '" CLUSTER_GROUP_DEFAULT "') = ?3"
-                                        " ORDER BY name" LIMIT,
-                                        3, N_COLUMNS};
     int rv;
 
     json_write_array_begin(&e->w);
-    rv = write_rows(e, &next, db_integer(false), write_group, error);
+    rv = write_rows(e, GROUPS, 0, write_group, error);
     if (rv == ERROR_NONE) {
-        rv = write_rows(e, &next, db_integer(true), write_group, error);
+        rv = write_rows(e, DEFAULT_GROUP, 0, write_group, error);
     }
     json_write_array_end(&e->w);
     return rv;
@@ -195,18 +206,16 @@ static int write_certificates(struct exporter *e, struct error *error)
 /* The row of the newest change's request id has its time. That row is never pruned. */
 static int write_changed_at(struct exporter *e, struct error *error)
 {
-    static const char sql[] = "SELECT coalesce(max(committed_at), 0) FROM store_requests";
     char text[sizeof "2000-01-01T00:00:00Z"] = "";
-    struct store_tx *tx = e->tx;
-    struct db_rows rows;
+    int64_t time_s;
     struct tm date;
     time_t time;
-    int rv = db_conn_query_sql(tx->db->conn, tx->db->context, sql, 1, tx->arena, &rows, error);
+    int rv = query_store_requests_get_newest_time(e->tx->db, &time_s, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    time = (time_t)rows.values[0].integer;
+    time = (time_t)time_s;
     if (time != 0 && gmtime_r(&time, &date) != NULL) {
         (void)strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &date);
     }
@@ -250,10 +259,10 @@ static void begin_record(struct json_writer *w, const char *name, const char *de
     json_write_bool_member(w, "exact", true);
 }
 
-static int write_project(struct exporter *e, const struct db_value *row, struct error *error)
+static int write_project(struct exporter *e, const struct page_key *row, struct error *error)
 {
     struct project project;
-    int rv = project_get_one(e->tx->db, row[COLUMN_NAME].bytes.data, e->tx->arena, &project, error);
+    int rv = project_get_one(e->tx->db, row->name, e->tx->arena, &project, error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -267,43 +276,17 @@ static int write_project(struct exporter *e, const struct db_value *row, struct 
 
 static int write_projects(struct exporter *e, struct error *error)
 {
-    static const struct db_stmt next = {"project.export",
-                                        "SELECT id, '', name FROM projects WHERE name > ?1"
-                                        " AND (?3 IS NULL OR name = ?3) ORDER BY name" LIMIT,
-                                        3, N_COLUMNS};
     int rv;
 
     json_write_array_begin(&e->w);
-    rv = write_rows(e, &next, selected_project(e), write_project, error);
+    rv = write_rows(e, PROJECTS, 0, write_project, error);
     json_write_array_end(&e->w);
     return rv;
 }
 
-/* CROSS JOIN keeps the order of the loops. */
-#define NETWORKS(CONDITION)                                                                        \
-    "SELECT n.id, p.name, n.name FROM projects AS p CROSS JOIN networks AS n"                      \
-    " ON n.project_id = p.id WHERE p.name >= ?4"                                                   \
-    " AND n.name > CASE WHEN p.name = ?4 THEN ?1 ELSE '' END AND " CONDITION                       \
-    " ORDER BY p.name, n.name" LIMIT
-
-#define IS_SELECTED "(?3 IS NULL OR p.name = ?3)"
-#define IS_UPLINK   "n.type IN (0, 4)"
-_Static_assert(NETWORK_BRIDGE == 0 && NETWORK_PHYSICAL == 4, "IS_UPLINK has these numbers");
-
-static const struct db_stmt next_uplinks = {
-    "network.export_uplinks",
-    NETWORKS(IS_UPLINK " AND (" IS_SELECTED " OR EXISTS (SELECT 1 FROM networks AS behind"
-                       " CROSS JOIN projects AS own ON own.id = behind.project_id"
-                       " WHERE behind.uplink_id = n.id AND own.name = ?3))"),
-    4, N_COLUMNS};
-
-/* These are the networks that have frontends. */
-static const struct db_stmt next_networks = {
-    "network.export", NETWORKS(IS_SELECTED " AND NOT " IS_UPLINK), 4, N_COLUMNS};
-
-static int write_network(struct exporter *e, const struct db_value *row, struct error *error)
+static int write_network(struct exporter *e, const struct page_key *row, struct error *error)
 {
-    struct network_selector selector = network_by_id(row[COLUMN_ID].integer);
+    struct network_selector selector = network_by_id(row->id);
     const struct network *network;
     struct network_list list;
     int rv = network_get_many(e->tx->db, &selector, 1, e->tx->arena, &list, error);
@@ -324,9 +307,9 @@ static int write_networks(struct exporter *e, struct error *error)
     int rv;
 
     json_write_array_begin(&e->w);
-    rv = write_rows(e, &next_uplinks, selected_project(e), write_network, error);
+    rv = write_rows(e, UPLINKS, 0, write_network, error);
     if (rv == ERROR_NONE) {
-        rv = write_rows(e, &next_networks, selected_project(e), write_network, error);
+        rv = write_rows(e, OTHER_NETWORKS, 0, write_network, error);
     }
     json_write_array_end(&e->w);
     return rv;
@@ -334,10 +317,10 @@ static int write_networks(struct exporter *e, struct error *error)
 
 /* -- The other kinds ------------------------------------------------------- */
 
-static int write_record(struct exporter *e, const struct db_value *row, struct error *error)
+static int write_record(struct exporter *e, const struct page_key *row, struct error *error)
 {
     const struct json_type *type = record_entity(e->kind)->stored;
-    const int64_t id = row[COLUMN_ID].integer;
+    const int64_t id = row->id;
     void *record = arena_calloc(e->tx->arena, 1, type->size);
     int rv = record == NULL ? error_no_memory(error)
                             : record_load(e->tx, e->kind, id, e->tx->arena, record, error);
@@ -351,40 +334,36 @@ static int write_record(struct exporter *e, const struct db_value *row, struct e
 }
 
 /* NETWORK_ID is unused for a kind that isn't in networks. */
-static int write_records(struct exporter *e, struct db_value network_id, struct error *error)
+static int write_records(struct exporter *e, int64_t network_id, struct error *error)
 {
-    const struct mapper_kind *entity = record_entity(e->kind);
     int rv;
 
     json_write_array_begin(&e->w);
-    rv = write_rows(e, entity->n_parents == 0 ? entity->page : entity->export, network_id,
-                    write_record, error);
+    rv = write_rows(e, RECORDS_OF_KIND, network_id, write_record, error);
     json_write_array_end(&e->w);
     return rv;
 }
 
-static int write_records_of(struct exporter *e, const struct db_value *network, struct error *error)
+static int write_records_of(struct exporter *e, const struct page_key *network, struct error *error)
 {
-    const char *key = arena_printf(e->tx->arena, "%s/%s", network[COLUMN_PROJECT].bytes.data,
-                                   network[COLUMN_NAME].bytes.data);
+    const char *key = arena_printf(e->tx->arena, "%s/%s", network->project, network->name);
 
     if (key == NULL) {
         return error_no_memory(error);
     }
     json_write_key(&e->w, key);
-    return write_records(e, network[COLUMN_ID], error);
+    return write_records(e, network->id, error);
 }
 
 /* Begins the section before its first network, and omits networks without records. */
-static int write_any_records_of(struct exporter *e, const struct db_value *network,
+static int write_any_records_of(struct exporter *e, const struct page_key *network,
                                 struct error *error)
 {
     const struct mapper_kind *entity = record_entity(e->kind);
-    const struct db_value params[] = {network[COLUMN_ID], db_integer(1)};
-    struct db_rows rows;
-    int rv = db_query(e->tx->db, entity->count, params, e->tx->arena, &rows, error);
+    size_t count = 0;
+    int rv = mapper_kind_count(e->tx->db, entity, network->id, 1, &count, error);
 
-    if (rv != ERROR_NONE || rows.values[0].integer == 0) {
+    if (rv != ERROR_NONE || count == 0) {
         return rv;
     }
     if (!e->is_in_section) {
@@ -398,7 +377,7 @@ static int write_any_records_of(struct exporter *e, const struct db_value *netwo
 /* For a kind that released programs don't know. They can import a document without its records. */
 static int write_new_section(struct exporter *e, struct error *error)
 {
-    int rv = write_rows(e, &next_networks, selected_project(e), write_any_records_of, error);
+    int rv = write_rows(e, OTHER_NETWORKS, 0, write_any_records_of, error);
 
     if (e->is_in_section) {
         json_write_object_end(&e->w);
@@ -431,10 +410,10 @@ static int write_section(struct exporter *e, struct error *error)
         return write_networks(e, error);
     }
     if (record_entity(e->kind)->n_parents == 0) {
-        return write_records(e, db_null(), error);
+        return write_records(e, 0, error);
     }
     json_write_object_begin(&e->w);
-    rv = write_rows(e, &next_networks, selected_project(e), write_records_of, error);
+    rv = write_rows(e, OTHER_NETWORKS, 0, write_records_of, error);
     json_write_object_end(&e->w);
     return rv;
 }

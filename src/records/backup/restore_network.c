@@ -164,7 +164,7 @@ static int move_address(const struct restore *restore, const char *address, stru
     int rv = external_address_get(restore->tx, from, address, &held, error);
 
     if (rv == ERROR_NONE) {
-        rv = external_address_delete(restore->tx, from, address, error);
+        rv = query_networks_external_addresses_delete(restore->tx->db, from, address, error);
     }
     if (rv != ERROR_NONE) {
         return rv;

@@ -1,6 +1,7 @@
 #include "records/cluster/certificates.h"
 
 #include "entity/client_certificate.mapper.h"
+#include "entity/client_certificate.queries.h"
 #include "entity/project.mapper.h"
 #include "records/cluster/server.h"
 #include "rules/records/server_config.h"
@@ -14,68 +15,6 @@
 /* The last group of a UUID. It is the issuer of a token, which has no column for that. */
 #define ISSUER_OFFSET 24
 #define ISSUER_DIGITS 12
-
-/* CROSS JOIN keeps the order of the loops. */
-static const struct db_stmt select_projects = {
-    .name = "client_certificate.get_projects",
-    .sql = "SELECT CAST(projects.name AS TEXT) FROM client_certificates_projects AS granted"
-           " CROSS JOIN projects ON projects.id = granted.project_id"
-           " WHERE granted.client_certificate_id = ? ORDER BY 1",
-    .n_params = 1,
-    .n_columns = 1,
-};
-
-static const struct db_stmt delete_projects = {
-    .name = "client_certificate.delete_projects",
-    .sql = "DELETE FROM client_certificates_projects WHERE client_certificate_id = ?",
-    .n_params = 1,
-};
-
-static const struct db_stmt insert_project = {
-    .name = "client_certificate.add_project",
-    .sql = "INSERT INTO client_certificates_projects VALUES (?, ?) ON CONFLICT DO NOTHING",
-    .n_params = 2,
-};
-
-/* 'g' sorts after all digits of a fingerprint. */
-static const struct db_stmt select_by_prefix = {
-    .name = "client_certificate.find",
-    .sql = "SELECT CAST(fingerprint AS TEXT) FROM client_certificates"
-           " WHERE fingerprint >= ?1 AND fingerprint < ?1 || 'g' AND operation_id = '' LIMIT 2",
-    .n_params = 1,
-    .n_columns = 1,
-};
-
-static const struct db_stmt count_rows = {
-    .name = "client_certificate.count",
-    .sql = "SELECT count(*) FROM client_certificates WHERE (operation_id <> '') = ?",
-    .n_params = 1,
-    .n_columns = 1,
-};
-
-static const struct db_stmt delete_expired_tokens = {
-    .name = "client_certificate.delete_expired_tokens",
-    .sql =
-        "DELETE FROM client_certificates WHERE operation_id <> '' AND expires_at BETWEEN 1 AND ?",
-    .n_params = 1,
-};
-
-static const struct db_stmt delete_join_tokens = {
-    .name = "cluster_token.delete_by_issuer",
-    .sql = "DELETE FROM cluster_tokens WHERE used_by = '' AND substr(operation_id, ?1) = ?2",
-    .n_params = 2,
-};
-
-/* Each request of a client runs it, so it doesn't read the certificate. */
-enum { COLUMN_ID, COLUMN_TYPE, COLUMN_RESTRICTED, COLUMN_NAME, COLUMN_EXPIRES_AT, N_COLUMNS };
-static const struct db_stmt select_rights = {
-    .name = "client_certificate.get_rights",
-    .sql = "SELECT id, CAST(type AS TEXT), restricted IS NOT 0, CAST(name AS TEXT),"
-           " CAST(expires_at AS INTEGER) FROM client_certificates"
-           " WHERE fingerprint = ?1 AND operation_id = '' AND expires_at > ?2",
-    .n_params = 2,
-    .n_columns = N_COLUMNS,
-};
 
 static struct store_certificate_request *from_base(struct store_request *base)
 {
@@ -94,42 +33,20 @@ static bool has_expired(const struct client_certificate *row, int64_t now_s)
 
 /* -- Reading --------------------------------------------------------------- */
 
-static int read_projects(struct db_tx *tx, int64_t id, struct arena *arena,
-                         const char ***ret_projects, size_t *ret_n_projects, struct error *error)
-{
-    const struct db_value param = db_integer(id);
-    const char **projects;
-    struct db_rows rows;
-    int rv = db_query(tx, &select_projects, &param, arena, &rows, error);
-
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    projects = arena_calloc(arena, rows.n_rows, sizeof *projects);
-    if (projects == NULL) {
-        return error_no_memory(error);
-    }
-    for (size_t i = 0; i < rows.n_rows; i++) {
-        projects[i] = rows.values[i].bytes.data;
-    }
-    *ret_projects = projects;
-    *ret_n_projects = rows.n_rows;
-    return ERROR_NONE;
-}
-
 int store_rights_read(struct db_tx *tx, const char *fingerprint, int64_t now_s, struct arena *arena,
                       const struct rights **ret_rights, struct error *error)
 {
-    const struct db_value params[] = {db_text(fingerprint), db_integer(now_s)};
     const char **projects = NULL;
+    struct certificate_rights row;
     struct rights *rights;
-    struct db_rows rows;
-    int rv = db_query(tx, &select_rights, params, arena, &rows, error);
+    bool found;
+    int rv =
+        query_client_certificate_get_rights(tx, fingerprint, now_s, arena, &row, &found, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (rows.n_rows == 0) {
+    if (!found) {
         *ret_rights = &rights_none;
         return ERROR_NONE;
     }
@@ -137,13 +54,13 @@ int store_rights_read(struct db_tx *tx, const char *fingerprint, int64_t now_s, 
     if (rights == NULL) {
         return error_no_memory(error);
     }
-    rights->type = rights_type_parse(rows.values[COLUMN_TYPE].bytes.data);
-    rights->is_restricted = rows.values[COLUMN_RESTRICTED].integer != 0;
-    rights->name = rows.values[COLUMN_NAME].bytes.data;
-    rights->expires_at = rows.values[COLUMN_EXPIRES_AT].integer;
+    rights->type = rights_type_parse(row.type);
+    rights->is_restricted = row.is_restricted;
+    rights->name = row.name;
+    rights->expires_at = row.expires_at;
     if (rights->is_restricted) {
-        rv = read_projects(tx, rows.values[COLUMN_ID].integer, arena, &projects,
-                           &rights->n_projects, error);
+        rv = query_client_certificate_get_projects(tx, row.id, arena, &projects,
+                                                   &rights->n_projects, error);
         rights->projects = projects;
     }
     if (rv == ERROR_NONE) {
@@ -170,8 +87,8 @@ static int return_rows(struct store_certificate_request *r, struct store_tx *tx,
                                               .certificate = row->certificate,
                                               .description = row->description,
                                               .fingerprint = is_token(row) ? "" : row->fingerprint};
-        rv = read_projects(tx->db, row->id, tx->arena, &record->projects, &record->n_projects,
-                           error);
+        rv = query_client_certificate_get_projects(tx->db, row->id, tx->arena, &record->projects,
+                                                   &record->n_projects, error);
     }
     r->found = found;
     r->n_found = n_rows;
@@ -208,22 +125,22 @@ int store_certificate_list(struct store_request *request, struct store_tx *tx, s
 int store_certificate_get(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct store_certificate_request *r = from_base(request);
-    const struct db_value param = db_text(r->prefix);
     struct client_certificate row;
-    struct db_rows rows;
-    int rv = db_query(tx->db, &select_by_prefix, &param, tx->arena, &rows, error);
+    const char **found;
+    size_t n_found;
+    int rv = query_client_certificate_find(tx->db, r->prefix, tx->arena, &found, &n_found, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (rows.n_rows == 0) {
+    if (n_found == 0) {
         return error_set(error, ERROR_NOT_FOUND, "Certificate not found");
     }
-    if (rows.n_rows > 1) {
+    if (n_found > 1) {
         return error_set(error, ERROR_INVALID,
                          "More than one certificate matches: give more digits of the fingerprint");
     }
-    rv = client_certificate_get_one(tx->db, rows.values[0].bytes.data, tx->arena, &row, error);
+    rv = client_certificate_get_one(tx->db, found[0], tx->arena, &row, error);
     return rv != ERROR_NONE ? rv : return_rows(r, tx, &row, 1, error);
 }
 
@@ -232,8 +149,7 @@ int store_certificate_get(struct store_request *request, struct store_tx *tx, st
 static int write_projects(struct store_tx *tx, int64_t id, const struct certificate_record *record,
                           struct error *error)
 {
-    struct db_value params[] = {db_integer(id), db_null()};
-    int rv = db_exec_deferred(tx->db, &delete_projects, params, error);
+    int rv = query_client_certificate_delete_projects(tx->db, id, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < record->n_projects; i++) {
         int64_t project;
@@ -245,8 +161,7 @@ static int write_projects(struct store_tx *tx, int64_t id, const struct certific
             return error_in_field(error, "projects[%zu]", i);
         }
         if (rv == ERROR_NONE) {
-            params[1] = db_integer(project);
-            rv = db_exec_deferred(tx->db, &insert_project, params, error);
+            rv = query_client_certificate_add_project(tx->db, id, project, error);
         }
     }
     return rv;
@@ -254,12 +169,11 @@ static int write_projects(struct store_tx *tx, int64_t id, const struct certific
 
 static int check_room(struct store_tx *tx, bool is_for_token, struct error *error)
 {
-    const struct db_value param = db_integer(is_for_token);
     const int max = is_for_token ? CERTIFICATE_TOKENS_MAX : CERTIFICATES_MAX;
-    struct db_rows rows;
-    int rv = db_query(tx->db, &count_rows, &param, tx->arena, &rows, error);
+    int64_t count;
+    int rv = query_client_certificate_count(tx->db, is_for_token, &count, error);
 
-    if (rv == ERROR_NONE && rows.values[0].integer >= max) {
+    if (rv == ERROR_NONE && count >= max) {
         rv = error_set(error, ERROR_INVALID, "There are %d %s already: remove one first", max,
                        is_for_token ? "tokens for certificates" : "trusted certificates");
     }
@@ -446,9 +360,7 @@ static int revoke_issued(struct store_tx *tx, const struct client_certificate *i
         }
     }
     if (rv == ERROR_NONE) {
-        const struct db_value params[] = {db_integer(ISSUER_OFFSET + 1), db_text(digits)};
-
-        rv = db_exec(tx->db, &delete_join_tokens, params, NULL, error);
+        rv = query_cluster_token_delete_by_issuer(tx->db, ISSUER_OFFSET + 1, digits, NULL, error);
     }
     return rv;
 }
@@ -540,7 +452,6 @@ int store_certificate_token_create(struct store_request *request, struct store_t
                                    struct error *error)
 {
     struct store_certificate_request *r = from_base(request);
-    const struct db_value now = db_integer(r->now_s);
     struct client_certificate token = {.fingerprint = r->token_hash,
                                        .operation_id = r->operation_id,
                                        .created_at = r->now_s,
@@ -548,7 +459,7 @@ int store_certificate_token_create(struct store_request *request, struct store_t
     int rv = set_expiry(tx, &token, error);
 
     if (rv == ERROR_NONE) {
-        rv = db_exec_deferred(tx->db, &delete_expired_tokens, &now, error);
+        rv = query_client_certificate_delete_expired_tokens(tx->db, r->now_s, error);
     }
     if (rv == ERROR_NONE) {
         rv = check_room(tx, true, error);

@@ -1,39 +1,21 @@
 #include "records/frontends/floating_targets.h"
 
 #include "base/json_writer.h"
+#include "entity/project.queries.h"
 #include "records/dependent_list.h"
 #include "records/lookup.h"
 #include "rules/keys/holder_keys.h"
 #include "rules/records/network.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
-/* The projects whose records a restricted certificate can write. */
-#define PROJECTS_OF_TENANTS                                                                        \
-    "(SELECT project_id FROM client_certificates_projects CROSS JOIN client_certificates AS t"     \
-    " ON t.id = client_certificate_id WHERE t.type = 'client' AND t.restricted)"
-
-/* The load balancer r has traffic.other_ports=node. */
-#define LEADS_TO_NODE                                                                              \
-    " CASE WHEN json_valid(r.config) THEN json_extract(r.config, '$.\"" OTHER_PORTS_KEY            \
-    "\"') END = '" OTHER_PORTS_NODE "'"
-
-static const struct db_stmt select_bounds = {
-    .name = "store.bounds_of_tenants",
-    .sql = "SELECT n.id, CAST(c.value AS TEXT), printf('Used in project \"%s\" by ', p.name)"
-           " FROM projects AS p CROSS JOIN networks AS n ON n.project_id = p.id"
-           " CROSS JOIN networks_config AS c ON c.network_id = n.id"
-           " WHERE p.id IN " PROJECTS_OF_TENANTS " AND c.key = '" TENANT_TARGETS_KEY "'",
-    .n_columns = 3,
-};
-
-/* ROW is one of select_bounds. */
-static int read_bounds(struct store_tx *tx, const struct db_value *row,
+static int read_bounds(struct store_tx *tx, const struct tenant_bounds *bounds,
                        struct tenant_targets *ret_targets, struct error *error)
 {
-    struct network network = {.id = row[0].integer};
+    struct network network = {.id = bounds->network_id};
 
-    return string_map_set(&network.config, tx->arena, TENANT_TARGETS_KEY, row[1].bytes.data)
+    return string_map_set(&network.config, tx->arena, TENANT_TARGETS_KEY, bounds->targets)
                ? tenant_read_targets(&network, ret_targets, error)
                : error_no_memory(error);
 }
@@ -42,22 +24,12 @@ static int read_bounds(struct store_tx *tx, const struct db_value *row,
 static int is_bound(struct store_tx *tx, const struct network *network, bool *ret_is_bound,
                     struct error *error)
 {
-    static const struct db_stmt select_tenant = {
-        .name = "store.project_has_tenant",
-        .sql = "SELECT 1 WHERE ? IN " PROJECTS_OF_TENANTS,
-        .n_params = 1,
-        .n_columns = 1,
-    };
-    const struct db_value project = db_integer(network->project_id);
-    struct db_rows rows = {0};
-    int rv = ERROR_NONE;
-
-    if (record_kind_is_stored(tx, RECORD_ADDRESS) &&
-        *string_map_get_or_empty(&network->config, TENANT_TARGETS_KEY) != '\0') {
-        rv = db_query(tx->db, &select_tenant, &project, tx->arena, &rows, error);
+    *ret_is_bound = false;
+    if (!record_kind_is_stored(tx, RECORD_ADDRESS) ||
+        *string_map_get_or_empty(&network->config, TENANT_TARGETS_KEY) == '\0') {
+        return ERROR_NONE;
     }
-    *ret_is_bound = rv == ERROR_NONE && rows.n_rows > 0;
-    return rv;
+    return query_store_project_has_tenant(tx->db, network->project_id, ret_is_bound, error);
 }
 
 /* True: TARGETS admit IP only as long as it isn't a floating address. */
@@ -71,22 +43,21 @@ static int compare_ips(const void *a, const void *b)
     return ip_compare(a, b);
 }
 
-/* Gives TARGETS those of the floating addresses in ROWS that concern them. With FORMER, only those that
+/* Gives TARGETS those of the N floating ADDRESSES that concern them. With FORMER, only those that
  * it admits. */
-static int set_floating(struct store_tx *tx, const struct db_rows *rows,
+static int set_floating(struct store_tx *tx, const char *const *addresses, size_t n,
                         const struct tenant_targets *former, struct tenant_targets *targets,
                         struct error *error)
 {
-    struct ip *floating = arena_calloc(tx->arena, rows->n_rows, sizeof *floating);
+    struct ip *floating = arena_calloc(tx->arena, n, sizeof *floating);
 
     if (floating == NULL) {
         return error_no_memory(error);
     }
-    for (size_t i = 0; i < rows->n_rows; i++) {
+    for (size_t i = 0; i < n; i++) {
         struct ip *ip = &floating[targets->n_floating];
 
-        targets->n_floating += ip_parse(rows->values[i].bytes.data, ip) &&
-                               must_not_float(targets, ip) &&
+        targets->n_floating += ip_parse(addresses[i], ip) && must_not_float(targets, ip) &&
                                (former == NULL || tenant_targets_admit(former, ip, true));
     }
     qsort(floating, targets->n_floating, sizeof *floating, compare_ips);
@@ -98,22 +69,16 @@ int floating_targets_load(struct store_tx *tx, const struct network *network,
                           const struct tenant_targets *former, struct tenant_targets *targets,
                           struct error *error)
 {
-    static const struct db_stmt select_floating = {
-        .name = "store.floating_addresses",
-        .sql = "SELECT CAST(listen_address AS TEXT) FROM networks_addresses"
-               " UNION ALL SELECT CAST(listen_address AS TEXT) FROM networks_load_balancers AS r"
-               " WHERE" LEADS_TO_NODE,
-        .n_columns = 1,
-    };
-    struct db_rows rows;
+    const char **addresses;
+    size_t n;
     bool has_tenant = false;
     int rv = is_bound(tx, network, &has_tenant, error);
 
     if (!has_tenant) {
         return rv;
     }
-    rv = db_query(tx->db, &select_floating, NULL, tx->arena, &rows, error);
-    return rv != ERROR_NONE ? rv : set_floating(tx, &rows, former, targets, error);
+    rv = query_store_floating_addresses(tx->db, tx->arena, &addresses, &n, error);
+    return rv != ERROR_NONE ? rv : set_floating(tx, addresses, n, former, targets, error);
 }
 
 /* As floating_targets_load(), but reads only the addresses that RECORD has as targets. */
@@ -121,22 +86,11 @@ static int load_floating_of(struct store_tx *tx, enum record_kind kind,
                             const struct network_frontend *record, struct tenant_targets *targets,
                             struct error *error)
 {
-    static const struct db_stmt select_among = {
-        .name = "store.floating_addresses_among",
-        .sql = "SELECT CAST(s.address AS TEXT) FROM json_each(?) AS target"
-               " CROSS JOIN networks_served_addresses AS s ON s.address = target.value"
-               " WHERE EXISTS (SELECT 1 FROM networks_addresses AS a"
-               " WHERE a.network_id = s.network_id AND a.listen_address = s.address)"
-               " OR EXISTS (SELECT 1 FROM networks_load_balancers AS r"
-               " WHERE r.network_id = s.network_id AND r.listen_address = s.address"
-               " AND" LEADS_TO_NODE ")",
-        .n_params = 1,
-        .n_columns = 1,
-    };
     struct buffer list = {0};
     struct json_writer w;
-    struct db_rows rows;
+    const char **addresses;
     const char *target;
+    size_t n;
     int rv;
 
     json_writer_init(&w, &list, false);
@@ -148,10 +102,9 @@ static int load_floating_of(struct store_tx *tx, enum record_kind kind,
     if (buffer_string(&list) == NULL) {
         rv = error_no_memory(error);
     } else {
-        const struct db_value param = db_text(list.data);
-
-        rv = db_query(tx->db, &select_among, &param, tx->arena, &rows, error);
-        rv = rv != ERROR_NONE ? rv : set_floating(tx, &rows, NULL, targets, error);
+        rv = query_store_floating_addresses_among(tx->db, list.data, tx->arena, &addresses, &n,
+                                                  error);
+        rv = rv != ERROR_NONE ? rv : set_floating(tx, addresses, n, NULL, targets, error);
     }
     buffer_close(&list);
     return rv;
@@ -180,16 +133,16 @@ static int add_users_of_target(struct store_tx *tx, int64_t id, enum record_kind
     return rv;
 }
 
-/* ROW is one of select_bounds. */
 static int check_floating_in(struct store_tx *tx, struct target_cache *cache,
-                             const struct db_value *row, const struct ip *address,
+                             const struct tenant_bounds *bounds, const struct ip *address,
                              struct error *error)
 {
-    const int64_t id = row[0].integer;
+    const int64_t id = bounds->network_id;
+    char prefix[ERROR_MESSAGE_SIZE];
     struct dependent_list obstacles = {.n = 0};
     struct tenant_targets targets = {.n_subnets = 0};
     bool may_have = false;
-    int rv = read_bounds(tx, row, &targets, error);
+    int rv = read_bounds(tx, bounds, &targets, error);
 
     if (rv == ERROR_NONE && must_not_float(&targets, address)) {
         rv = target_cache_find(cache, tx, id, address, &may_have, error);
@@ -201,7 +154,8 @@ static int check_floating_in(struct store_tx *tx, struct target_cache *cache,
     if (rv == ERROR_NONE) {
         rv = add_users_of_target(tx, id, RECORD_LOAD_BALANCER, address, &obstacles, error);
     }
-    return rv != ERROR_NONE ? rv : dependent_list_refuse(&obstacles, row[2].bytes.data, error);
+    snprintf(prefix, sizeof prefix, "Used in project \"%s\" by ", bounds->project);
+    return rv != ERROR_NONE ? rv : dependent_list_refuse(&obstacles, prefix, error);
 }
 
 bool floating_targets_concern(enum record_kind kind, const struct string_map *config)
@@ -213,25 +167,23 @@ int floating_targets_check_address(struct store_tx *tx, struct target_cache *cac
                                    const struct ip *address, struct error *error)
 {
     struct target_cache own = {0};
-    struct db_rows rows;
-    int rv = db_query(tx->db, &select_bounds, NULL, tx->arena, &rows, error);
+    struct tenant_bounds_list all;
+    int rv = query_store_bounds_of_tenants(tx->db, tx->arena, &all, error);
 
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        rv = check_floating_in(tx, cache != NULL ? cache : &own, &rows.values[3 * i], address,
-                               error);
+    for (size_t i = 0; rv == ERROR_NONE && i < all.n_objects; i++) {
+        rv = check_floating_in(tx, cache != NULL ? cache : &own, &all.objects[i], address, error);
     }
     target_cache_close(&own);
     return rv;
 }
 
-/* ROW is one of select_bounds. */
-static int list_targets(struct store_tx *tx, const struct db_value *row, enum record_kind kind,
-                        struct buffer *ips, struct error *error)
+static int list_targets(struct store_tx *tx, const struct tenant_bounds *bounds,
+                        enum record_kind kind, struct buffer *ips, struct error *error)
 {
-    struct target_scan scan = {.kind = kind, .network_id = some_i64(row[0].integer)};
+    struct target_scan scan = {.kind = kind, .network_id = some_i64(bounds->network_id)};
     struct tenant_targets targets = {.n_subnets = 0};
     struct ip ip;
-    int rv = read_bounds(tx, row, &targets, error);
+    int rv = read_bounds(tx, bounds, &targets, error);
 
     while (rv == ERROR_NONE && (rv = target_scan_next(&scan, tx, error)) == ERROR_NONE &&
            scan.n_rows > 0) {
@@ -248,13 +200,13 @@ static int list_targets(struct store_tx *tx, const struct db_value *row, enum re
 
 int floating_targets_list(struct store_tx *tx, struct buffer *ips, struct error *error)
 {
-    struct db_rows rows;
-    int rv = db_query(tx->db, &select_bounds, NULL, tx->arena, &rows, error);
+    struct tenant_bounds_list all;
+    int rv = query_store_bounds_of_tenants(tx->db, tx->arena, &all, error);
 
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        rv = list_targets(tx, &rows.values[3 * i], RECORD_LOAD_BALANCER, ips, error);
+    for (size_t i = 0; rv == ERROR_NONE && i < all.n_objects; i++) {
+        rv = list_targets(tx, &all.objects[i], RECORD_LOAD_BALANCER, ips, error);
         if (rv == ERROR_NONE) {
-            rv = list_targets(tx, &rows.values[3 * i], RECORD_FORWARD, ips, error);
+            rv = list_targets(tx, &all.objects[i], RECORD_FORWARD, ips, error);
         }
     }
     return rv == ERROR_NONE && buffer_failed(ips) ? error_no_memory(error) : rv;

@@ -6,44 +6,6 @@
 #define TARGET_KEY "target_address"
 #define BLANKS     " \t\r\n"
 
-enum {
-    COLUMN_ID,
-    COLUMN_NETWORK_ID,
-    COLUMN_PROJECT,
-    COLUMN_NETWORK,
-    COLUMN_ADDRESS,
-    COLUMN_JSON,
-    N_COLUMNS
-};
-
-/* The parameters are AFTER, PROJECT, NETWORK and NETWORK_ID of the scan, each maybe NULL. CROSS JOIN keeps
- * the order of the loops. The casts are for rows that an administrator's SQL has written. */
-#define SELECT_PAGE(TABLE, JSON)                                                                   \
-    "SELECT r.id, n.id, CAST(p.name AS TEXT), CAST(n.name AS TEXT),"                               \
-    " CAST(r.listen_address AS TEXT), CAST(" JSON " AS TEXT)"                                      \
-    " FROM networks AS n CROSS JOIN projects AS p ON p.id = n.project_id"                          \
-    " CROSS JOIN " TABLE " AS r ON r.network_id = n.id AND r.listen_address > coalesce("           \
-    "(SELECT listen_address FROM " TABLE " WHERE id = ?1 AND network_id = n.id), '')"              \
-    " WHERE n.id BETWEEN"                                                                          \
-    " coalesce((SELECT network_id FROM " TABLE " WHERE id = ?1), ?4, -9223372036854775807)"        \
-    " AND coalesce(?4, 9223372036854775807)"                                                       \
-    " AND (?2 IS NULL OR p.name = ?2) AND (?3 IS NULL OR n.name = ?3)"                             \
-    " ORDER BY n.id, r.listen_address LIMIT 64"
-
-static const struct db_stmt select_load_balancers = {
-    .name = "targets.of_load_balancers",
-    .sql = SELECT_PAGE("networks_load_balancers", "r.backends"),
-    .n_params = 4,
-    .n_columns = N_COLUMNS,
-};
-
-static const struct db_stmt select_forwards = {
-    .name = "targets.of_forwards",
-    .sql = SELECT_PAGE("networks_forwards", "r.config || r.ports"),
-    .n_params = 4,
-    .n_columns = N_COLUMNS,
-};
-
 void target_scan_close(struct target_scan *scan)
 {
     arena_close(&scan->arena);
@@ -51,49 +13,22 @@ void target_scan_close(struct target_scan *scan)
     scan->n_rows = 0;
 }
 
-static int read_page(struct target_scan *scan, struct store_tx *tx, struct error *error)
-{
-    const struct db_value params[] = {
-        scan->after.set ? db_integer(scan->after.value) : db_null(),
-        scan->project != NULL ? db_text(scan->project) : db_null(),
-        scan->network != NULL ? db_text(scan->network) : db_null(),
-        scan->network_id.set ? db_integer(scan->network_id.value) : db_null(),
-    };
-    struct db_rows rows;
-    int rv =
-        db_query(tx->db, scan->kind == RECORD_FORWARD ? &select_forwards : &select_load_balancers,
-                 params, &scan->arena, &rows, error);
-
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    scan->rows = arena_calloc(&scan->arena, rows.n_rows, sizeof *scan->rows);
-    if (scan->rows == NULL) {
-        return error_no_memory(error);
-    }
-    for (size_t i = 0; i < rows.n_rows; i++) {
-        const struct db_value *row = &rows.values[i * N_COLUMNS];
-
-        scan->rows[i] = (struct target_row){.id = row[COLUMN_ID].integer,
-                                            .network_id = row[COLUMN_NETWORK_ID].integer,
-                                            .project = row[COLUMN_PROJECT].bytes.data,
-                                            .network = row[COLUMN_NETWORK].bytes.data,
-                                            .listen_address = row[COLUMN_ADDRESS].bytes.data,
-                                            .json = row[COLUMN_JSON].bytes.data};
-        scan->after = some_i64(scan->rows[i].id);
-    }
-    scan->n_rows = rows.n_rows;
-    return ERROR_NONE;
-}
-
 int target_scan_next(struct target_scan *scan, struct store_tx *tx, struct error *error)
 {
+    struct target_row_list page = {0};
     int rv;
 
     assert(scan->kind == RECORD_LOAD_BALANCER || scan->kind == RECORD_FORWARD);
     target_scan_close(scan);
-    rv = read_page(scan, tx, error);
-    if (scan->n_rows == 0) {
+    rv = (scan->kind == RECORD_FORWARD
+              ? query_targets_of_forwards
+              : query_targets_of_load_balancers)(tx->db, scan->after, scan->project, scan->network,
+                                                 scan->network_id, &scan->arena, &page, error);
+    scan->rows = page.objects;
+    scan->n_rows = page.n_objects;
+    if (scan->n_rows > 0) {
+        scan->after = some_i64(scan->rows[scan->n_rows - 1].id);
+    } else {
         target_scan_close(scan);
     }
     return rv;

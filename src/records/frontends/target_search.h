@@ -8,18 +8,9 @@
 
 #include "base/hash_table.h"
 #include "entity/network_frontend.h"
+#include "entity/network_frontend.queries.h"
 #include "records/kind.h"
 #include "rules/ip.h"
-
-/* A load balancer or forward. */
-struct target_row {
-    int64_t id;
-    int64_t network_id;
-    const char *project;
-    const char *network;
-    const char *listen_address;
-    const char *json; /* The columns that have targets, one after the other. */
-};
 
 /* Goes through the records of one kind, by the ids of their networks and then by their addresses. */
 struct target_scan {

@@ -2,6 +2,7 @@
 
 #include "entity/cluster_member.mapper.h"
 #include "entity/network.mapper.h"
+#include "entity/network.queries.h"
 #include "entity/project.mapper.h"
 #include "records/addresses/served.h"
 #include "records/addresses/uplink.h"
@@ -285,21 +286,14 @@ int store_network_leases(struct store_request *request, struct store_tx *tx, str
 int store_network_check_limit(struct store_tx *tx, const struct project *project,
                               struct error *error)
 {
-    static const struct db_stmt count = {
-        .name = "networks.count_by_project",
-        .sql = "SELECT count(*) FROM networks WHERE project_id = ?",
-        .n_params = 1,
-        .n_columns = 1,
-    };
-    const struct db_value param = db_integer(project->id);
-    struct db_rows rows;
+    int64_t count;
     int rv;
 
     if (project_allows_networks(project, SIZE_MAX)) {
         return ERROR_NONE;
     }
-    rv = db_query(tx->db, &count, &param, tx->arena, &rows, error);
-    if (rv == ERROR_NONE && !project_allows_networks(project, (size_t)rows.values[0].integer + 1)) {
+    rv = query_networks_count_by_project(tx->db, project->id, &count, error);
+    if (rv == ERROR_NONE && !project_allows_networks(project, (size_t)count + 1)) {
         return error_set(error, ERROR_INVALID, "Networks limit has been reached for project");
     }
     return rv;

@@ -2,6 +2,7 @@
 
 #include "entity/network.mapper.h"
 #include "entity/project.mapper.h"
+#include "entity/project.queries.h"
 #include "records/dependents.h"
 #include "records/kind.h"
 #include "records/lookup.h"
@@ -108,21 +109,8 @@ int store_project_get(struct store_request *request, struct store_tx *tx, struct
 int store_project_start(struct store_tx *tx, const char *name, int64_t *ret_revision,
                         struct error *error)
 {
-    static const struct db_stmt get_start = {
-        "project.start",
-        "SELECT CAST(coalesce(s.revision, 0) AS INTEGER) FROM projects AS p"
-        " LEFT JOIN projects_starts AS s USING (id) WHERE p.name = ?",
-        1, 1};
-    const struct db_value param = db_text(name);
-    struct arena arena = {0};
-    struct db_rows rows;
-    int rv = db_query(tx->db, &get_start, &param, &arena, &rows, error);
-
-    if (rv == ERROR_NONE) {
-        *ret_revision = rows.n_rows == 1 ? rows.values[0].integer : INT64_MAX;
-    }
-    arena_close(&arena);
-    return rv;
+    *ret_revision = INT64_MAX;
+    return query_project_start(tx->db, name, ret_revision, NULL, error);
 }
 
 static int check_restricted_subnet(struct store_tx *tx, int64_t default_id, const char *element,

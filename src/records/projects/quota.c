@@ -1,28 +1,10 @@
 #include "records/projects/quota.h"
 
+#include "entity/project.queries.h"
 #include "rules/records/rights.h"
 
 #include <inttypes.h>
 #include <string.h>
-
-#define BYTES(TEXTS) "length(CAST(" TEXTS " AS BLOB))"
-
-/* The constants stand for a row's indexes, and for its holder and health. */
-static const struct db_stmt measure = {
-    .name = "project.measure",
-    // clang-format off
-    .sql = "SELECT CAST(total(512 + " BYTES("n.description")
-           " + (SELECT total(64 + 2 * " BYTES("key") " + " BYTES("value") ")"
-           " FROM networks_config WHERE network_id = n.id)"
-           " + (SELECT total(512 + " BYTES("description || config || backends || ports") ")"
-           " FROM networks_load_balancers WHERE network_id = n.id)"
-           " + (SELECT total(512 + " BYTES("description || config || ports") ")"
-           " FROM networks_forwards WHERE network_id = n.id)) AS INTEGER)"
-           " FROM projects AS p CROSS JOIN networks AS n ON n.project_id = p.id WHERE p.name = ?",
-    // clang-format on
-    .n_params = 1,
-    .n_columns = 1,
-};
 
 static bool has_stored_in(const struct store_tx *tx, const char *project)
 {
@@ -41,11 +23,10 @@ static bool has_stored_in(const struct store_tx *tx, const char *project)
 static int check_project(struct store_tx *tx, const char *project, uint64_t quota,
                          struct error *error)
 {
-    const struct db_value param = db_text(project);
-    struct db_rows rows;
-    int rv = db_query(tx->db, &measure, &param, tx->arena, &rows, error);
+    int64_t size;
+    int rv = query_project_measure(tx->db, project, &size, error);
 
-    if (rv != ERROR_NONE || (uint64_t)rows.values[0].integer <= quota) {
+    if (rv != ERROR_NONE || (uint64_t)size <= quota) {
         return rv;
     }
     return error_set(error, ERROR_INVALID,

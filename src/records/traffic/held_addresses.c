@@ -1,57 +1,18 @@
 #include "records/traffic/held_addresses.h"
 
 #include "entity/network_frontend.mapper.h"
+#include "entity/traffic.queries.h"
 #include "records/traffic/traffic_health.h"
-#include "rules/keys/mode.h"
 #include "rules/traffic/closed_ports.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { COLUMN_PROJECT, COLUMN_NETWORK, COLUMN_ADDRESS, COLUMN_MEMBER_ID, COLUMN_STRANDED };
-enum { COLUMN_NETWORK_ID = COLUMN_STRANDED + 1, N_COLUMNS };
-
-/* The casts are for rows that an administrator's SQL has written. */
-#define HOLDINGS                                                                                   \
-    "SELECT CAST(p.name AS TEXT), CAST(n.name AS TEXT), CAST(h.listen_address AS TEXT),"           \
-    " CAST(h.member_id AS INTEGER), h.stranded IS TRUE, n.id FROM traffic_holders AS h"
-#define NAMES                                                                                      \
-    " CROSS JOIN networks AS n ON n.id = h.network_id"                                             \
-    " CROSS JOIN projects AS p ON p.id = n.project_id"
-
-static const struct db_stmt of_addresses = {
-    "traffic_places.addresses",
-    HOLDINGS NAMES " WHERE h.listen_address IN (SELECT value FROM json_each(?))", 1, N_COLUMNS};
-
-static const struct db_stmt of_member = {
-    "traffic_places.member",
-    HOLDINGS NAMES " WHERE h.member_id = ? AND (h.stranded IS TRUE) >= ? AND NOT EXISTS (SELECT 1"
-                   " FROM networks_config WHERE network_id = n.id AND key = '" ANNOUNCE_KEY "'"
-                   " AND value IN ('bgp', 'bgp-routes')) LIMIT ?",
-    3, N_COLUMNS};
-
-/* A port can lack a backend only if one is offline, has a state (marked_backends.c), or if its list
- * is empty. A user's text can't match, because its quotes are escaped. */
-static const struct db_stmt suspects = {
-    "traffic_places.suspects",
-    "WITH suspect (network_id, listen_address) AS MATERIALIZED ("
-    "SELECT network_id, listen_address FROM traffic_health WHERE n_offline > 0 UNION"
-    " SELECT network_id, listen_address FROM networks_load_balancers"
-    " WHERE backends GLOB '*state\":*' OR ports GLOB '*_backend\":[[]]*'"
-    " OR ports GLOB '*_backend\":null*')"
-    " SELECT CAST(p.name AS TEXT), CAST(n.name AS TEXT), CAST(h.listen_address AS TEXT),"
-    " CAST(h.member_id AS INTEGER), 0, n.id FROM suspect"
-    " CROSS JOIN traffic_holders AS h USING (network_id, listen_address)" NAMES
-    " WHERE h.member_id IN (SELECT value FROM json_each(?)) AND NOT h.stranded LIMIT ?",
-    2, N_COLUMNS};
-
-static struct traffic_holding holding_of(const struct db_value *row)
+static struct traffic_holding holding_of(const struct holding_row *row)
 {
-    return (struct traffic_holding){.place = {row[COLUMN_PROJECT].bytes.data,
-                                              row[COLUMN_NETWORK].bytes.data,
-                                              row[COLUMN_ADDRESS].bytes.data},
-                                    .member_id = row[COLUMN_MEMBER_ID].integer,
-                                    .is_stranded = row[COLUMN_STRANDED].integer};
+    return (struct traffic_holding){.place = {row->project, row->network, row->address},
+                                    .member_id = row->member_id,
+                                    .is_stranded = row->is_stranded};
 }
 
 static int compare_holdings(const void *left, const void *right)
@@ -62,44 +23,40 @@ static int compare_holdings(const void *left, const void *right)
     return strcmp(a->place.address, b->place.address);
 }
 
-static int query(struct store_tx *tx, const struct db_stmt *stmt, const struct db_value *params,
-                 struct traffic_holdings *ret_holdings, struct error *error)
+static int sort_rows(struct store_tx *tx, const struct holding_row_list *rows,
+                     struct traffic_holdings *ret_holdings, struct error *error)
 {
-    struct traffic_holding *all;
-    struct db_rows rows;
-    int rv = db_query(tx->db, stmt, params, tx->arena, &rows, error);
+    struct traffic_holding *all = arena_calloc(tx->arena, rows->n_objects, sizeof *all);
 
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    all = arena_calloc(tx->arena, rows.n_rows + 1, sizeof *all);
     if (all == NULL) {
         return error_no_memory(error);
     }
-    for (size_t i = 0; i < rows.n_rows; i++) {
-        all[i] = holding_of(&rows.values[i * N_COLUMNS]);
+    for (size_t i = 0; i < rows->n_objects; i++) {
+        all[i] = holding_of(&rows->objects[i]);
     }
-    qsort(all, rows.n_rows, sizeof *all, compare_holdings);
-    *ret_holdings = (struct traffic_holdings){all, rows.n_rows};
+    qsort(all, rows->n_objects, sizeof *all, compare_holdings);
+    *ret_holdings = (struct traffic_holdings){all, rows->n_objects};
     return ERROR_NONE;
 }
 
 int held_addresses_of_addresses(struct store_tx *tx, const char *addresses,
                                 struct traffic_holdings *ret_holdings, struct error *error)
 {
-    const struct db_value param = db_text(addresses);
+    struct holding_row_list rows;
+    int rv = query_traffic_places_addresses(tx->db, addresses, tx->arena, &rows, error);
 
-    return query(tx, &of_addresses, &param, ret_holdings, error);
+    return rv != ERROR_NONE ? rv : sort_rows(tx, &rows, ret_holdings, error);
 }
 
 int held_addresses_of_member(struct store_tx *tx, int64_t member_id, bool only_stranded,
                              size_t limit, struct traffic_holdings *ret_holdings,
                              struct error *error)
 {
-    const struct db_value params[] = {db_integer(member_id), db_integer(only_stranded),
-                                      db_integer((int64_t)limit)};
+    struct holding_row_list rows;
+    int rv = query_traffic_places_member(tx->db, member_id, only_stranded, (int64_t)limit,
+                                         tx->arena, &rows, error);
 
-    return query(tx, &of_member, params, ret_holdings, error);
+    return rv != ERROR_NONE ? rv : sort_rows(tx, &rows, ret_holdings, error);
 }
 
 static int get_health(struct store_tx *tx, const struct unstored_health *unstored,
@@ -136,11 +93,11 @@ static int report_first(struct traffic_closed_search *search, const struct traff
 }
 
 /* A record that doesn't decode is skipped: its holder refuses it. */
-static int examine(const struct store_tx *outer, const struct db_value *row,
+static int examine(const struct store_tx *outer, const struct holding_row *row,
                    struct traffic_closed_search *search, struct error *error)
 {
     const struct traffic_holding holding = holding_of(row);
-    int64_t network_id = row[COLUMN_NETWORK_ID].integer;
+    int64_t network_id = row->network_id;
     struct store_tx tx = *outer;
     struct network_load_balancer lb;
     struct traffic_health health;
@@ -163,14 +120,13 @@ static int examine(const struct store_tx *outer, const struct db_value *row,
 int held_addresses_closed(struct store_tx *tx, struct traffic_closed_search *search,
                           struct error *error)
 {
-    const struct db_value params[] = {db_text(search->member_ids),
-                                      db_integer(TRAFFIC_SUSPECTS_MAX + 1)};
-    struct db_rows rows = {.n_rows = 0};
-    int rv = db_query(tx->db, &suspects, params, tx->arena, &rows, error);
+    struct holding_row_list rows = {0};
+    int rv = query_traffic_places_suspects(tx->db, search->member_ids, TRAFFIC_SUSPECTS_MAX + 1,
+                                           tx->arena, &rows, error);
 
-    search->is_incomplete = rows.n_rows > TRAFFIC_SUSPECTS_MAX;
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows && i < TRAFFIC_SUSPECTS_MAX; i++) {
-        rv = examine(tx, &rows.values[i * N_COLUMNS], search, error);
+    search->is_incomplete = rows.n_objects > TRAFFIC_SUSPECTS_MAX;
+    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_objects && i < TRAFFIC_SUSPECTS_MAX; i++) {
+        rv = examine(tx, &rows.objects[i], search, error);
     }
     return rv;
 }

@@ -1,6 +1,6 @@
 #include "records/traffic/traffic_assign.h"
 
-#include "records/frontends/frontend_stmt.h"
+#include "entity/traffic.queries.h"
 #include "records/traffic/move_reason.h"
 #include "records/traffic/traffic_health.h"
 #include "records/traffic/traffic_records.h"
@@ -16,59 +16,13 @@
 #include <stdio.h>
 #include <string.h>
 
-enum {
-    COLUMN_NETWORK_ID,
-    COLUMN_ADDRESS,
-    COLUMN_HAS_RECORD,
-    COLUMN_HAS_HOLDER,
-    COLUMN_HAS_HEALTH,
-    COLUMN_MEMBER_ID,
-    COLUMN_MEMBER,
-    COLUMN_SINCE,
-    COLUMN_STRANDED,
-    COLUMN_REVISION,
-    N_COLUMNS
-};
-
-#define SAME_KEY "network_id = k.id AND listen_address = k.address"
-
-/* The casts and the checks of types are for rows that an administrator's SQL has written. */
-#define STATE_OF(KEYS)                                                                             \
-    "WITH k (id, address) AS (" KEYS ") SELECT k.id, k.address,"                                   \
-    " {EXISTS (SELECT 1 FROM $T WHERE " SAME_KEY "); OR }, h.id IS NOT NULL,"                      \
-    " EXISTS (SELECT 1 FROM traffic_health WHERE " SAME_KEY "),"                                   \
-    " CAST(coalesce(h.member_id, 0) AS INTEGER), CAST(coalesce(h.member, '') AS TEXT),"            \
-    " CAST(coalesce(h.since, 0) AS INTEGER), h.stranded IS TRUE,"                                  \
-    " CAST(coalesce(h.revision, 0) AS INTEGER)"                                                    \
-    " FROM k LEFT JOIN traffic_holders AS h ON " SAME_KEY " ORDER BY k.id, k.address"
-
-#define KEYS_AFTER(TABLE)                                                                          \
-    "SELECT network_id, listen_address FROM " TABLE                                                \
-    " WHERE (network_id, listen_address) > (?1, ?2) AND typeof(network_id) = 'integer'"            \
-    " AND typeof(listen_address) = 'text' AND length(CAST(listen_address AS BLOB)) < 64"
-
-static struct frontend_stmt read_one = {
-    .template = {"traffic_address.one", STATE_OF("VALUES (?1, ?2)"), 2, N_COLUMNS}};
-
-// clang-format off
-static struct frontend_stmt read_page = {.template = {
-    "traffic_address.page",
-    STATE_OF("{" KEYS_AFTER("$T") "; UNION } UNION " KEYS_AFTER("traffic_holders") " UNION "
-             KEYS_AFTER("traffic_health") " ORDER BY 1, 2 LIMIT ?3"),
-    3, N_COLUMNS}};
-// clang-format on
-
-static const struct db_stmt find_any = {
-    "traffic_address.any",
-    "SELECT EXISTS (SELECT 1 FROM traffic_holders) OR EXISTS (SELECT 1 FROM traffic_health)", 0, 1};
-
 /* Beyond so many bytes of changes a request takes no further address, because groups can make a page
  * much larger. */
 #define CHANGES_SIZE_MAX ((size_t)256 * 1024)
 
 /* A served address. */
 struct item {
-    const struct db_value *row;
+    const struct address_state *row;
     struct network network;
     const char *misread; /* See traffic_records_find_misread(). */
     bool is_tied;
@@ -131,12 +85,10 @@ static int select_network(struct work *work, int64_t id, struct error *error)
     return work->is_damaged ? ERROR_NONE : rv;
 }
 
-static int expire_health(struct work *work, const struct db_value *row, struct error *error)
+static int expire_health(struct work *work, const struct address_state *row, struct error *error)
 {
-    return row[COLUMN_HAS_HEALTH].integer
-               ? store_health_expire(work->tx, &work->network, row[COLUMN_ADDRESS].bytes.data,
-                                     error)
-               : ERROR_NONE;
+    return row->has_health ? store_health_expire(work->tx, &work->network, row->address, error)
+                           : ERROR_NONE;
 }
 
 /* Gives the next change of a holder the reason of MOVE in the history; none if MOVE is NULL. A failover
@@ -164,32 +116,32 @@ static int log_reason(struct work *work, const struct traffic_move *move, struct
 }
 
 /* Writes WANTED, which has a member, unless ROW has it already. MOVE may be NULL. */
-static int write_holder(struct work *work, const struct db_value *row, struct assignment wanted,
-                        const struct traffic_move *move, struct error *error)
+static int write_holder(struct work *work, const struct address_state *row,
+                        struct assignment wanted, const struct traffic_move *move,
+                        struct error *error)
 {
     struct store_assign_request *r = work->request;
-    bool has_holder = row[COLUMN_HAS_HOLDER].integer;
-    bool stays = row[COLUMN_MEMBER_ID].integer == wanted.member_id;
-    bool was_stranded = row[COLUMN_STRANDED].integer;
+    bool has_holder = row->has_holder;
+    bool stays = row->member_id == wanted.member_id;
+    bool was_stranded = row->is_stranded;
     const struct traffic_holder former = {
-        .member_id = row[COLUMN_MEMBER_ID].integer,
-        .member = row[COLUMN_MEMBER].bytes.data,
-        .since = row[COLUMN_SINCE].integer,
+        .member_id = row->member_id,
+        .member = row->member,
+        .since = row->since,
         .stranded = was_stranded,
-        .revision = row[COLUMN_REVISION].integer,
+        .revision = row->revision,
     };
     struct traffic_holder holder = {
         .network_id = work->network.id,
-        .listen_address = row[COLUMN_ADDRESS].bytes.data,
+        .listen_address = row->address,
         .member_id = wanted.member_id,
         .member = traffic_members_find(&r->members, wanted.member_id)->name,
-        .since = stays ? row[COLUMN_SINCE].integer : r->now_s,
+        .since = stays ? row->since : r->now_s,
         .stranded = wanted.is_stranded,
     };
     int rv = ERROR_NONE;
 
-    if (!stays || was_stranded != wanted.is_stranded ||
-        strcmp(row[COLUMN_MEMBER].bytes.data, holder.member) != 0) {
+    if (!stays || was_stranded != wanted.is_stranded || strcmp(row->member, holder.member) != 0) {
         rv = log_reason(work, move, error);
         if (rv == ERROR_NONE) {
             rv = traffic_records_put_holder(work->tx, &work->network, has_holder ? &former : NULL,
@@ -200,25 +152,25 @@ static int write_holder(struct work *work, const struct db_value *row, struct as
 }
 
 /* MOVE may be NULL. */
-static int delete_holder(struct work *work, const struct db_value *row,
+static int delete_holder(struct work *work, const struct address_state *row,
                          const struct traffic_move *move, struct error *error)
 {
     int rv = expire_health(work, row, error);
 
-    if (rv != ERROR_NONE || !row[COLUMN_HAS_HOLDER].integer) {
+    if (rv != ERROR_NONE || !row->has_holder) {
         return rv;
     }
     rv = log_reason(work, move, error);
-    return rv != ERROR_NONE ? rv
-                            : traffic_records_delete_holder(work->tx, &work->network,
-                                                            row[COLUMN_ADDRESS].bytes.data, error);
+    return rv != ERROR_NONE
+               ? rv
+               : traffic_records_delete_holder(work->tx, &work->network, row->address, error);
 }
 
 /* Notes that the address IP of ITEM has left its holder for TAKER_ID, which may be 0. */
 static int note_move(struct work *work, const struct item *item, const struct ip *ip,
                      int64_t taker_id, const struct traffic_move **ret_move, struct error *error)
 {
-    const struct db_value *row = item->row;
+    const struct address_state *row = item->row;
     const struct traffic_member *taker = traffic_members_find(&work->request->members, taker_id);
     struct traffic_move *move = arena_alloc(work->tx->arena, sizeof *move);
 
@@ -226,10 +178,10 @@ static int note_move(struct work *work, const struct item *item, const struct ip
         return error_no_memory(error);
     }
     *move = (struct traffic_move){
-        .place = {work->network.project_name, work->network.name, row[COLUMN_ADDRESS].bytes.data},
+        .place = {work->network.project_name, work->network.name, row->address},
         .ip = *ip,
-        .from_id = row[COLUMN_MEMBER_ID].integer,
-        .from = row[COLUMN_MEMBER].bytes.data,
+        .from_id = row->member_id,
+        .from = row->member,
         .to = taker != NULL ? taker->name : "",
         .is_tied = item->is_tied};
     for (size_t i = 0; i < work->request->members.n; i++) {
@@ -243,41 +195,39 @@ static int note_move(struct work *work, const struct item *item, const struct ip
     return ERROR_NONE;
 }
 
-static int delete_records(struct work *work, const struct db_value *row, struct error *error)
+static int delete_records(struct work *work, const struct address_state *row, struct error *error)
 {
     int rv;
 
-    if (!row[COLUMN_HAS_HOLDER].integer && !row[COLUMN_HAS_HEALTH].integer) {
+    if (!row->has_holder && !row->has_health) {
         return ERROR_NONE;
     }
     rv = log_reason(work, NULL, error);
     return rv != ERROR_NONE ? rv
-                            : traffic_records_delete(work->tx, &work->network,
-                                                     row[COLUMN_ADDRESS].bytes.data, error);
+                            : traffic_records_delete(work->tx, &work->network, row->address, error);
 }
 
 /* The network of ROW is selected. */
-static bool is_served(const struct work *work, const struct db_value *row)
+static bool is_served(const struct work *work, const struct address_state *row)
 {
-    return !work->is_damaged && row[COLUMN_HAS_RECORD].integer && work->network.name != NULL &&
+    return !work->is_damaged && row->has_record && work->network.name != NULL &&
            network_is_served(&work->network);
 }
 
 /* ROW has the address IP, and is served. Its network is selected. */
-static int read_item(struct work *work, const struct db_value *row, const struct ip *ip,
+static int read_item(struct work *work, const struct address_state *row, const struct ip *ip,
                      struct item *ret_item, struct assignment_tied *ret_tied, struct error *error)
 {
     int rv = ERROR_NONE;
 
     *ret_item = (struct item){.row = row, .network = work->network};
     if (work->has_outdated) {
-        rv = traffic_records_find_misread(work->tx, &work->network, row[COLUMN_ADDRESS].bytes.data,
+        rv = traffic_records_find_misread(work->tx, &work->network, row->address,
                                           &ret_item->misread, error);
     }
-    *ret_tied = (struct assignment_tied){
-        .address = *ip,
-        .has_additions = ret_item->misread != NULL,
-        .assignment = {row[COLUMN_MEMBER_ID].integer, row[COLUMN_STRANDED].integer}};
+    *ret_tied = (struct assignment_tied){.address = *ip,
+                                         .has_additions = ret_item->misread != NULL,
+                                         .assignment = {row->member_id, row->is_stranded}};
     return rv;
 }
 
@@ -286,8 +236,8 @@ static int write_item(struct work *work, const struct item *item,
                       const struct assignment_tied *tied, struct error *error)
 {
     const struct assignment wanted = tied->assignment;
-    const struct db_value *row = item->row;
-    int64_t holder_id = row[COLUMN_MEMBER_ID].integer;
+    const struct address_state *row = item->row;
+    int64_t holder_id = row->member_id;
     const struct traffic_move *move = NULL;
     int rv = ERROR_NONE;
 
@@ -301,7 +251,7 @@ static int write_item(struct work *work, const struct item *item,
     }
     if (holder_id != 0 && wanted.member_id != holder_id) {
         rv = note_move(work, item, &tied->address, wanted.member_id, &move, error);
-    } else if (holder_id != 0 && wanted.is_stranded && !row[COLUMN_STRANDED].integer) {
+    } else if (holder_id != 0 && wanted.is_stranded && !row->is_stranded) {
         rv = note_move(work, item, &tied->address, 0, &move, error);
     }
     if (rv != ERROR_NONE) {
@@ -312,33 +262,33 @@ static int write_item(struct work *work, const struct item *item,
 }
 
 static int read_row(struct work *work, int64_t network_id, const char *address,
-                    const struct db_value **ret_row, struct error *error)
+                    const struct address_state **ret_row, struct error *error)
 {
-    const struct db_value params[] = {db_integer(network_id), db_text(address)};
-    struct db_rows rows = {.n_rows = 0};
-    int rv = frontend_query(work->tx->db, work->tx->schema, &read_one, params, work->tx->arena,
-                            &rows, error);
+    struct store_tx *tx = work->tx;
+    struct address_state *row = arena_alloc(tx->arena, sizeof *row);
 
-    *ret_row = rows.values;
-    return rv;
+    *ret_row = row;
+    return row == NULL ? error_no_memory(error)
+                       : query_traffic_address_one(tx->db, tx->schema, network_id, address,
+                                                   tx->arena, row, error);
 }
 
 /* Finds the row of the served record with the address IP, and selects its network. *RET_ROW is NULL if
  * there is none. */
-static int find_row(struct work *work, const struct ip *ip, const struct db_value **ret_row,
+static int find_row(struct work *work, const struct ip *ip, const struct address_state **ret_row,
                     struct error *error)
 {
-    struct db_rows ids = {.n_rows = 0};
-    char address[IP_TEXT_SIZE];
-    int rv = traffic_ties_find_networks(work->tx, ip, &ids, error);
+    const char *address = IP_TEXT(ip);
+    int64_t *ids = NULL;
+    size_t n_ids = 0;
+    int rv = traffic_ties_find_networks(work->tx, ip, &ids, &n_ids, error);
 
-    ip_format(ip, address);
     *ret_row = NULL;
-    for (size_t i = 0; rv == ERROR_NONE && *ret_row == NULL && i < ids.n_rows; i++) {
-        const struct db_value *row = NULL;
+    for (size_t i = 0; rv == ERROR_NONE && *ret_row == NULL && i < n_ids; i++) {
+        const struct address_state *row = NULL;
 
-        rv = select_network(work, ids.values[i].integer, error);
-        rv = rv != ERROR_NONE ? rv : read_row(work, ids.values[i].integer, address, &row, error);
+        rv = select_network(work, ids[i], error);
+        rv = rv != ERROR_NONE ? rv : read_row(work, ids[i], address, &row, error);
         *ret_row = rv == ERROR_NONE && is_served(work, row) ? row : NULL;
     }
     return rv;
@@ -391,7 +341,7 @@ static int read_group(struct work *work, const struct tie *first, struct group *
     }
     rv = find_preferred(work, first->group_prefer, group->ids, &group->preferred.n, error);
     for (const struct tie *tie = first; rv == ERROR_NONE && tie != NULL; tie = tie->next) {
-        const struct db_value *row;
+        const struct address_state *row;
 
         rv = find_row(work, &tie->address, &row, error);
         if (rv == ERROR_NONE && row != NULL) {
@@ -426,7 +376,7 @@ static int assign_group(struct work *work, const struct tie *first, bool rebalan
     return rv;
 }
 
-static int assign(struct work *work, const struct db_value *row, bool rebalances,
+static int assign(struct work *work, const struct address_state *row, bool rebalances,
                   struct error *error)
 {
     struct store_assign_request *r = work->request;
@@ -434,12 +384,12 @@ static int assign(struct work *work, const struct db_value *row, bool rebalances
     const struct tie *tie;
     struct item item;
     struct ip ip;
-    int rv = select_network(work, row[COLUMN_NETWORK_ID].integer, error);
+    int rv = select_network(work, row->network_id, error);
 
     if (rv != ERROR_NONE || work->is_damaged) {
         return rv;
     }
-    if (!is_served(work, row) || !ip_parse(row[COLUMN_ADDRESS].bytes.data, &ip)) {
+    if (!is_served(work, row) || !ip_parse(row->address, &ip)) {
         return delete_records(work, row, error);
     }
     tie = ties_find(&r->ties, &ip);
@@ -483,7 +433,7 @@ static bool has_same_keys(const struct tie *known, const struct tie *stored)
 static int assign_created(struct work *work, const struct change *change, struct error *error)
 {
     struct store_assign_request *r = work->request;
-    const struct db_value *row = NULL;
+    const struct address_state *row = NULL;
     struct tie stored[2] = {{.prefer = ""}}; /* ties_connect() wants room for two. */
     const struct tie *known;
     int64_t network_id;
@@ -520,23 +470,22 @@ static bool is_full(const struct work *work)
 static int assign_page(struct work *work, struct error *error)
 {
     struct store_assign_request *r = work->request;
-    const struct db_value params[] = {db_integer(r->cursor->network_id),
-                                      db_text(r->cursor->address),
-                                      db_integer(TRAFFIC_PAGE_ADDRESSES)};
-    struct db_rows rows = {.n_rows = 0};
+    struct store_tx *tx = work->tx;
+    struct address_state_list rows = {0};
     size_t n = 0;
-    int rv = frontend_query(work->tx->db, work->tx->schema, &read_page, params, work->tx->arena,
-                            &rows, error);
+    int rv =
+        query_traffic_address_page(tx->db, tx->schema, r->cursor->network_id, r->cursor->address,
+                                   TRAFFIC_PAGE_ADDRESSES, tx->arena, &rows, error);
 
     r->next = *r->cursor;
-    for (; rv == ERROR_NONE && n < rows.n_rows && !is_full(work); n++) {
-        const struct db_value *row = &rows.values[n * N_COLUMNS];
+    for (; rv == ERROR_NONE && n < rows.n_objects && !is_full(work); n++) {
+        const struct address_state *row = &rows.objects[n];
 
-        r->next.network_id = row[COLUMN_NETWORK_ID].integer;
-        snprintf(r->next.address, sizeof r->next.address, "%s", row[COLUMN_ADDRESS].bytes.data);
+        r->next.network_id = row->network_id;
+        snprintf(r->next.address, sizeof r->next.address, "%s", row->address);
         rv = assign(work, row, r->rebalances, error);
     }
-    r->is_last_page = n == rows.n_rows && n < TRAFFIC_PAGE_ADDRESSES;
+    r->is_last_page = n == rows.n_objects && n < TRAFFIC_PAGE_ADDRESSES;
     return rv;
 }
 
@@ -589,14 +538,14 @@ static int follow_order(struct work *work, struct error *error)
     }
     order->n_moved = 0;
     for (size_t i = 0; rv == ERROR_NONE && i < group.n; i++) {
-        const struct db_value *row = group.items[i].row;
+        const struct address_state *row = group.items[i].row;
         const int64_t id = group.tied[i].assignment.member_id;
 
         if (ip_compare(&group.tied[i].address, &order->address) == 0) {
-            order->from = row[COLUMN_MEMBER].bytes.data;
+            order->from = row->member;
             order->to = traffic_members_find(&r->members, id)->name;
         }
-        order->n_moved += id != 0 && id != row[COLUMN_MEMBER_ID].integer;
+        order->n_moved += id != 0 && id != row->member_id;
         rv = write_item(work, &group.items[i], &group.tied[i], error);
     }
     return rv;
@@ -638,13 +587,7 @@ int store_traffic_assign(struct store_request *request, struct store_tx *tx, str
 
 static int read_any(struct db_tx *tx, void *data, struct error *error)
 {
-    struct arena arena = {0};
-    struct db_rows rows;
-    int rv = db_query(tx, &find_any, NULL, &arena, &rows, error);
-
-    *(bool *)data = rv == ERROR_NONE && rows.values[0].integer;
-    arena_close(&arena);
-    return rv;
+    return query_traffic_address_any(tx, data, error);
 }
 
 bool store_traffic_has_records(struct store *store)

@@ -1,38 +1,27 @@
 #include "records/traffic/traffic_members.h"
 
-#include "rules/records/cluster_member.h"
+#include "entity/cluster_member.queries.h"
+#include "entity/traffic.queries.h"
 
 #include <stdio.h>
-
-static const struct db_stmt read_members = {
-    "traffic_member.objects",
-    "SELECT id, CAST(name AS TEXT), state = '" CLUSTER_MEMBER_EVACUATED
-    "' FROM cluster_members ORDER BY id",
-    0, 3};
-
-static const struct db_stmt count_held = {
-    "traffic_member.count",
-    "SELECT CAST(member_id AS INTEGER), count(*) FROM traffic_holders WHERE ? OR NOT stranded"
-    " GROUP BY member_id",
-    1, 2};
 
 int traffic_members_read(struct store_tx *tx, int64_t own_id, struct traffic_members *ret_members,
                          struct error *error)
 {
-    struct db_rows rows;
-    int rv = db_query(tx->db, &read_members, NULL, tx->arena, &rows, error);
+    struct member_state_list rows;
+    int rv = query_traffic_member_objects(tx->db, tx->arena, &rows, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
     ret_members->all[0] = (struct traffic_member){.id = own_id, .name = "none"};
     ret_members->n = 1;
-    for (size_t i = 0; i < rows.n_rows && i < MEMBERS_MAX; i++) {
-        const struct db_value *row = &rows.values[i * read_members.n_columns];
+    for (size_t i = 0; i < rows.n_objects && i < MEMBERS_MAX; i++) {
+        const struct member_state *row = &rows.objects[i];
         struct traffic_member *member = &ret_members->all[i];
 
-        *member = (struct traffic_member){.id = row[0].integer, .is_evacuated = row[2].integer};
-        snprintf(member->name, sizeof member->name, "%s", row[1].bytes.data);
+        *member = (struct traffic_member){.id = row->id, .is_evacuated = row->is_evacuated};
+        snprintf(member->name, sizeof member->name, "%s", row->name);
         ret_members->n = i + 1;
     }
     return ERROR_NONE;
@@ -41,17 +30,14 @@ int traffic_members_read(struct store_tx *tx, int64_t own_id, struct traffic_mem
 int traffic_members_count(struct store_tx *tx, bool with_stranded, struct traffic_members *members,
                           struct error *error)
 {
-    const struct db_value param = db_integer(with_stranded);
-    struct db_rows rows;
-    int rv = db_query(tx->db, &count_held, &param, tx->arena, &rows, error);
+    struct held_count_list rows;
+    int rv = query_traffic_member_count(tx->db, with_stranded, tx->arena, &rows, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < members->n; i++) {
         members->all[i].n_held = 0;
-        for (size_t j = 0; j < rows.n_rows; j++) {
-            const struct db_value *row = &rows.values[j * count_held.n_columns];
-
-            if (row[0].integer == members->all[i].id) {
-                members->all[i].n_held = row[1].integer;
+        for (size_t j = 0; j < rows.n_objects; j++) {
+            if (rows.objects[j].member_id == members->all[i].id) {
+                members->all[i].n_held = rows.objects[j].n_held;
             }
         }
     }

@@ -6,19 +6,12 @@
 #include "db/copy.h"
 #include "entity/network.h"
 #include "entity/traffic.mapper.h"
+#include "entity/traffic.queries.h"
 #include "records/traffic/traffic_health.h"
 #include "records/traffic/traffic_offline_cache.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-enum { COLUMN_ADDRESS, COLUMN_TARGETS, N_COLUMNS };
-
-static const struct db_stmt list_rows = {
-    "traffic_offline.rows",
-    "SELECT listen_address, CAST(targets AS TEXT) FROM traffic_health WHERE network_id = ?"
-    " AND n_offline > 0 AND typeof(listen_address) = 'text' ORDER BY listen_address",
-    1, N_COLUMNS};
 
 /* A part of a text. */
 struct span {
@@ -345,18 +338,17 @@ static bool is_of_network(const struct health_report *report, const struct netwo
            strcmp(report->project, network->project_name) == 0;
 }
 
-static int add_row(void *data, const struct db_value *row, size_t n_columns, struct error *error)
+static int add_row(void *data, const void *object, struct error *error)
 {
+    const struct offline_row *row = object;
     struct offline_search *search = data;
     const struct network *network = search->network;
-    const struct held_address place = {network->project_name, network->name,
-                                       row[COLUMN_ADDRESS].bytes.data};
+    const struct held_address place = {network->project_name, network->name, row->listen_address};
     const struct health_report *report = unstored_health_find(search->unstored, place.address);
 
-    (void)n_columns;
     return report != NULL && is_of_network(report, network)
                ? ERROR_NONE
-               : add_record(search, &place, row[COLUMN_TARGETS].bytes.data, error);
+               : add_record(search, &place, row->targets, error);
 }
 
 static int count(struct store_tx *tx, const struct network *networks, size_t n_networks,
@@ -364,7 +356,6 @@ static int count(struct store_tx *tx, const struct network *networks, size_t n_n
                  struct error *error)
 {
     struct offline_search search = {.tx = tx, .unstored = unstored, .offline = offline};
-    const struct db_copy_reader reader = {.data = &search, .row = add_row};
     int rv = ERROR_NONE;
 
     for (size_t i = 0; i < n_networks; i++) {
@@ -375,10 +366,8 @@ static int count(struct store_tx *tx, const struct network *networks, size_t n_n
         }
     }
     for (size_t i = 0; rv == ERROR_NONE && i < n_networks; i++) {
-        const struct db_value id = db_integer(networks[i].id);
-
         search.network = &networks[i];
-        rv = db_copy_query_each(tx->db, &list_rows, &id, &reader, error);
+        rv = query_traffic_offline_rows(tx->db, networks[i].id, add_row, &search, error);
     }
     rv = rv != ERROR_NONE ? rv : list_hosts(&search, error);
     hash_table_close(&search.hosts);

@@ -2,6 +2,7 @@
 
 #include "base/json_read.h"
 #include "base/json_tree.h"
+#include "entity/traffic.queries.h"
 #include "records/traffic/traffic_health.h"
 #include "records/traffic/traffic_records.h"
 #include "rules/traffic/health.h"
@@ -9,48 +10,24 @@
 
 #include <string.h>
 
-/* The casts and the checks of JSON are for rows that an administrator's SQL has written. */
-#define SUBJECT "CAST(subject AS TEXT)"
-
-static const struct db_stmt get_all = {"traffic_problem.objects",
-                                       "SELECT " SUBJECT ", CAST(since AS INTEGER)"
-                                       " FROM traffic_problems ORDER BY 1 LIMIT ?",
-                                       1, 2};
-
-static const struct db_stmt get_end = {
-    "traffic_problem.end",
-    "SELECT CASE WHEN typeof(record) = 'text' AND json_valid(record)"
-    " THEN json_set(record, '$.problem.until', ?2, '$.problem.times', ?3) ELSE '' END"
-    " FROM traffic_problems WHERE subject IN (?1, CAST(?1 AS BLOB))",
-    3, 1};
-
-static const struct db_stmt create = {
-    "traffic_problem.create",
-    "INSERT INTO traffic_problems (subject, since, record) VALUES (?, ?, ?)", 3, 0};
-
-static const struct db_stmt delete = {
-    "traffic_problem.delete",
-    "DELETE FROM traffic_problems WHERE subject IN (?1, CAST(?1 AS BLOB))", 1, 0};
-
 int traffic_problems_read(struct store_tx *tx, struct problem_rows *ret_rows, struct error *error)
 {
-    const struct db_value limit = db_integer(2 * (int64_t)PROBLEM_SUBJECTS_MAX);
-    struct db_rows rows = {.n_rows = 0};
+    struct stored_problem_list rows;
     struct problem_row *all;
-    int rv = db_query(tx->db, &get_all, &limit, tx->arena, &rows, error);
+    int rv = query_traffic_problem_objects(tx->db, 2 * (int64_t)PROBLEM_SUBJECTS_MAX, tx->arena,
+                                           &rows, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    all = arena_calloc(tx->arena, rows.n_rows + 1, sizeof *all);
+    all = arena_calloc(tx->arena, rows.n_objects + 1, sizeof *all);
     if (all == NULL) {
         return error_no_memory(error);
     }
-    for (size_t i = 0; i < rows.n_rows; i++) {
-        all[i] =
-            (struct problem_row){rows.values[2 * i].bytes.data, rows.values[2 * i + 1].integer};
+    for (size_t i = 0; i < rows.n_objects; i++) {
+        all[i] = (struct problem_row){rows.objects[i].subject, rows.objects[i].since_s};
     }
-    *ret_rows = (struct problem_rows){all, rows.n_rows};
+    *ret_rows = (struct problem_rows){all, rows.n_objects};
     return ERROR_NONE;
 }
 
@@ -63,21 +40,13 @@ static int log_record(struct store_tx *tx, const char *record, struct error *err
 static int find_end(struct store_tx *tx, const struct problem_write *write, const char **ret_record,
                     struct error *error)
 {
-    const struct db_value params[] = {db_text(write->row.subject), db_integer(write->until_s),
-                                      db_integer(write->n_times)};
-    struct db_rows rows;
-    int rv = db_query(tx->db, &get_end, params, tx->arena, &rows, error);
-
-    if (rv == ERROR_NONE) {
-        *ret_record = rows.n_rows > 0 ? rows.values[0].bytes.data : NULL;
-    }
-    return rv;
+    *ret_record = NULL;
+    return query_traffic_problem_end(tx->db, write->row.subject, write->until_s, write->n_times,
+                                     tx->arena, ret_record, NULL, error);
 }
 
 static int store_begin(struct store_tx *tx, const struct problem_write *write, struct error *error)
 {
-    const struct db_value params[] = {db_text(write->row.subject), db_integer(write->row.since_s),
-                                      db_text(write->record)};
     const char *stored = NULL;
     int rv = find_end(tx, write, &stored, error);
 
@@ -85,7 +54,10 @@ static int store_begin(struct store_tx *tx, const struct problem_write *write, s
         return rv;
     }
     rv = log_record(tx, write->record, error);
-    return rv != ERROR_NONE ? rv : db_exec_deferred(tx->db, &create, params, error);
+    return rv != ERROR_NONE
+               ? rv
+               : query_traffic_problem_create(tx->db, write->row.subject, write->row.since_s,
+                                              write->record, error);
 }
 
 static const char *text_of(const json_t *object, const char *key)
@@ -152,7 +124,6 @@ static int log_end(struct store_tx *tx, const char *text, struct error *error)
 
 static int store_end(struct store_tx *tx, const struct problem_write *write, struct error *error)
 {
-    const struct db_value subject = db_text(write->row.subject);
     const char *record = NULL;
     int rv = find_end(tx, write, &record, error);
 
@@ -160,7 +131,7 @@ static int store_end(struct store_tx *tx, const struct problem_write *write, str
         return rv;
     }
     rv = log_end(tx, record, error);
-    return rv != ERROR_NONE ? rv : db_exec_deferred(tx->db, &delete, &subject, error);
+    return rv != ERROR_NONE ? rv : query_traffic_problem_delete(tx->db, write->row.subject, error);
 }
 
 int store_traffic_problems(struct store_request *request, struct store_tx *tx, struct error *error)

@@ -1,17 +1,12 @@
 #include "records/traffic/traffic_records.h"
 
 #include "entity/network.mapper.h"
+#include "entity/network.queries.h"
 #include "entity/traffic.mapper.h"
 #include "records/frontends/frontend_record.h"
 #include "records/kind.h"
 #include "rules/keys/additions.h"
 #include "rules/traffic/health.h"
-
-static const struct db_stmt find_network = {
-    "network.id_by_names",
-    "SELECT n.id FROM projects AS p JOIN networks AS n ON n.project_id = p.id"
-    " WHERE p.name = ? AND n.name = ?",
-    2, 1};
 
 static int log_change(struct store_tx *tx, struct change change, const struct network *network,
                       struct error *error)
@@ -69,10 +64,10 @@ static int delete_record(struct store_tx *tx, enum record_kind kind, const struc
     const struct change change = {.type = CHANGE_DELETE, .kind = kind, .name = address};
     const struct mapper_kind *entity = record_entity(kind);
     const struct db_value key[] = {db_integer(network->id), db_text(address)};
-    struct db_rows rows;
-    int rv = db_query(tx->db, entity->exists, key, tx->arena, &rows, error);
+    bool exists = false;
+    int rv = mapper_kind_exists(tx->db, entity, network->id, address, &exists, error);
 
-    if (rv != ERROR_NONE || rows.n_rows == 0) {
+    if (!exists) {
         return rv;
     }
     rv = mapper_delete_one(tx->db, entity->mapper, entity->delete_by_key, key, error);
@@ -115,18 +110,10 @@ int traffic_records_get_network(struct store_tx *tx, int64_t id, struct network 
 int traffic_records_find_network(struct store_tx *tx, const char *project, const char *name,
                                  int64_t *ret_id, struct error *error)
 {
-    const struct db_value params[] = {db_text(project), db_text(name)};
-    struct db_rows rows;
-    int rv = db_query(tx->db, &find_network, params, tx->arena, &rows, error);
+    bool found = false;
+    int rv = query_network_id_by_names(tx->db, project, name, ret_id, &found, error);
 
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    if (rows.n_rows == 0) {
-        return error_set(error, ERROR_NOT_FOUND, "Network not found");
-    }
-    *ret_id = rows.values[0].integer;
-    return ERROR_NONE;
+    return rv != ERROR_NONE || found ? rv : error_set(error, ERROR_NOT_FOUND, "Network not found");
 }
 
 int traffic_records_find_misread(const struct store_tx *tx, const struct network *network,

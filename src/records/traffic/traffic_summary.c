@@ -1,54 +1,30 @@
 #include "records/traffic/traffic_summary.h"
 
-#include "records/frontends/frontend_stmt.h"
+#include "entity/network.queries.h"
+#include "entity/traffic.queries.h"
 #include "records/traffic/traffic_offline.h"
 #include "records/traffic/traffic_records.h"
 #include "rules/keys/mode.h"
 #include "rules/records/network.h"
 #include "store/schema.h"
 
-#define RECORDS_OF_NETWORK                                                                         \
-    "({SELECT listen_address, '$T' AS source FROM $T WHERE network_id = ?1; UNION ALL }) AS r"     \
-    " LEFT JOIN traffic_holders AS h ON h.network_id = ?1 AND h.listen_address = r.listen_address"
-
-/* Avoids reading the networks that can't be served; network_is_served() decides. */
-static const struct db_stmt find_candidates = {
-    "traffic_summary.networks",
-    "SELECT id FROM networks AS n WHERE type = ? OR EXISTS (SELECT 1 FROM networks_config"
-    " WHERE network_id = n.id AND key = 'traffic.serve') ORDER BY id",
-    1, 1};
-
-static struct frontend_stmt count_addresses = {
-    .template = {"traffic_summary.count",
-                 "SELECT count(*), coalesce(sum(h.stranded IS NOT 0), 0) FROM " RECORDS_OF_NETWORK,
-                 1, 2}};
-
-static struct frontend_stmt list_addresses = {
-    .template = {"traffic_summary.addresses",
-                 "SELECT CAST(r.listen_address AS TEXT), CAST(coalesce(h.member, '') AS TEXT),"
-                 " CAST(coalesce(h.since, 0) AS INTEGER), h.stranded IS TRUE,"
-                 " r.source = 'networks_addresses' FROM " RECORDS_OF_NETWORK
-                 " WHERE (h.stranded IS NOT 0) = ?2 LIMIT ?3",
-                 3, 5}};
-
 static int add_addresses(struct store_tx *tx, const struct network *network, bool are_unheld,
                          struct traffic_summary *summary, struct error *error)
 {
-    const struct db_value params[] = {
-        db_integer(network->id), db_integer(are_unheld),
-        db_integer(TRAFFIC_LISTED_MAX - (int64_t)summary->n_listed_addresses)};
-    struct db_rows rows;
-    int rv = frontend_query(tx->db, tx->schema, &list_addresses, params, tx->arena, &rows, error);
+    struct listed_address_list rows;
+    int rv = query_traffic_summary_addresses(
+        tx->db, tx->schema, network->id, are_unheld,
+        TRAFFIC_LISTED_MAX - (int64_t)summary->n_listed_addresses, tx->arena, &rows, error);
 
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
-        const struct db_value *row = &rows.values[i * list_addresses.template.n_columns];
+    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_objects; i++) {
+        const struct listed_address *row = &rows.objects[i];
 
         summary->addresses[summary->n_listed_addresses++] = (struct traffic_listed_address){
-            .place = {network->project_name, network->name, row[0].bytes.data},
-            .member = row[1].bytes.data,
-            .since = row[2].integer,
-            .is_stranded = row[3].integer,
-            .is_floating = row[4].integer,
+            .place = {network->project_name, network->name, row->address},
+            .member = row->member,
+            .since = row->since,
+            .is_stranded = row->is_stranded,
+            .is_floating = row->is_floating,
             .is_bgp = network_has_bgp(network)};
     }
     return rv;
@@ -58,21 +34,19 @@ static int add_addresses(struct store_tx *tx, const struct network *network, boo
 static int add_network(struct store_tx *tx, const struct network *network,
                        struct traffic_summary *summary, struct error *error)
 {
-    const struct db_value id = db_integer(network->id);
-    struct db_rows addresses;
-    int rv =
-        frontend_query(tx->db, tx->schema, &count_addresses, &id, tx->arena, &addresses, error);
+    struct address_counts counts;
+    int rv = query_traffic_summary_count(tx->db, tx->schema, network->id, &counts, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    summary->n_addresses += addresses.values[0].integer;
+    summary->n_addresses += counts.n_addresses;
     if (network_has_bgp(network)) {
         summary->bgp_networks[summary->n_bgp_networks++] = network;
-        summary->n_bgp += addresses.values[0].integer;
+        summary->n_bgp += counts.n_addresses;
     }
-    summary->n_unheld += addresses.values[1].integer;
-    if (addresses.values[1].integer > 0) {
+    summary->n_unheld += counts.n_unheld;
+    if (counts.n_unheld > 0) {
         rv = add_addresses(tx, network, true, summary, error);
     }
     return rv;
@@ -81,25 +55,25 @@ static int add_network(struct store_tx *tx, const struct network *network,
 static int add_networks(struct store_tx *tx, struct store_summary_request *r, struct error *error)
 {
     struct traffic_summary *summary = &r->summary;
-    const struct db_value type = db_integer(NETWORK_LAN);
     struct network *served;
     size_t n_served = 0;
-    struct db_rows rows;
-    int rv = db_query(tx->db, &find_candidates, &type, tx->arena, &rows, error);
+    int64_t *ids;
+    size_t n_ids;
+    int rv = query_traffic_summary_networks(tx->db, NETWORK_LAN, tx->arena, &ids, &n_ids, error);
 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    served = arena_calloc(tx->arena, rows.n_rows + 1, sizeof *served);
+    served = arena_calloc(tx->arena, n_ids + 1, sizeof *served);
     summary->bgp_networks =
-        (const struct network **)arena_calloc(tx->arena, rows.n_rows + 1, sizeof(void *));
+        (const struct network **)arena_calloc(tx->arena, n_ids + 1, sizeof(void *));
     if (served == NULL || summary->bgp_networks == NULL) {
         return error_no_memory(error);
     }
-    for (size_t i = 0; rv == ERROR_NONE && i < rows.n_rows; i++) {
+    for (size_t i = 0; rv == ERROR_NONE && i < n_ids; i++) {
         struct network *network = &served[n_served];
 
-        rv = traffic_records_get_network(tx, rows.values[i].integer, network, error);
+        rv = traffic_records_get_network(tx, ids[i], network, error);
         if (rv == ERROR_NONE && network->name != NULL && network_is_served(network)) {
             n_served++;
             rv = add_network(tx, network, summary, error);

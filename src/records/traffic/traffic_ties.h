@@ -13,9 +13,10 @@ MUST_CHECK int traffic_ties_read(struct store_tx *tx, struct ties *ret_ties, str
 MUST_CHECK int traffic_ties_read_one(struct store_tx *tx, int64_t network_id, const char *address,
                                      struct tie *ret_tie, struct error *error);
 
-/* Gets a row with the id of each network that may be served and has a record with ADDRESS. */
+/* Gets the id of each network that may be served and has a record with ADDRESS. */
 MUST_CHECK int traffic_ties_find_networks(struct store_tx *tx, const struct ip *address,
-                                          struct db_rows *ret_ids, struct error *error);
+                                          int64_t **ret_ids, size_t *ret_n_ids,
+                                          struct error *error);
 
 /* True: CHANGE, of a frontend, concerns an address of TIES, or may add one. A delete counts only if
  * the address has a group with others. */

@@ -244,8 +244,8 @@ int held_addresses_closed(struct store_tx *tx, struct traffic_closed_search *sea
 
 // clang-format off
 int store_https_read_ends(struct store_tx *tx, struct https_ends *ret_ends, struct error *error) { return ERROR_NONE; }
-int traffic_ties_find_networks(struct store_tx *tx, const struct ip *address, struct db_rows *ret_rows,
-                               struct error *error) { abort(); }
+int traffic_ties_find_networks(struct store_tx *tx, const struct ip *address, int64_t **ret_ids,
+                               size_t *ret_n_ids, struct error *error) { abort(); }
 int traffic_records_find_network(struct store_tx *tx, const char *project, const char *name, int64_t *ret_id,
                                  struct error *error) { abort(); }
 int traffic_records_get_network(struct store_tx *tx, int64_t id, struct network *ret_network,

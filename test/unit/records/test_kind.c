@@ -138,6 +138,21 @@ static void add_change(const struct change *change)
     }
 }
 
+static store_run wrapped;
+
+/* The named queries have the gadget from the version after the released ones. While the descriptor's
+ * schema is missing, a transaction sees that of the previous release. */
+static int run_with_version(struct store_request *request, struct store_tx *tx, struct error *error)
+{
+    const int64_t version = tx->schema;
+    int rv;
+
+    tx->schema = test_gadget.schema > version ? SCHEMA_OF_PREVIOUS_RELEASE : version + 1;
+    rv = wrapped(request, tx, error);
+    tx->schema = version;
+    return rv;
+}
+
 /* Returns what RUN adds to OUT, followed by its changes or its error, with ' for each ". */
 static const char *perform(struct store_request *request, enum store_kind kind, store_run run)
 {
@@ -148,7 +163,8 @@ static const char *perform(struct store_request *request, enum store_kind kind, 
     store_request_init(request);
     request->kind = kind;
     request->name = "test";
-    request->run = run;
+    request->run = run_with_version;
+    wrapped = run;
     request->done = on_done;
     request->data = &done;
     request->deadline_us = clock_monotonic_us() + UINT64_C(120000000);

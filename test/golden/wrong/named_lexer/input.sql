@@ -1,0 +1,5 @@
+-- name: item.a :many
+-- columns: name text
+SELECT 'open FROM items
+;
+/* open

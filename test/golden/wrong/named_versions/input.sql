@@ -1,0 +1,6 @@
+-- name: item.size :one
+-- columns: size integer
+SELECT size FROM items WHERE id = 1;
+
+-- name: item.future :exec since=3
+DELETE FROM items WHERE id = 1;
