@@ -6,7 +6,7 @@
 # DIR/lbstate-cluster    marks DIR as a test cluster and holds its settings, NAME=VALUE
 # DIR/lock               locked while contrib/cluster starts or stops nodes; see also nodeK/lock
 # DIR/faults             the faults that contrib/kill has caused, as JSON lines
-# DIR/acknowledged       the records before its last fault, and DIR/voters the voters then
+# DIR/acknowledged       the records before a fault, until its verdict; DIR/voters has the voters
 # DIR/records            the records after that fault; nodeK/records has those of one node
 # DIR/nodeK/unix.socket  the API of node K
 # DIR/nodeK/state/       its state directory

@@ -27,11 +27,10 @@ missing_in() {
 }
 
 # Prints a name that is the same for all nodes that can reach each other, or nothing if node $1 is
-# down, stopped or cut off, or can't write to its disk.
+# down, stopped or cut off, or if its disk is frozen.
 group_of() {
     pid=$(daemon_pid "$1")
-    if [ -e "$dir/node$1/down" ] || { [ -n "$pid" ] && [ "$(process_state "$pid")" = T ]; } ||
-        is_frozen "$1" || [ -e "$dir/node$1/state/filler" ]; then
+    if [ -e "$dir/node$1/down" ] || { [ -n "$pid" ] && [ "$(process_state "$pid")" = T ]; } || is_frozen "$1"; then
         return
     fi
     if [ "$net" = namespaces ] && [ "$(id -u)" -eq 0 ] && [ "$n" -gt 1 ]; then
@@ -60,16 +59,12 @@ majority() {
     done
 }
 
-# Notes the voters and the acknowledged records, as node $1 knows them. Fails if it has no leader.
+# Notes the voters and the acknowledged records before a fault. A list of records stays until its verdict.
 note_state() {
-    list_records "$1" linearizable "$dir/acknowledged" || return 1
-    members "$1" | grep '"database"[],]' | sed -n 's/.*"server_name": *"node\([1-9]\)".*/\1/p' >"$dir/voters"
-}
-
-# Without a majority, the notes from before its loss stay.
-note_state_before() {
     if [ "$leader" != none ] && [ -n "$(majority)" ]; then
-        note_state "$leader" || true
+        members "$leader" | grep '"database"[],]' |
+            sed -n 's/.*"server_name": *"node\([1-9]\)".*/\1/p' >"$dir/voters"
+        [ -e "$dir/acknowledged" ] || list_records "$leader" linearizable "$dir/acknowledged" || true
     fi
 }
 
@@ -102,7 +97,7 @@ give_verdict() {
         return 1
     fi
     if [ ! -e "$dir/acknowledged" ]; then
-        note_state "$1" || return 1
+        cp "$dir/records" "$dir/acknowledged"
         verdict="it is unknown whether a record is lost, because none were listed before the fault"
     else
         verdict="no acknowledged record is lost"
@@ -110,10 +105,10 @@ give_verdict() {
     lost=$(missing_in "$dir/records")
     # shellcheck disable=SC2046 # Numbers.
     count_records $(majority)
+    rm "$dir/acknowledged"
     if [ -n "$lost" ]; then
         say "acknowledged records are lost: $(echo "$lost" | wc -l), such as $(echo "$lost" | head -n 1)"
         return 1
     fi
     say "$verdict"
-    note_state "$1" || true
 }

@@ -99,7 +99,8 @@ said 'no acknowledged record is lost'
 # lbstate loses no record, so the list from before the fault gets one more.
 exits 0 break_it stop 1 "$dir"
 echo 'project vanished' >>"$dir/acknowledged"
-exits 1 break_it cont 1 "$dir"
+kill -CONT "$(cat "$dir/node1/pid")" # The list also stays if somebody else repairs the fault.
+exits 1 break_it heal "$dir"
 said 'node1 has 3 of 4 acknowledged records'
 said 'acknowledged records are lost: 1, such as project vanished'
 
