@@ -6,13 +6,17 @@
 -- params: uplink_id integer, address text
 -- columns: uplink_id integer, address text, network_id integer,
 -- columns: network_load_balancer_id integer?, network_forward_id integer?
-SELECT uplink_id, address, network_id, network_load_balancer_id, network_forward_id
+SELECT uplink_id, address, network_id,
+    CAST(network_load_balancer_id AS INTEGER) AS network_load_balancer_id,
+    CAST(network_forward_id AS INTEGER) AS network_forward_id
 FROM networks_external_addresses WHERE uplink_id = :uplink_id AND address = :address;
 
 -- '~' comes after all characters of addresses.
 -- name: networks_external_addresses.get_by_prefix :many row=external_address
 -- params: uplink_id integer, prefix text
-SELECT uplink_id, address, network_id, network_load_balancer_id, network_forward_id
+SELECT uplink_id, address, network_id,
+    CAST(network_load_balancer_id AS INTEGER) AS network_load_balancer_id,
+    CAST(network_forward_id AS INTEGER) AS network_forward_id
 FROM networks_external_addresses
 WHERE uplink_id = :uplink_id AND address >= :prefix AND address < :prefix || '~' ORDER BY address;
 

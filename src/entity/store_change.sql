@@ -1,7 +1,6 @@
--- Named queries on the change log (store/change_log.h). SQLite calls the reading of its newest or oldest
--- row a scan; those have the names `newest` and `oldest`. A routine entry is one without events.
+-- Named queries on the change log (store/change_log.h). A routine entry is one without events.
 
--- name: store_changes.create :unread since=4 scan=newest
+-- name: store_changes.create :unread since=4 limit=newest
 -- params: revision integer, size integer, events_size integer, changes_size integer, packed blob,
 -- params: routine_size integer, logged_at integer, formers_size integer, formers blob
 INSERT INTO store_changes (revision, position, events_size, changes_size, packed, routine_position,
@@ -13,14 +12,14 @@ VALUES (:revision,
         + :routine_size,
     :logged_at, :formers_size, :formers);
 
--- name: store_changes.create until=5 scan=newest
+-- name: store_changes.create until=5 limit=newest
 INSERT INTO store_changes (revision, position, events_size, changes_size, packed)
 VALUES (:revision,
     coalesce((SELECT position FROM store_changes AS newest ORDER BY revision DESC LIMIT 1), 0) + :size,
     :events_size, :changes_size, :packed);
 
 -- The same for an entry that counts for the quota of PROJECT.
--- name: store_changes.create_in_share :unread since=6 scan=newest
+-- name: store_changes.create_in_share :unread since=6 limit=newest
 -- params: revision integer, size integer, events_size integer, changes_size integer, packed blob,
 -- params: logged_at integer, formers_size integer, formers blob, project text
 INSERT INTO store_changes (revision, position, events_size, changes_size, packed, routine_position,
@@ -63,7 +62,7 @@ SELECT coalesce(min(revision), 0) FROM store_changes;
 
 -- Deletes the oldest entries while those that aren't routine have more than SIZE bytes: at most
 -- MAX_ROWS and MAX_SIZE of them.
--- name: store_changes.prune :exec since=4 scan=newest,oldest
+-- name: store_changes.prune :exec since=4 limit=newest,oldest
 -- params: size integer, max_rows integer, max_size integer
 DELETE FROM store_changes WHERE revision <= (SELECT max(revision)
     FROM (SELECT revision, position - routine_position AS reached FROM store_changes AS oldest
@@ -74,7 +73,7 @@ DELETE FROM store_changes WHERE revision <= (SELECT max(revision)
         (SELECT position - routine_position FROM store_changes AS oldest
             ORDER BY revision LIMIT 1) + :max_size));
 
--- name: store_changes.prune until=5 scan=newest,oldest
+-- name: store_changes.prune until=5 limit=newest,oldest
 DELETE FROM store_changes WHERE revision <= (SELECT max(revision)
     FROM (SELECT revision, position FROM store_changes AS oldest ORDER BY revision LIMIT :max_rows)
     WHERE position <= min(
@@ -82,7 +81,7 @@ DELETE FROM store_changes WHERE revision <= (SELECT max(revision)
         (SELECT position FROM store_changes AS oldest ORDER BY revision LIMIT 1) + :max_size));
 
 -- Returns the last revision of the part after AFTER that is too old for routine entries.
--- name: store_changes.find_part :one since=5 scan=newest
+-- name: store_changes.find_part :one since=5 limit=newest
 -- params: after integer, size integer, max_rows integer, max_size integer
 -- columns: revision integer
 SELECT coalesce(max(revision), :after)

@@ -41,7 +41,7 @@ SELECT k.id AS network_id, k.address,
 FROM k LEFT JOIN traffic_holders AS h ON h.network_id = k.id AND h.listen_address = k.address
 ORDER BY k.id, k.address;
 
--- name: traffic_address.any :one scan=traffic_holders,traffic_health
+-- name: traffic_address.any :one limit=traffic_holders,traffic_health
 -- columns: has_any bool
 SELECT EXISTS (SELECT 1 FROM traffic_holders) OR EXISTS (SELECT 1 FROM traffic_health);
 

@@ -44,7 +44,7 @@ void judge_cost(struct generator *generator, const char *schema, struct entity *
 /* Reports exceptions that no statement needed. Must be called after the other checks. */
 void judge_exceptions(struct generator *generator, const struct entity *entity);
 
-/* The same for one exception of the statement NAME. WORD is "scan" or "sort". */
+/* The same for one exception of the statement NAME. WORD is its option, such as "scan". */
 void judge_exception(struct generator *generator, const char *name,
                      const struct exception *exception, const char *word);
 

@@ -210,8 +210,12 @@ static bool may_grow(const struct query *query)
         query->statement->scan.was_needed = true;
     }
     for (size_t i = 0; i < query->n_scans; i++) {
-        query->scans[i].was_needed |= query->scans[i].is_searched;
-        is_allowed |= query->scans[i].was_needed;
+        struct exception *scan = &query->scans[i];
+
+        if (!scan->is_limited) {
+            scan->was_needed |= scan->is_searched;
+            is_allowed |= scan->was_needed;
+        }
     }
     return is_allowed;
 }

@@ -199,6 +199,12 @@ static struct named_sql make_sql(const struct named_judge *judge, const struct n
             kinds[n_kinds++] = kind;
         }
     }
+    if (version != NULL && n_kinds == 0) {
+        report(&judge->generator->diagnostics, variant->at, "`%s` finds no kind in networks",
+               query->name);
+        report_note(&judge->generator->diagnostics,
+                    "pass the headers of the kinds, too, or add `since=` if old schemas lack them");
+    }
     return named_make_sql(arena, query, variant, kinds, n_kinds);
 }
 
@@ -220,6 +226,9 @@ static void judge_variant(const struct named_judge *judge, struct named_query *q
     for (unsigned n = last; n >= first && generator->diagnostics.n_items == n_errors; n--) {
         const struct named_sql sql = make_sql(judge, query, variant, n);
 
+        if (generator->diagnostics.n_items > n_errors) {
+            return;
+        }
         if (strcmp(sql.text, newer) != 0) {
             const struct query judged = judge_sql(judge, query, variant, &sql, n);
 
@@ -233,7 +242,8 @@ static void judge_variant(const struct named_judge *judge, struct named_query *q
     /* An unneeded sort=allowed is no error: newer versions of SQLite sort less. */
     if (generator->diagnostics.n_items == n_errors) {
         for (size_t i = 0; i < variant->n_scans; i++) {
-            judge_exception(generator, query->name, &variant->scans[i], "scan");
+            judge_exception(generator, query->name, &variant->scans[i],
+                            variant->scans[i].is_limited ? "limit" : "scan");
         }
     }
 }

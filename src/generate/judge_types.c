@@ -228,7 +228,8 @@ static void check_column(const struct typed_statement *s, int place, const char 
                !declared->is_optional) {
         report(diagnostics, s->at, "column `%s` of `%s` may be NULL", declared->name,
                s->query->name);
-        report_note(diagnostics, "declare it as `%s?`, or use coalesce()", declared->type->name);
+        report_note(diagnostics, "use coalesce()%s",
+                    declared->type->optional != NULL ? ", or end its type in ?" : "");
     }
 }
 

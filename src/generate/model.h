@@ -143,6 +143,7 @@ struct exception {
     bool is_allowed;
     bool was_needed;
     const char *table; /* scan=TABLE of a named query: its name or alias in the SQL. */
+    bool is_limited;   /* limit=TABLE instead: the plan may scan it, but the steps must not grow. */
     bool is_searched;  /* A plan has searched TABLE by an index. */
 };
 

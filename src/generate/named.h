@@ -52,7 +52,7 @@ struct named_variant {
     unsigned until; /* The first version for which it isn't; 0: none. */
     struct sql_token *tokens;
     size_t n_tokens;
-    struct exception *scans; /* One for each table of scan=. */
+    struct exception *scans; /* One for each table of scan= and limit=. */
     size_t n_scans;
     struct exception sort;
     struct word index; /* index=. */

@@ -194,13 +194,17 @@ static bool read_version(const struct word *word, const char *key, unsigned *ret
 static bool read_variant_option(struct reader *r, const struct word *word,
                                 struct named_variant *variant)
 {
-    const char *tables = value_of(word, "scan");
+    const bool is_limited = value_of(word, "limit") != NULL;
+    const char *tables = value_of(word, is_limited ? "limit" : "scan");
 
     for (const char *c = tables; c != NULL && *c != '\0'; c += *c == ',') {
         const size_t size = strcspn(c, ",");
 
-        *MEMORY_APPEND(r->arena, variant->scans, variant->n_scans) = (struct exception){
-            .at = word->at, .is_allowed = true, .table = memory_copy(r->arena, c, size)};
+        *MEMORY_APPEND(r->arena, variant->scans, variant->n_scans) =
+            (struct exception){.at = word->at,
+                               .is_allowed = true,
+                               .table = memory_copy(r->arena, c, size),
+                               .is_limited = is_limited};
         c += size;
     }
     if (strcmp(word->text, "sort=allowed") == 0) {
@@ -229,8 +233,11 @@ static bool read_query_option(const struct word *word, struct named_query *query
 
 /* -- SQL ------------------------------------------------------------------- */
 
-static void check_param(struct reader *r, struct named_query *query, const struct sql_token *token)
+/* IS_IN_PART: TOKEN is in the part that is repeated for each kind. */
+static void check_param(struct reader *r, struct named_query *query, const struct sql_token *token,
+                        bool is_in_part)
 {
+    const bool is_table = is_in_part && strncmp(token->text, "$T", 2) == 0;
     struct named_value *param = named_find_param(query, token);
 
     if (param != NULL) {
@@ -238,8 +245,8 @@ static void check_param(struct reader *r, struct named_query *query, const struc
     } else if (token->kind == SQL_PARAM) {
         report(r->diagnostics, token->at, "unknown parameter `%s`", token->text);
         report_note(r->diagnostics, "declare it in a line `-- params: NAME TYPE, ...`");
-    } else if (sql_token_is(token, "?") || sql_token_is(token, "@")) {
-        report(r->diagnostics, token->at, "the parameter has no name");
+    } else if (token->kind != SQL_COMMENT && strchr("?@#$", token->text[0]) != NULL && !is_table) {
+        report(r->diagnostics, token->at, "`%s` begins a parameter that has no type", token->text);
         report_note(r->diagnostics,
                     "write `:NAME`, and declare it in a line `-- params: NAME TYPE`");
     }
@@ -265,7 +272,7 @@ static void read_sql(struct reader *r, struct named_query *query, struct named_v
             report_note(r->diagnostics,
                         "only a query with `kinds=network` has `{PART; SEPARATOR}`");
         }
-        check_param(r, query, token);
+        check_param(r, query, token, expected == 1);
         if (token->kind != SQL_COMMENT) {
             *MEMORY_APPEND(r->arena, variant->tokens, variant->n_tokens) = *token;
         }
@@ -314,8 +321,9 @@ static void read_query(struct reader *r, struct named_query *query, const struct
     for (words++; words->text != NULL; words++) {
         if (!read_variant_option(r, words, variant) && !read_query_option(words, query, &row)) {
             report(r->diagnostics, words->at, "unknown option `%s`", words->text);
-            report_note(r->diagnostics, "the options are: row=NAME, scan=TABLE,..., sort=allowed, "
-                                        "index=NAME, since=VERSION, kinds=network, function=NAME");
+            report_note(r->diagnostics,
+                        "the options are: row=NAME, scan=TABLE,..., limit=TABLE,..., sort=allowed, "
+                        "index=NAME, since=VERSION, kinds=network, function=NAME");
         }
     }
     read_params(r, query);
@@ -340,7 +348,7 @@ static void read_older(struct reader *r, struct named_query *query, unsigned unt
     for (; words->text != NULL; words++) {
         if (!read_variant_option(r, words, variant)) {
             report(r->diagnostics, words->at, "unknown option `%s`", words->text);
-            report_note(r->diagnostics, "SQL with `until=` has only: scan=, sort=, index=");
+            report_note(r->diagnostics, "SQL with `until=` has only: scan=, limit=, sort=, index=");
         }
     }
     read_sql(r, query, variant);

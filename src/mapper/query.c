@@ -11,13 +11,7 @@ static int decode(const struct db_stmt *stmt, const struct mapper_row *row,
                   const struct db_value *values, void *object, struct error *error)
 {
     for (unsigned i = 0; i < stmt->n_columns; i++) {
-        const struct field *column = &row->columns[i];
-
-        /* Unlike in a record, text may have a NUL, and ends there. So one row that an
-         * administrator's SQL has spoilt doesn't fail a query about all of them. */
-        if (values[i].type == DB_TEXT && column->kind == FIELD_TEXT && !column->optional) {
-            *(const char **)field_in(column, object) = values[i].bytes.data;
-        } else if (row_decode_field(column, &values[i], NULL, object, error) != ERROR_NONE) {
+        if (row_decode_field(&row->columns[i], &values[i], NULL, object, error) != ERROR_NONE) {
             return strcmp(row->columns->name, "id") == 0 && values->type == DB_INTEGER
                        ? error_prefix(error, "%s: row %" PRId64 ": ", stmt->name, values->integer)
                        : error_prefix(error, "%s: ", stmt->name);

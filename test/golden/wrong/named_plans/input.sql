@@ -25,3 +25,7 @@ SELECT name FROM items WHERE owner_id = :owner_id AND size > 100;
 -- name: item.needless :one scan=items
 -- columns: name text
 SELECT name FROM items WHERE id = 1;
+
+-- name: item.limited :many limit=items
+-- columns: name text
+SELECT name FROM items LIMIT 1000;

@@ -1,5 +1,5 @@
 -- name: item.params :exec
-DELETE FROM items WHERE id = :id OR id = ? OR id = @id;
+DELETE FROM items WHERE id = :id OR id = ? OR id = @id OR id = $id;
 
 -- name: item.braces :exec
 {DELETE FROM $T};
