@@ -64,6 +64,7 @@ include src/api/local.mk
 include src/ui/local.mk
 include src/daemon/local.mk
 include src/client/local.mk
+include src/sqlite/local.mk
 include src/convert/local.mk
 include src/ctl/local.mk
 include src/describe/local.mk

@@ -90,7 +90,7 @@ AC_SUBST([tmpfilesdir], ['${prefix}/lib/tmpfiles.d'])
 
 AC_SUBST([LBSTATE_CFLAGS])
 AC_SUBST([LBSTATE_LDFLAGS])
-AC_CONFIG_FILES([Makefile src/client/lbstate.pc])
+AC_CONFIG_FILES([Makefile src/client/lbstate.pc src/sqlite/lbstate-mapper.pc])
 AC_OUTPUT
 
 AC_MSG_NOTICE([engine: $lbstate_engine $lbstate_engine_version, raft: $lbstate_raft])

@@ -16,6 +16,7 @@ nobase_dist_doc_DATA = \
 	doc/development/engine.md \
 	doc/development/generate-database.md \
 	doc/development/named-queries.md \
+	doc/development/other-programs.md \
 	doc/development/packets.md \
 	doc/development/terms.md \
 	doc/development/threads.md \
@@ -96,6 +97,5 @@ nobase_dist_doc_DATA = \
 	doc/reference/web-page.md \
 	doc/web-page.png
 
-# generate-database isn't installed, so neither is its page.
-dist_man_MANS = doc/man/lbctl.1 doc/man/lbstated.8 doc/man/lbtrafficd.8 doc/man/lbtrafficd-check.8
-EXTRA_DIST += doc/man/generate-database.1
+dist_man_MANS = doc/man/lbctl.1 doc/man/lbstated.8 doc/man/lbtrafficd.8 doc/man/lbtrafficd-check.8 \
+	doc/man/generate-database.1

@@ -186,9 +186,9 @@ static int read_copy(struct db_tx *db, void *data, struct error *error)
     struct store_tx tx = {.db = db, .arena = &arena};
     struct https_settings settings;
     int64_t revision = 0;
-    int rv = schema_read_version(db, &tx.schema, error);
+    int rv = schema_read_version(db, &db->schema, error);
 
-    if (rv != ERROR_NONE || tx.schema == 0) {
+    if (rv != ERROR_NONE || db->schema == 0) {
         return rv;
     }
     rv = store_https_load(&tx, cluster_own_id(https->api->cluster), &settings, error);
@@ -444,7 +444,7 @@ static int read_ends(struct db_tx *db, void *data, struct error *error)
 {
     struct arena arena = {0};
     struct store_tx tx = {.db = db, .arena = &arena};
-    int rv = schema_read_version(db, &tx.schema, error);
+    int rv = schema_read_version(db, &db->schema, error);
 
     if (rv == ERROR_NONE) {
         rv = store_https_read_ends(&tx, data, error);

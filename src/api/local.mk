@@ -12,7 +12,7 @@ CLEANFILES += src/api/openapi.json src/api/openapi_text.c src/api/openapi_text.c
 
 src/api/openapi.json: src/api/openapi.in.json $(entity_stamp)
 	$(AM_V_GEN)$(MKDIR_P) src/api && \
-	$(EMULATOR) src/generate/generate-database$(EXEEXT) --schema $(srcdir)/src/schema/schema.sql \
+	$(run_generator) --schema $(srcdir)/src/schema/schema.sql \
 		--output-dir src/entity --source-prefix entity/ \
 		--openapi-template $(srcdir)/src/api/openapi.in.json --openapi $@ \
 		`for header in $(entity_headers); do echo $(srcdir)/$$header; done` && \

@@ -24,7 +24,6 @@
 struct work {
     uint64_t own_id;
     uint64_t highest_id;
-    int64_t schema;
     char pin[PIN_TEXT_SIZE];
     char fingerprint[PIN_TEXT_SIZE];
     struct arena arena;
@@ -32,7 +31,7 @@ struct work {
 };
 
 /* Tells watchers that the recovery may have lost changes. */
-static int log_reset(struct db_tx *tx, int64_t schema, int64_t revision, struct error *error)
+static int log_reset(struct db_tx *tx, int64_t revision, struct error *error)
 {
     struct buffer reset = {0};
     int rv;
@@ -44,7 +43,7 @@ static int log_reset(struct db_tx *tx, int64_t schema, int64_t revision, struct 
         const struct change_entry entry = {.revision = revision,
                                            .changes = {reset.data, reset.size}};
 
-        rv = change_log_add(tx, schema, &entry, error);
+        rv = change_log_add(tx, &entry, error);
     }
     buffer_close(&reset);
     return rv;
@@ -69,8 +68,8 @@ static int change_members(struct db_tx *tx, struct work *work, struct error *err
     work->result.revision++;
     rv = query_recover_update_own(tx, (int64_t)work->own_id, work->pin, work->result.revision,
                                   error);
-    if (rv == ERROR_NONE && work->schema >= SCHEMA_WITH_CHANGES) {
-        rv = log_reset(tx, work->schema, work->result.revision, error);
+    if (rv == ERROR_NONE && tx->schema >= SCHEMA_WITH_CHANGES) {
+        rv = log_reset(tx, work->result.revision, error);
     }
     return rv == ERROR_NONE ? journal_set_revision(tx, work->result.revision, error) : rv;
 }
@@ -107,7 +106,7 @@ static int read_time(struct db_tx *tx, struct work *work, struct error *error)
     struct recovered *result = &work->result;
     struct change_entry entry = {.revision = 0};
     struct history_author author = {.revision = 0};
-    int rv = work->schema < SCHEMA_WITH_FORMERS
+    int rv = tx->schema < SCHEMA_WITH_FORMERS
                  ? ERROR_NONE
                  : change_log_get_older(tx, result->records_revision, &work->arena, &entry, error);
 
@@ -132,10 +131,10 @@ static int change(struct db_tx *tx, struct work *work, struct error *error)
     }
     rv = journal_get_revision(tx, &work->result.revision, error);
     if (rv == ERROR_NONE) {
-        rv = schema_read_version(tx, &work->schema, error);
+        rv = schema_read_version(tx, &tx->schema, error);
     }
     if (rv == ERROR_NONE) {
-        rv = query_recover_get_counts(tx, work->schema, &work->arena, &counts, error);
+        rv = query_recover_get_counts(tx, &work->arena, &counts, error);
     }
     if (rv != ERROR_NONE) {
         return rv;

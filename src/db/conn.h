@@ -40,21 +40,13 @@
 #include "base/error.h"
 #include "base/observer.h"
 #include "db/context.h"
-#include "db/value.h"
+#include "db/statement.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 struct db_conn;
-
-/* A statement of the program: always static const. */
-struct db_stmt {
-    const char *name; /* For the observer, such as "network.get_by_name". */
-    const char *sql;  /* Exactly one statement. */
-    unsigned n_params;
-    unsigned n_columns; /* 0 for a statement that returns no rows. */
-};
 
 struct db_conn_options {
     /* The engine's address: "@name" is an abstract Unix socket, "/path" a Unix
@@ -86,19 +78,6 @@ bool db_conn_broken(const struct db_conn *conn);
 /* Makes a call that is blocked in this connection check its context again. Thread-safe while CONN
  * isn't closed. */
 void db_conn_wake(struct db_conn *conn);
-
-struct db_exec_result {
-    int64_t last_insert_id;
-    uint64_t rows_affected;
-};
-
-/* Rows of a query; all memory is in the query's arena. */
-struct db_rows {
-    const char *const *columns; /* Names. NULL for a struct db_stmt on a copy. */
-    size_t n_columns;
-    struct db_value *values; /* Row by row, n_rows * n_columns. */
-    size_t n_rows;
-};
 
 /* Run SQL that isn't part of the program (/internal/sql). It must be one statement that sql_guard()
  * accepted. It is neither cached nor pipelined: no deferred write may be outstanding. Outside of a

@@ -6,6 +6,7 @@
 #include "db/memo.h"
 #include "db/row_set.h"
 #include "db/sql_error.h"
+#include "db/sqlite_value.h"
 #include "db/table_use.h"
 
 #include <assert.h>
@@ -164,33 +165,8 @@ static int get_statement(struct db_conn *conn, const struct db_stmt *stmt,
 static int bind(const struct copy *copy, sqlite3_stmt *stmt, const char *what,
                 const struct db_value *params, unsigned n_params, struct error *error)
 {
-    int rv = SQLITE_OK;
+    int rv = sqlite_values_bind(stmt, params, n_params);
 
-    for (unsigned i = 0; i < n_params && rv == SQLITE_OK; i++) {
-        const struct db_value *param = &params[i];
-        int at = (int)i + 1;
-
-        switch (param->type) {
-        case DB_NULL:
-            rv = sqlite3_bind_null(stmt, at);
-            break;
-        case DB_INTEGER:
-            rv = sqlite3_bind_int64(stmt, at, param->integer);
-            break;
-        case DB_FLOAT:
-            rv = sqlite3_bind_double(stmt, at, param->real);
-            break;
-        case DB_TEXT:
-            rv = sqlite3_bind_text64(stmt, at, param->bytes.data, param->bytes.size, SQLITE_STATIC,
-                                     SQLITE_UTF8);
-            break;
-        case DB_BLOB:
-            rv = param->bytes.size == 0 ? sqlite3_bind_zeroblob(stmt, at, 0)
-                                        : sqlite3_bind_blob64(stmt, at, param->bytes.data,
-                                                              param->bytes.size, SQLITE_STATIC);
-            break;
-        }
-    }
     return rv == SQLITE_OK ? ERROR_NONE : set_error(copy, rv, what, error);
 }
 
@@ -198,40 +174,13 @@ static int bind(const struct copy *copy, sqlite3_stmt *stmt, const char *what,
 static int get_value(sqlite3_stmt *stmt, int column, struct db_value *ret_value,
                      struct error *error)
 {
-    enum db_type type = DB_BLOB;
-    const char *data = "";
-    size_t size;
-
-    switch (sqlite3_column_type(stmt, column)) {
-    case SQLITE_INTEGER:
-        *ret_value = db_integer(sqlite3_column_int64(stmt, column));
-        return ERROR_NONE;
-    case SQLITE_FLOAT:
-        *ret_value = db_float(sqlite3_column_double(stmt, column));
-        return ERROR_NONE;
-    case SQLITE_TEXT:
-        data = (const char *)sqlite3_column_text(stmt, column);
-        if (data == NULL) {
-            return copy_no_memory(error);
-        }
-        /* Up to the first NUL: the engine sends no more either. */
-        type = DB_TEXT;
-        size = strlen(data);
-        break;
-    case SQLITE_BLOB:
-        size = (size_t)sqlite3_column_bytes(stmt, column);
-        if (size > 0) {
-            data = sqlite3_column_blob(stmt, column);
-        }
-        if (data == NULL) {
-            return copy_no_memory(error);
-        }
-        break;
-    default:
-        *ret_value = db_null();
-        return ERROR_NONE;
+    if (!sqlite_value_get(stmt, column, ret_value)) {
+        return copy_no_memory(error);
     }
-    *ret_value = (struct db_value){.type = type, .bytes = {data, size}};
+    if (ret_value->type == DB_TEXT) {
+        /* Up to the first NUL: the engine sends no more either. */
+        ret_value->bytes.size = strlen(ret_value->bytes.data);
+    }
     return ERROR_NONE;
 }
 
@@ -506,17 +455,19 @@ int db_copy_each(struct db_conn *conn, const struct db_context *context, const c
     return rv;
 }
 
-int db_copy_query_each(struct db_tx *tx, const struct db_stmt *stmt, const struct db_value *params,
-                       const struct db_copy_reader *reader, struct error *error)
+int db_query_each(struct db_tx *tx, const struct db_stmt *stmt, const struct db_value *params,
+                  db_row_fn take, void *data, struct error *error)
 {
+    const struct db_copy_reader reader = {.data = data, .row = take};
     uint64_t start_us = clock_monotonic_us();
     struct copy *copy = tx->conn->copy;
-    struct each each = {.reader = reader};
+    struct each each = {.reader = &reader};
     struct arena arena = {0};
     struct statement *statement;
     int rv;
 
     assert(copy != NULL && tx->mode == DB_READ);
+    stmt = db_stmt_for(stmt, tx->schema);
     rv = get_statement(tx->conn, stmt, &statement, error);
     if (rv == ERROR_NONE) {
         rv = pass_columns(statement->stmt, &arena, &each, error);

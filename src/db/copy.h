@@ -49,18 +49,12 @@ void db_copy_limit_values(struct db_conn *conn, int size_max);
 struct db_copy_reader {
     void *data;
     int (*columns)(void *data, const char *const *names, size_t n_columns, struct error *error);
-    int (*row)(void *data, const struct db_value *values, size_t n_columns, struct error *error);
+    db_row_fn row;
 };
 
 /* Runs a query on a copy, with any number of rows. reader->columns may be NULL. Errors as of
  * db_conn_query_sql(), and ERROR_TOO_LARGE if this thread's heap (heap.h) is full. */
 MUST_CHECK int db_copy_each(struct db_conn *conn, const struct db_context *context, const char *sql,
                             const struct db_copy_reader *reader, struct error *error);
-
-/* Like db_query(), but passes the rows to READER without copying them. TX is a read on a copy.
- * READER must not use TX. */
-MUST_CHECK int db_copy_query_each(struct db_tx *tx, const struct db_stmt *stmt,
-                                  const struct db_value *params,
-                                  const struct db_copy_reader *reader, struct error *error);
 
 #endif

@@ -107,7 +107,8 @@ int db_tx_begin(struct db_tx *tx, struct db_conn *conn, enum db_mode mode,
     struct conn_report report;
     int rv;
 
-    *tx = (struct db_tx){.conn = conn, .mode = mode, .context = context};
+    *tx =
+        (struct db_tx){.conn = conn, .mode = mode, .context = context, .schema = DB_SCHEMA_NEWEST};
     if (conn->in_tx) {
         return error_set(error, ERROR_INTERNAL, "The connection has a transaction already");
     }
@@ -131,6 +132,16 @@ int db_tx_begin(struct db_tx *tx, struct db_conn *conn, enum db_mode mode,
 void db_tx_set_context(struct db_tx *tx, const struct db_context *context)
 {
     tx->context = context;
+}
+
+int64_t db_tx_schema(const struct db_tx *tx)
+{
+    return tx->schema;
+}
+
+bool db_tx_is_trial(const struct db_tx *tx)
+{
+    return tx->is_trial;
 }
 
 static void end(struct db_tx *tx)
@@ -323,8 +334,8 @@ int db_query(struct db_tx *tx, const struct db_stmt *stmt, const struct db_value
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = conn_query(tx->conn, tx->context, stmt, params, current_savepoint(tx), arena, ret_rows,
-                    &report, error);
+    rv = conn_query(tx->conn, tx->context, db_stmt_for(stmt, tx->schema), params,
+                    current_savepoint(tx), arena, ret_rows, &report, error);
     return note(tx, rv, &report, error);
 }
 
@@ -353,7 +364,7 @@ int db_exec_deferred(struct db_tx *tx, const struct db_stmt *stmt, const struct 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    return submit(tx, tx->context, PENDING_WRITE, stmt, params, error);
+    return submit(tx, tx->context, PENDING_WRITE, db_stmt_for(stmt, tx->schema), params, error);
 }
 
 int db_exec_unread(struct db_tx *tx, const struct db_stmt *stmt, const struct db_value *params,
@@ -368,7 +379,7 @@ int db_exec_unread(struct db_tx *tx, const struct db_stmt *stmt, const struct db
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = copy_record(tx->conn, stmt, params, error);
+    rv = copy_record(tx->conn, db_stmt_for(stmt, tx->schema), params, error);
     return rv == ERROR_NONE ? ERROR_NONE : note_failure(tx, rv, current_savepoint(tx), error);
 }
 

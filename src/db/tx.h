@@ -1,4 +1,4 @@
-/* tx.h - transactions, savepoints and statements on a connection.
+/* tx.h - transactions and savepoints on a connection. statement.h has the calls for their statements.
  *
  * The calls block. A transaction holds the context of the request for which it works, so the
  * generated functions need no argument for it.
@@ -36,6 +36,8 @@ struct db_tx {
     struct db_conn *conn;             /* Read-only. */
     enum db_mode mode;                /* Read-only. */
     const struct db_context *context; /* Read-only; see db_tx_set_context(). */
+    int64_t schema;                   /* Its owner sets it; at first DB_SCHEMA_NEWEST. */
+    bool is_trial;                    /* Its owner sets it; see db_tx_is_trial(). */
     unsigned savepoint;               /* Read-only: the number of the last savepoint; from 1. */
     unsigned failed_savepoint;        /* Read-only: the number of the savepoint with the statement
                                        * that failed last; 0 if it was in none. */
@@ -81,21 +83,6 @@ MUST_CHECK int db_savepoint_rollback(struct db_tx *tx, struct error *error);
 MUST_CHECK int db_part_begin(struct db_tx *tx, struct error *error);
 MUST_CHECK int db_part_release(struct db_tx *tx, struct error *error);
 MUST_CHECK int db_part_rollback(struct db_tx *tx, struct error *error);
-
-/* PARAMS has stmt->n_params values. */
-MUST_CHECK int db_query(struct db_tx *tx, const struct db_stmt *stmt, const struct db_value *params,
-                        struct arena *arena, struct db_rows *ret_rows, struct error *error);
-
-/* RET_RESULT may be NULL. */
-MUST_CHECK int db_exec(struct db_tx *tx, const struct db_stmt *stmt, const struct db_value *params,
-                       struct db_exec_result *ret_result, struct error *error);
-MUST_CHECK int db_exec_deferred(struct db_tx *tx, const struct db_stmt *stmt,
-                                const struct db_value *params, struct error *error);
-
-/* A deferred write to a table that the transaction doesn't read afterwards. A copy that records its
- * writes doesn't execute it, so only the engine can refuse it. */
-MUST_CHECK int db_exec_unread(struct db_tx *tx, const struct db_stmt *stmt,
-                              const struct db_value *params, struct error *error);
 
 /* Reads the answers to all deferred writes and returns the first error. */
 MUST_CHECK int db_tx_flush(struct db_tx *tx, struct error *error);

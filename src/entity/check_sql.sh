@@ -5,7 +5,7 @@
 set -eu
 
 cd "$1"
-calls='db_(query|exec[a-z_]*|conn_(query|exec)_sql|copy_(each|query_each|define))|schema_run'
+calls='db_(query|query_each|exec[a-z_]*|conn_(query|exec)_sql|copy_(each|define))|schema_run'
 pattern="(^|[^a-z_])(($calls|sqlite3_(exec|prepare[a-z0-9_]*))\\(|struct db_(stmt|rows) )"
 
 # Comments may name those functions.

@@ -2,10 +2,23 @@
 #ifndef LBSTATE_ENTITY_HTTPS_H
 #define LBSTATE_ENTITY_HTTPS_H
 
+#include <stdint.h>
+
 //generate-database:mapper target https.mapper
+//
+//generate-database:mapper stmt -e https_address create-or-replace table=https_addresses metric=https.set_address
+//generate-database:mapper stmt -e https_address delete-by-MemberID metric=https.unset_address
+//generate-database:mapper method -e https_address CreateOrReplace
+//generate-database:mapper method -e https_address DeleteMany-by-MemberID
 //
 //generate-database:mapper json -e https_settings *
 //generate-database:mapper json -e https_certificate_body *
+
+/* A member's core.https_address. */
+struct https_address {
+    int64_t member_id; //db: primary=yes
+    const char *address;
+};
 
 struct https_settings {
     const char *address;        /* The member's core.https_address. */

@@ -39,14 +39,6 @@ LEFT JOIN cluster_members AS m ON m.id = a.member_id ORDER BY a.member_id;
 INSERT OR REPLACE INTO store_https_key (id, certificate, key, fingerprint)
 VALUES (1, :certificate, :key, :fingerprint);
 
--- name: https.set_address :exec
--- params: member_id integer, address text
-INSERT OR REPLACE INTO https_addresses (member_id, address) VALUES (:member_id, :address);
-
--- name: https.unset_address :exec
--- params: member_id integer
-DELETE FROM https_addresses WHERE member_id = :member_id;
-
 -- Returns the store's revision, at which the settings were read.
 -- name: https.revision :one
 -- columns: revision integer

@@ -37,6 +37,14 @@ query-report: $(entity_stamp)
 	@echo "see query-report.txt"
 .PHONY: query-report
 
+# Writes the columns of new fields into the schema and its update (doc/development/add-a-field.md).
+update-schema: src/generate/generate-database$(EXEEXT)
+	$(AM_V_GEN)$(run_generator) --schema $(srcdir)/src/schema/schema.sql \
+		--update $(srcdir)/src/schema $(entity_inputs)
+	@set -- $(srcdir)/src/schema/update-*.sql && \
+	test $$# -eq "$$(grep -c /schema/update- $(srcdir)/sources.mk)" || $(srcdir)/autogen.sh
+.PHONY: update-schema
+
 # Only the files in src/entity/run-time-sql may run SQL themselves.
 noinst_DATA = src/entity/sql.stamp
 CLEANFILES += src/entity/sql.stamp

@@ -113,8 +113,8 @@ struct network_load_balancer_backend {
 
 struct network_load_balancer_port {
     const char *description;
-    const char *protocol;
-    const char *listen_port;
+    const char *protocol;    //db: primary=yes
+    const char *listen_port; //db: primary=yes
     const char **target_backend;
     size_t n_target_backend;
 };
@@ -138,8 +138,8 @@ struct network_load_balancer_filter {
 
 struct network_forward_port {
     const char *description;
-    const char *protocol;
-    const char *listen_port;
+    const char *protocol;    //db: primary=yes
+    const char *listen_port; //db: primary=yes
     const char *target_port; /* "": the same as the listen port. */
     const char *target_address;
     bool snat;

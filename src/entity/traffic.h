@@ -24,6 +24,9 @@
 //generate-database:mapper json -e traffic_holder versions=2.0 *
 //generate-database:mapper client -e traffic_holder holder kind=5 in=network calls=no
 //
+//generate-database:mapper stmt -e open_problem create table=traffic_problems metric=traffic_problem.create
+//generate-database:mapper method -e open_problem Create
+//
 //generate-database:mapper json -e traffic_choice versions=2.0 *
 //generate-database:mapper client -e traffic_choice health_choice
 //
@@ -110,6 +113,14 @@ struct traffic_health_filter {
     struct opt_i64 id;
     struct opt_i64 network_id;
     struct opt_str listen_address;
+};
+
+/* A problem of the status that has begun and not ended. traffic.sql reads and deletes it, also if an
+ * administrator's SQL has given it values of other types. */
+struct open_problem {
+    const char *subject; //db: primary=yes
+    int64_t since_s;     //db: sql=traffic_problems.since
+    const char *record;  /* What the history shows of it, as JSON, or "". */
 };
 
 #endif

@@ -156,10 +156,6 @@ SELECT CASE WHEN typeof(record) = 'text' AND json_valid(record)
     THEN json_set(record, '$.problem.until', :until_s, '$.problem.times', :n_times) ELSE '' END
 FROM traffic_problems WHERE subject IN (:subject, CAST(:subject AS BLOB));
 
--- name: traffic_problem.create :deferred
--- params: subject text, since_s integer, record json
-INSERT INTO traffic_problems (subject, since, record) VALUES (:subject, :since_s, :record);
-
 -- name: traffic_problem.delete :deferred
 -- params: subject text
 DELETE FROM traffic_problems WHERE subject IN (:subject, CAST(:subject AS BLOB));

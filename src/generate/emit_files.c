@@ -10,6 +10,24 @@
 static void emit_fields(struct arena *arena, const struct client *client,
                         const struct client_type *type, struct buffer *out);
 
+/* Writes how lbctl reads an added column from a dump. */
+static void emit_column(const struct member *member, struct buffer *out)
+{
+    const char *column = member_column(member);
+
+    buffer_printf(out, ", .column = \"%s\", .column_sql = \"CASE %s WHEN %s THEN NULL", column,
+                  column, member->default_sql);
+    for (size_t i = 0; i < member->n_values; i++) {
+        buffer_printf(out, " WHEN %zu THEN '%s'", i, member->values[i]);
+    }
+    if (member->kind == TYPE_BOOL) {
+        buffer_append_string(out, " ELSE json('true') END\"");
+    } else {
+        buffer_printf(out, member->is_marshalled ? " ELSE json(%s) END\"" : " ELSE %s END\"",
+                      column);
+    }
+}
+
 static void emit_field(struct arena *arena, const struct client *client,
                        const struct client_type *type, const struct member *member,
                        struct buffer *out)
@@ -29,6 +47,15 @@ static void emit_field(struct arena *arena, const struct client *client,
         buffer_append_string(out, ", .use = FIELD_FIXED");
     } else if (!member->is_read_only && !entity_has_member_in(type->entity, member, 0)) {
         buffer_append_string(out, ", .use = FIELD_API_2");
+    }
+    if (member->is_primary) {
+        buffer_append_string(out, ", .is_key = true");
+    }
+    if (member->schema != 0) {
+        buffer_append_string(out, ", .is_added = true");
+    }
+    if (member->schema != 0 && type->entity->table != NULL && !member->is_read_only) {
+        emit_column(member, out);
     }
     if (member->kind == TYPE_OBJECTS) {
         buffer_append_string(out, ", ");

@@ -177,8 +177,8 @@ static const char *describe(struct arena *arena, struct entity *entity, const st
         return "Returns whether the row exists. A missing row is no error.";
     case METHOD_CREATE:
         return memory_printf(
-            arena,
-            "Inserts OBJECT and returns its new id; object->id is ignored.%s%s%s ERROR_CONFLICT.",
+            arena, "Inserts OBJECT%s.%s%s%s ERROR_CONFLICT.",
+            entity_has_id(entity) ? " and returns its new id; object->id is ignored" : "",
             parents_of(arena, entity), times_of(arena, entity, method->kind),
             maps_of(arena, entity, "Also writes, by deferred statements", is_created));
     case METHOD_CREATE_OR_REPLACE:

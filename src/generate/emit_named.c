@@ -47,11 +47,6 @@ static const char *row_type(struct arena *arena, const struct named_row *row)
                              : c_type(arena, row->columns);
 }
 
-static bool takes_schema(const struct named_query *query)
-{
-    return query->has_kinds || query->n_variants > 1;
-}
-
 static bool takes_arena(const struct named_query *query)
 {
     bool needs = query->kind == NAMED_MANY;
@@ -118,9 +113,6 @@ static void emit_signature(struct named_emitter *e, const struct named_query *qu
     } else {
         add(e, "struct db_tx *tx");
     }
-    if (takes_schema(query)) {
-        add(e, "int64_t schema");
-    }
     for (size_t i = 0; i < query->n_params; i++) {
         const struct named_value *param = &query->params[i];
 
@@ -170,11 +162,15 @@ void emit_named_header(struct arena *arena, const struct named_file *file, const
     const char *base = file->source.base;
     const char *guard = naming_macro(arena, memory_printf(arena, "%s%s_h", prefix, file->target));
     struct named_emitter e = {.arena = arena, .out = out};
+    bool needs_connection = false;
 
+    for (size_t i = 0; i < file->n_queries; i++) {
+        needs_connection |= file->queries[i].kind == NAMED_ALONE;
+    }
     buffer_printf(out,
                   "/* Written by generate-database from %s: don't edit. */\n"
-                  "#ifndef LBSTATE_%s\n#define LBSTATE_%s\n\n#include \"mapper/query.h\"\n",
-                  base, guard, guard);
+                  "#ifndef LBSTATE_%s\n#define LBSTATE_%s\n\n%s#include \"mapper/query.h\"\n",
+                  base, guard, guard, needs_connection ? "#include \"db/tx.h\"\n" : "");
     for (size_t i = 0; i < file->n_queries; i++) {
         const struct named_query *query = &file->queries[i];
 
@@ -223,14 +219,6 @@ static void emit_row_table(struct named_emitter *e, const struct named_query *qu
                   table, table, (int)strlen(type) - (type[strlen(type) - 1] == ' '), type);
 }
 
-static const char *statement_name(struct arena *arena, const struct named_query *query,
-                                  const struct named_statement *statement)
-{
-    return statement->until == 0
-               ? memory_printf(arena, "stmt_%s", query->function)
-               : memory_printf(arena, "stmt_%s_until_%u", query->function, statement->until);
-}
-
 static const char *param_value(struct arena *arena, const struct named_value *param)
 {
     const char *name = param->name;
@@ -244,8 +232,7 @@ static const char *param_value(struct arena *arena, const struct named_value *pa
                                name);
 }
 
-/* Writes the variables `params` and `stmt`. */
-static void emit_variables(struct named_emitter *e, const struct named_query *query)
+static void emit_params(struct named_emitter *e, const struct named_query *query)
 {
     if (query->n_params > 0) {
         e->list =
@@ -255,13 +242,6 @@ static void emit_variables(struct named_emitter *e, const struct named_query *qu
         }
         emit_list(&e->list, e->out);
     }
-    buffer_append_string(e->out, "    const struct db_stmt *stmt =");
-    for (size_t i = query->n_statements - 1; i > 0; i--) {
-        buffer_printf(e->out, "\n        schema < %u ? &%s :", query->statements[i].until,
-                      statement_name(e->arena, query, &query->statements[i]));
-    }
-    buffer_printf(e->out, "%s&%s;\n", query->n_statements > 1 ? "\n        " : " ",
-                  statement_name(e->arena, query, query->statements));
 }
 
 /* Writes the call of the runtime after HEAD. */
@@ -272,7 +252,7 @@ static void emit_call(struct named_emitter *e, const struct named_query *query, 
     e->list = (struct emit_list){
         .head = memory_printf(e->arena, "    %s %s(", head, kinds[kind].runtime), .tail = ");\n"};
     add(e, kind == NAMED_ALONE ? "conn, context" : "tx");
-    add(e, "stmt");
+    add(e, memory_printf(e->arena, "&stmt_%s", query->function));
     add(e, query->n_params > 0 ? "params" : "NULL");
     if (named_returns_rows(query)) {
         add(e, memory_printf(e->arena, "&%s", row_table(e->arena, query)));
@@ -299,14 +279,13 @@ static void emit_function(struct named_emitter *e, const struct named_query *que
 {
     buffer_append_char(e->out, '\n');
     emit_signature(e, query, "int ", ")\n{\n");
-    emit_variables(e, query);
+    emit_params(e, query);
     if (query->kind == NAMED_MANY) {
         buffer_append_string(e->out, "    void *objects;\n");
         emit_call(e, query, "int rv =");
     }
-    buffer_append_char(e->out, '\n');
-    if (takes_schema(query) && query->n_statements == 1) {
-        buffer_append_string(e->out, "    (void)schema;\n");
+    if (query->n_params > 0 || query->kind == NAMED_MANY) {
+        buffer_append_char(e->out, '\n');
     }
     if (query->kind == NAMED_MANY) {
         buffer_printf(e->out,
@@ -332,10 +311,8 @@ void emit_named_source(struct arena *arena, const struct named_file *file, const
         if (introduces_row(file, query)) {
             emit_row_table(&e, query);
         }
-        for (size_t j = 0; j < query->n_statements; j++) {
-            emit_statement(statement_name(arena, query, &query->statements[j]), query->name,
-                           &query->statements[j].query, out);
-        }
+        emit_statement(memory_printf(arena, "stmt_%s", query->function), query->name,
+                       query->statement, out);
         emit_function(&e, query);
     }
 }

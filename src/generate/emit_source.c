@@ -11,9 +11,10 @@
 static void emit_query(struct emitter *e, const struct entity *entity, const struct query *query)
 {
     const char *name = memory_printf(e->arena, "%s.%s", entity->name, query->name);
+    const char *label = query->statement != NULL ? query->statement->label : query->label;
 
     emit_statement(memory_printf(e->arena, "stmt_%s_%s", entity->name, query->name),
-                   query->label != NULL ? query->label : name, query, e->out);
+                   label != NULL ? label : name, query, e->out);
 }
 
 static void emit_keys(struct emitter *e, const struct entity *entity)
@@ -107,7 +108,7 @@ static void emit_mapper(struct emitter *e, const struct entity *entity)
                   "    .n_keys = %zu,\n%s",
                   entity->name, entity->table, entity->title, entity->name, entity->name,
                   entity->n_columns, entity->n_stored, entity->name, entity->n_keys,
-                  entity_is_association(entity) ? "    .has_no_id = true,\n" : "");
+                  entity_has_id(entity) ? "" : "    .has_no_id = true,\n");
     if (has_order(entity)) {
         buffer_printf(e->out, "    .order = %s_order,\n    .n_order = %zu,\n", entity->name,
                       entity->n_order);
@@ -313,7 +314,9 @@ static void emit_method(struct emitter *e, const struct entity *entity, const st
         emit_call(e, runtime, (const char *[]){mapper, "params", "ret_exists", NULL});
         break;
     case METHOD_CREATE:
-        emit_call(e, runtime, (const char *[]){mapper, object, "ret_id", NULL});
+        emit_call(
+            e, runtime,
+            (const char *[]){mapper, object, entity_has_id(entity) ? "ret_id" : "NULL", NULL});
         break;
     case METHOD_CREATE_OR_REPLACE:
         emit_call(e, runtime, (const char *[]){mapper, object, NULL});

@@ -94,6 +94,24 @@ static void emit_omissions(struct emitter *e, const struct member *member, int i
     buffer_append_string(e->out, ",\n");
 }
 
+/* Returns the value of default= in C. */
+static const char *default_of(const struct source *source, const struct member *member)
+{
+    size_t enumeration = 0;
+    size_t value = 0;
+
+    if (member->kind != TYPE_ENUM) {
+        return member->default_value.text;
+    }
+    while (strcmp(source->enumerations[enumeration].name, member->tag) != 0) {
+        enumeration++;
+    }
+    while (strcmp(member->values[value], member->default_value.text) != 0) {
+        value++;
+    }
+    return source->enumerations[enumeration].values[value];
+}
+
 /* Writes the lines that columns and members of JSON have in common. */
 static void emit_layout(struct emitter *e, const struct entity *entity, const struct member *member,
                         const char *name, int indent)
@@ -126,8 +144,19 @@ static void emit_layout(struct emitter *e, const struct entity *entity, const st
     if (member->kind == TYPE_ENUM) {
         buffer_printf(e->out, "%*s    .enumeration = &%s_enum,\n", indent, "", member->tag);
     }
+    if (member->schema != 0) {
+        buffer_printf(e->out, "%*s    .schema = %u,\n", indent, "", member->schema);
+    }
     if (member->kind == TYPE_CUSTOM) {
         buffer_printf(e->out, "%*s    .codec = &%s_codec,\n", indent, "", member->tag);
+    }
+}
+
+static void emit_default(struct emitter *e, const struct member *member, int indent)
+{
+    if (member->default_value.text != NULL) {
+        buffer_printf(e->out, "%*s    .default_value = %s,\n", indent, "",
+                      default_of(e->source, member));
     }
 }
 
@@ -136,6 +165,9 @@ void emit_field(struct emitter *e, const struct entity *entity, const struct mem
 {
     emit_layout(e, entity, member, member->name, indent);
     emit_omissions(e, member, indent);
+    if (member->schema != 0) {
+        emit_default(e, member, indent);
+    }
 }
 
 void emit_fields(struct emitter *e, const struct entity *entity, const char *name,
@@ -148,24 +180,6 @@ void emit_fields(struct emitter *e, const struct entity *entity, const char *nam
         buffer_append_string(e->out, "    },\n");
     }
     buffer_append_string(e->out, "};\n");
-}
-
-/* Returns the value of default= in C. */
-static const char *default_of(const struct source *source, const struct member *member)
-{
-    size_t enumeration = 0;
-    size_t value = 0;
-
-    if (member->kind != TYPE_ENUM) {
-        return member->default_value.text;
-    }
-    while (strcmp(source->enumerations[enumeration].name, member->tag) != 0) {
-        enumeration++;
-    }
-    while (strcmp(member->values[value], member->default_value.text) != 0) {
-        value++;
-    }
-    return source->enumerations[enumeration].values[value];
 }
 
 static void emit_member(struct emitter *e, const struct entity *entity, const struct member *member)
@@ -194,9 +208,7 @@ static void emit_member(struct emitter *e, const struct entity *entity, const st
                       "        .maximum = %" PRId64 ",\n",
                       member->minimum, member->maximum);
     }
-    if (member->default_value.text != NULL) {
-        buffer_printf(e->out, "        .default_value = %s,\n", default_of(e->source, member));
-    }
+    emit_default(e, member, 4);
     buffer_append_string(e->out, "    },\n");
 }
 

@@ -101,11 +101,18 @@ static void emit_sql(const char *sql, struct buffer *out)
     buffer_append_string(out, "\",\n");
 }
 
-void emit_statement(const char *variable, const char *label, const struct query *query,
-                    struct buffer *out)
+/* UNTIL is the first version of the schema that has a newer form of the statement; 0: none has. */
+static void emit_form(const char *variable, unsigned until, const char *label,
+                      const struct query *query, struct buffer *out)
 {
-    buffer_printf(out, "\nstatic const struct db_stmt %s = {\n    .name = \"%s\",\n", variable,
-                  label);
+    if (query->older != NULL) {
+        emit_form(variable, query->since, label, query->older, out);
+    }
+    buffer_printf(out, "\nstatic const struct db_stmt %s", variable);
+    if (until != 0) {
+        buffer_printf(out, "_until_%u", until);
+    }
+    buffer_printf(out, " = {\n    .name = \"%s\",\n", label);
     emit_sql(query->sql, out);
     if (query->n_params > 0) {
         buffer_printf(out, "    .n_params = %u,\n", query->n_params);
@@ -113,7 +120,17 @@ void emit_statement(const char *variable, const char *label, const struct query 
     if (query->n_columns > 0) {
         buffer_printf(out, "    .n_columns = %u,\n", query->n_columns);
     }
+    if (query->older != NULL) {
+        buffer_printf(out, "    .since = %u,\n    .older = &%s_until_%u,\n", query->since, variable,
+                      query->since);
+    }
     buffer_append_string(out, "};\n");
+}
+
+void emit_statement(const char *variable, const char *label, const struct query *query,
+                    struct buffer *out)
+{
+    emit_form(variable, 0, label, query, out);
 }
 
 const char *emit_argument(struct arena *arena, const struct member *member)
@@ -258,7 +275,9 @@ void emit_method_signature(struct arena *arena, const struct entity *entity,
         break;
     case METHOD_CREATE:
         append_object(arena, entity, method, &list);
-        append(arena, &list, "int64_t *ret_id");
+        if (entity_has_id(entity)) {
+            append(arena, &list, "int64_t *ret_id");
+        }
         break;
     case METHOD_CREATE_OR_REPLACE:
     case METHOD_UPDATE:

@@ -158,17 +158,17 @@ static void collect_columns(struct generator *generator, struct entity *entity)
     struct record *record = entity->record;
     struct member *id = record_find_member(record, "id");
 
-    entity->first_stored = id == NULL && !record->is_broken && is_association(record) ? 0 : 1;
-    if (entity_is_association(entity)) {
-        /* An association has no id. */
+    entity->first_stored = id == NULL && !record->is_broken ? 0 : 1;
+    entity->is_association = !entity_has_id(entity) && is_association(record);
+    if (!entity_has_id(entity)) {
+        /* The natural key identifies its rows. */
     } else if (id == NULL || id->kind != TYPE_INTEGER || id->optional || !is_column(id) ||
                id->join.table != NULL) {
         if (!record->is_broken) {
             report(&generator->diagnostics, record->at, "`struct %s` has no `int64_t id`",
                    record->name);
             report_note(&generator->diagnostics,
-                        "add it for the table's INTEGER PRIMARY KEY; only a table whose natural "
-                        "key is two ids of other tables needs none");
+                        "a field `id` is the table's INTEGER PRIMARY KEY: give it that type");
         }
     } else {
         append_column(generator, entity, id);
@@ -217,6 +217,12 @@ static void collect_keys(struct generator *generator, struct entity *entity)
     for (size_t i = 0; i < entity->record->n_members; i++) {
         struct member *member = &entity->record->members[i];
 
+        if (member->is_primary && member->join.table != NULL && !entity_has_id(entity)) {
+            report(&generator->diagnostics, member->at,
+                   "`%s` can't be part of the natural key, because the entity's rows have no id",
+                   member->name);
+            report_note(&generator->diagnostics, "give the entity an `id`, or use its own columns");
+        }
         if (member->is_primary && entity_is_column(entity, member)) {
             *MEMORY_APPEND(&generator->arena, entity->keys, entity->n_keys) = member;
         }
@@ -277,9 +283,9 @@ static void collect_references(struct generator *generator, struct source *sourc
         if (text == NULL) {
             continue;
         }
-        if (entity_is_association(entity)) {
+        if (!entity_has_id(entity)) {
             report(&generator->diagnostics, member->references.at,
-                   "`%s` can't have its own table, because rows of an association have no id",
+                   "`%s` can't have its own table, because the entity's rows have no id",
                    member->name);
             report_note(&generator->diagnostics, "give the entity an `id`, or remove `references`");
             continue;

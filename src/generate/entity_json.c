@@ -1,5 +1,6 @@
 #include "generate/entity_json.h"
 
+#include "generate/added.h"
 #include "generate/member.h"
 #include "generate/memory.h"
 #include "generate/tag_json.h"
@@ -120,6 +121,24 @@ static void check_item_versions(struct generator *generator, struct source *sour
     }
 }
 
+/* Checks a field that isn't a member of JSON. */
+static void check_outsider(struct generator *generator, struct source *source,
+                           const struct member *member)
+{
+    struct word tag = member->json_tag;
+
+    if (tag.text == NULL && member->default_value.text != NULL && member->schema == 0) {
+        tag = (struct word){member->default_value.at, "default"};
+    }
+    if (tag.text != NULL) {
+        report(&generator->diagnostics, tag.at, "`%s` is not a member of JSON", member->name);
+        report_note(&generator->diagnostics, "%s= needs a member that a json directive lists",
+                    tag.text);
+    } else {
+        tag_json_check(generator, source, member);
+    }
+}
+
 /* Checks that each version has members, and that since= and until= name existing versions. */
 static void check_versions(struct generator *generator, struct source *source,
                            const struct entity *entity)
@@ -128,13 +147,7 @@ static void check_versions(struct generator *generator, struct source *source,
         const struct member *member = &entity->record->members[i];
 
         if (!is_member(entity, member)) {
-            if (member->json_tag.text != NULL) {
-                report(&generator->diagnostics, member->json_tag.at, "`%s` is not a member of JSON",
-                       member->name);
-                report_note(&generator->diagnostics,
-                            "%s= needs a member that a json directive lists",
-                            member->json_tag.text);
-            }
+            check_outsider(generator, source, member);
             continue;
         }
         tag_json_check(generator, source, member);
@@ -287,7 +300,12 @@ static void check_rows(struct generator *generator, const struct reference *refe
         const struct member *member = items->json[i];
 
         n_keys += member->is_primary;
-        if (member_is_array_or_map(member) || (member->is_primary && member->optional)) {
+        if (member->schema != 0) {
+            report(&generator->diagnostics, member->schema_at, "`%s` can't have `schema`",
+                   member->name);
+            report_note(&generator->diagnostics,
+                        "the tag is for a plain column in the entity's own table");
+        } else if (member_is_array_or_map(member) || (member->is_primary && member->optional)) {
             report(&generator->diagnostics, member->at, "`%s` can't be a column of `%s`",
                    member->name, reference->table);
             report_note(&generator->diagnostics, "use an integer, a boolean, a double, an enum or "
@@ -308,6 +326,7 @@ void entity_json_resolve(struct generator *generator, struct source *source)
 {
     resolve_json(generator, source);
     for (size_t i = 0; i < source->n_entities; i++) {
+        added_resolve(generator, source, &source->entities[i]);
         check_versions(generator, source, &source->entities[i]);
         for (size_t j = 0; j < source->entities[i].n_references; j++) {
             check_rows(generator, &source->entities[i].references[j]);

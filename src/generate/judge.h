@@ -8,8 +8,22 @@
 struct sqlite3;
 struct sqlite3_stmt;
 
-/* Opens an in-memory database with the schema in the file PATH. NULL: failed; the error was
- * reported. */
+/* The files of the schema's versions. */
+struct schemas {
+    const char **paths; /* By version, from 1 to CURRENT. */
+    unsigned current;   /* The one after the last released version. */
+    unsigned previous;  /* The released version that is still served; 0: none. */
+};
+
+/* CURRENT is a file. RELEASED is the folder with schema-1.sql and so on; it may be NULL. */
+struct schemas judge_list_schemas(struct arena *arena, const char *current, const char *released,
+                                  unsigned previous);
+
+/* Returns the text of the file PATH. NULL, here and for the next two: the error was reported. */
+const char *judge_read_schema(struct generator *generator, const char *path);
+
+/* Open an in-memory database with the schema in SQL, whose errors are reported AT, or in a file. */
+struct sqlite3 *judge_open_text(struct generator *generator, struct location at, const char *sql);
 struct sqlite3 *judge_open(struct generator *generator, const char *path);
 void judge_close(struct sqlite3 *db);
 
@@ -40,6 +54,10 @@ void judge_steps(struct generator *generator, struct query *query);
 /* Counts the steps of each statement with few and with many rows, in new databases
  * with the schema in the file SCHEMA. All statements must have passed judge_query(). */
 void judge_cost(struct generator *generator, const char *schema, struct entity *entity);
+
+/* judge_query() for all statements of ENTITY, and judge_cost() if they pass. DB has SCHEMA. */
+void judge_queries(struct generator *generator, struct sqlite3 *db, const char *schema,
+                   struct entity *entity);
 
 /* Reports exceptions that no statement needed. Must be called after the other checks. */
 void judge_exceptions(struct generator *generator, const struct entity *entity);

@@ -105,15 +105,29 @@ static bool covers_key(const struct judge *judge, const struct join *join, const
     return covers;
 }
 
+/* True: the natural key has the table's primary key, which has no index if it is the row's id. */
+static bool has_primary_key(const struct judge *judge, const struct join *join)
+{
+    sqlite3_stmt *stmt = schema_ask(judge, "SELECT name FROM pragma_table_info(?) WHERE pk > 0",
+                                    table_of(judge, join));
+    bool has_all = true;
+    bool has_any = false;
+
+    while (sqlite3_step(stmt) == SQLITE_ROW) {
+        has_all &= is_key_column(judge->entity, join, schema_text_of(stmt, 0));
+        has_any = true;
+    }
+    sqlite3_finalize(stmt);
+    return has_any && has_all;
+}
+
 static bool is_key_unique(const struct judge *judge, const struct join *join)
 {
     sqlite3_stmt *stmt = schema_ask(judge,
                                     "SELECT name FROM pragma_index_list(?) "
                                     "WHERE \"unique\" = 1 AND partial = 0",
                                     table_of(judge, join));
-    struct column id;
-    bool is_unique = schema_find_column(judge, table_of(judge, join), "id", &id) && id.is_row_id &&
-                     is_key_column(judge->entity, join, "id");
+    bool is_unique = has_primary_key(judge, join);
 
     while (!is_unique && sqlite3_step(stmt) == SQLITE_ROW) {
         is_unique = covers_key(judge, join, schema_text_of(stmt, 0));

@@ -7,7 +7,6 @@
 
 #include <sqlite3.h>
 #include <string.h>
-#include <unistd.h>
 
 /* One version of the schema. Its samples are made when a query needs them. */
 struct version {
@@ -218,6 +217,11 @@ static void judge_variant(const struct named_judge *judge, struct named_query *q
     const unsigned last = variant->until == 0 ? judge->current : variant->until - 1;
     const char *newer = "";
 
+    if (query->kind == NAMED_ALONE && (variant->until != 0 || query->has_kinds)) {
+        report(&generator->diagnostics, variant->at, "`%s` can't depend on the schema's version",
+               query->name);
+        report_note(&generator->diagnostics, "only a transaction knows that version: use `:exec`");
+    }
     if (variant->until > judge->current || first > judge->current) {
         report(&generator->diagnostics, variant->at, "the schema has no such version");
         report_note(&generator->diagnostics, "`since=` and `until=` can be at most %u",
@@ -230,10 +234,14 @@ static void judge_variant(const struct named_judge *judge, struct named_query *q
             return;
         }
         if (strcmp(sql.text, newer) != 0) {
-            const struct query judged = judge_sql(judge, query, variant, &sql, n);
+            struct query *judged = memory_calloc(&generator->arena, 1, sizeof *judged);
 
-            *MEMORY_APPEND(&generator->arena, query->statements, query->n_statements) =
-                (struct named_statement){n == judge->current ? 0 : n + 1, judged};
+            *judged = judge_sql(judge, query, variant, &sql, n);
+            if (query->statement == NULL) {
+                query->statement = judged;
+            } else {
+                query_add_older(query->statement, n + 1, judged);
+            }
         } else if (n == judge->previous) {
             judge_sql(judge, query, variant, &sql, n);
         }
@@ -248,31 +256,19 @@ static void judge_variant(const struct named_judge *judge, struct named_query *q
     }
 }
 
-static void list_versions(struct named_judge *judge, const struct named_schemas *schemas)
-{
-    struct arena *arena = &judge->generator->arena;
-    size_t n = 0;
-
-    MEMORY_APPEND(arena, judge->versions, n)->path = "";
-    while (schemas->released != NULL) {
-        const char *path = memory_printf(arena, "%s/schema-%zu.sql", schemas->released, n);
-
-        if (access(path, F_OK) != 0 && n > schemas->previous) {
-            break;
-        }
-        MEMORY_APPEND(arena, judge->versions, n)->path = path;
-    }
-    judge->current = (unsigned)n;
-    MEMORY_APPEND(arena, judge->versions, n)->path = schemas->current;
-}
-
-void named_judge_all(struct generator *generator, const struct named_schemas *schemas,
+void named_judge_all(struct generator *generator, const struct schemas *schemas,
                      const struct client *client)
 {
     struct named_judge judge = {
-        .generator = generator, .client = client, .previous = schemas->previous};
+        .generator = generator,
+        .client = client,
+        .versions = memory_calloc(&generator->arena, schemas->current + 1, sizeof *judge.versions),
+        .current = schemas->current,
+        .previous = schemas->previous};
 
-    list_versions(&judge, schemas);
+    for (unsigned n = 1; n <= judge.current; n++) {
+        judge.versions[n].path = schemas->paths[n];
+    }
     for (size_t i = 0; i < generator->n_named_files; i++) {
         for (size_t j = 0; j < generator->named_files[i].n_queries; j++) {
             struct named_query *query = &generator->named_files[i].queries[j];

@@ -1,5 +1,6 @@
 #include "generate/judge.h"
 
+#include "generate/judge_schema.h"
 #include "generate/memory.h"
 
 #include <sqlite3.h>
@@ -95,6 +96,10 @@ static void check_columns(struct generator *generator, const struct entity *enti
         const char *column;
 
         if ((member->omit & OMIT_OBJECTS) != 0) {
+            continue;
+        }
+        if (member->is_missing) {
+            place++;
             continue;
         }
         table = sqlite3_column_table_name(stmt, place);
@@ -227,6 +232,18 @@ static void check_constraints(struct generator *generator, struct query *query,
     }
 }
 
+/* A plan calls an INTEGER PRIMARY KEY rowid. */
+static bool constrains_row_id(struct sqlite3 *db, const char *detail,
+                              const struct constraint *constraint)
+{
+    struct column column;
+
+    return constrains(detail, &(struct constraint){constraint->table, "rowid"}) &&
+           schema_find_column(&(struct judge){.db = db}, constraint->table, constraint->column,
+                              &column) &&
+           column.is_row_id;
+}
+
 /* Checks the plan. SQLite may change the text of plans, so only the first words and the columns in
  * the last parentheses are used. */
 static void judge_plan(struct generator *generator, struct sqlite3 *db, struct query *query)
@@ -252,7 +269,8 @@ static void judge_plan(struct generator *generator, struct sqlite3 *db, struct q
         judge_plan_line(generator, query, detail, &plan);
         buffer_printf(&plan, "%s%s", plan.size == 0 ? "" : ", ", detail);
         for (size_t i = 0; i < query->n_constraints; i++) {
-            is_constrained[i] |= constrains(detail, &query->constraints[i]);
+            is_constrained[i] |= constrains(detail, &query->constraints[i]) ||
+                                 constrains_row_id(db, detail, &query->constraints[i]);
         }
     }
     if (rv != SQLITE_DONE) {

@@ -4,6 +4,16 @@
 
 #include <sqlite3.h>
 
+static bool has_simple_primary_key(const struct judge *judge, const char *table)
+{
+    sqlite3_stmt *stmt =
+        schema_ask(judge, "SELECT 1 FROM pragma_table_info(?) WHERE pk > 1", table);
+    const bool is_simple = sqlite3_step(stmt) != SQLITE_ROW;
+
+    sqlite3_finalize(stmt);
+    return is_simple;
+}
+
 bool schema_find_column(const struct judge *judge, const char *table, const char *name,
                         struct column *ret_column)
 {
@@ -21,7 +31,8 @@ bool schema_find_column(const struct judge *judge, const char *table, const char
         .type = type == NULL ? "" : type,
         .collation = collation,
         .is_not_null = is_not_null != 0,
-        .is_row_id = is_primary != 0 && type != NULL && sqlite3_stricmp(type, "INTEGER") == 0,
+        .is_row_id = is_primary != 0 && type != NULL && sqlite3_stricmp(type, "INTEGER") == 0 &&
+                     has_simple_primary_key(judge, table),
     };
     return true;
 }

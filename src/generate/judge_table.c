@@ -6,27 +6,6 @@
 #include <sqlite3.h>
 #include <string.h>
 
-static const char *sql_type_of(const struct member *member)
-{
-    switch (member->kind) {
-    case TYPE_INTEGER:
-    case TYPE_BOOL:
-    case TYPE_ENUM:
-        return "INTEGER";
-    case TYPE_DOUBLE:
-        return "REAL";
-    case TYPE_BYTES:
-        return "BLOB";
-    case TYPE_TEXT:
-    case TYPE_OBJECTS:
-    case TYPE_STRINGS:
-    case TYPE_MAP:
-    case TYPE_CUSTOM:
-        break;
-    }
-    return "TEXT";
-}
-
 static void check_column(const struct judge *judge, const struct member *member, const char *table,
                          const char *name)
 {
@@ -36,12 +15,17 @@ static void check_column(const struct judge *judge, const struct member *member,
 
     if (!schema_find_column(judge, table, name, &column)) {
         report(diagnostics, member->at, "table `%s` has no column `%s`", table, name);
-        report_note(diagnostics, "add it to the schema, or tag the field with `//db: ignore`");
+        report_note(diagnostics, "%s",
+                    member->schema != 0
+                        ? "the option --update adds it; in lbstate, run `make update-schema`"
+                        : "add it to the schema, or tag the field with `//db: schema=VERSION` if "
+                          "it is new, or with `//db: ignore`");
         return;
     }
-    if (sqlite3_stricmp(column.type, sql_type_of(member)) != 0) {
+    if (sqlite3_stricmp(column.type, member_column_type(member)) != 0) {
         report(diagnostics, member->at, "column `%s.%s` has the type %s, but the field needs %s",
-               table, name, column.type[0] == '\0' ? "none" : column.type, sql_type_of(member));
+               table, name, column.type[0] == '\0' ? "none" : column.type,
+               member_column_type(member));
         report_note(diagnostics, "change the column's type in the schema, or the field's");
     }
     may_be_null = member->is_left_join || (!column.is_not_null && !column.is_row_id);
@@ -348,9 +332,9 @@ void judge_table(struct generator *generator, struct sqlite3 *db, const struct e
             judge_join(&judge, member);
         }
     }
-    if (entity_is_association(entity)) {
+    if (entity->is_association) {
         check_association(&judge);
-    } else {
+    } else if (entity_has_id(entity)) {
         check_id(&judge);
     }
     judge_key(&judge);

@@ -87,7 +87,8 @@ static const char *version_columns(struct builder *b)
         const struct member *member = b->entity->columns[i];
 
         if (!member->is_primary && strcmp(member->name, "revision") != 0) {
-            buffer_printf(&columns, ", %s", member_column(member));
+            buffer_printf(&columns, ", %s",
+                          member->is_missing ? member->default_sql : member_column(member));
         }
     }
     return memory_from_buffer(&b->generator->arena, &columns);

@@ -1,7 +1,7 @@
 # Included by the Makefile.am at the top.
 #
 # All of it is in a library, for the tests.
-noinst_PROGRAMS += src/generate/generate-database
+bin_PROGRAMS += src/generate/generate-database
 src_generate_generate_database_LDADD = $(generate_libraries)
 src_generate_generate_database_SOURCES = src/generate/main.c
 noinst_LIBRARIES += libgenerate.a

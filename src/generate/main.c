@@ -1,4 +1,5 @@
 /* generate-database: see README.md of this folder. */
+#include "generate/added.h"
 #include "generate/client.h"
 #include "generate/directive.h"
 #include "generate/emit.h"
@@ -8,6 +9,7 @@
 #include "generate/lexer.h"
 #include "generate/memory.h"
 #include "generate/named.h"
+#include "generate/naming.h"
 #include "generate/openapi.h"
 #include "generate/output.h"
 #include "generate/reader.h"
@@ -18,14 +20,14 @@
 #include <errno.h>
 #include <getopt.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct options {
     const char *schema;
     const char *released; /* This and PREVIOUS are both NULL, or neither. */
     const char *previous;
-    const char *output_dir;
+    const char *output_dir; /* Either this or UPDATE is NULL. */
+    const char *update;
     const char *source_prefix;
     const char *report;        /* NULL: no report. */
     const char *client_header; /* NULL: not wanted. */
@@ -41,14 +43,18 @@ static const char usage[] =
     "                         [--openapi-template FILE --openapi FILE]\n"
     "                         [--report FILE] [--client-header FILE]\n"
     "                         [--client-source FILE] [--kinds FILE] INPUT...\n"
+    "       generate-database --schema FILE --released DIR --previous VERSION\n"
+    "                         --update DIR INPUT...\n"
     "\n"
     "Writes a mapper pair (.h and .c) for each annotated header and for each file\n"
     "*.sql with named queries, after it has checked every statement against the schema.\n"
     "\n"
     "  --schema FILE          SQL that creates the tables\n"
     "  --released DIR         folder with the earlier schemas: schema-1.sql and so on\n"
-    "  --previous VERSION     the one of them on which named queries must run, too\n"
+    "  --previous VERSION     the one of them on which all statements must run, too\n"
     "  --output-dir DIR       folder for the mappers\n"
+    "  --update DIR           only add the columns of new fields (tag schema=N) to the\n"
+    "                         schema's file, and to update-N.sql in this folder\n"
     "  --openapi FILE         file for the OpenAPI document\n"
     "  --openapi-template FILE\n"
     "                         that document without the schemas of the structs\n"
@@ -58,11 +64,6 @@ static const char usage[] =
     "  --client-source FILE   file for their tables and definitions\n"
     "  --kinds FILE           file for the lists of the kinds, and their fields for lbctl\n"
     "  --help                 print this text\n";
-
-static bool is_version(const char *text)
-{
-    return text[0] != '\0' && strlen(text) < 4 && text[strspn(text, "0123456789")] == '\0';
-}
 
 /* Returns 0 to continue, else the exit status plus 1. */
 static int read_options(int argc, char **argv, struct options *options)
@@ -75,6 +76,7 @@ static int read_options(int argc, char **argv, struct options *options)
         {"released", &options->released},
         {"previous", &options->previous},
         {"output-dir", &options->output_dir},
+        {"update", &options->update},
         {"openapi", &options->openapi},
         {"openapi-template", &options->openapi_template},
         {"source-prefix", &options->source_prefix},
@@ -96,10 +98,10 @@ static int read_options(int argc, char **argv, struct options *options)
         }
         *files[c].value = optarg;
     }
-    if (options->schema == NULL || options->output_dir == NULL || optind == argc ||
-        (options->openapi == NULL) != (options->openapi_template == NULL) ||
+    if (options->schema == NULL || (options->output_dir == NULL) == (options->update == NULL) ||
+        optind == argc || (options->openapi == NULL) != (options->openapi_template == NULL) ||
         (options->released == NULL) != (options->previous == NULL) ||
-        (options->previous != NULL && !is_version(options->previous))) {
+        (options->previous != NULL && naming_number(options->previous) == 0)) {
         fputs(usage, stderr);
         return 2;
     }
@@ -207,12 +209,7 @@ static void judge_entity(struct generator *generator, struct sqlite3 *db, const 
         return;
     }
     sql_build(generator, entity);
-    for (size_t i = 0; i < entity->n_queries; i++) {
-        judge_query(generator, db, entity, &entity->queries[i]);
-    }
-    if (generator->diagnostics.n_items == n_errors) {
-        judge_cost(generator, schema, entity);
-    }
+    judge_queries(generator, db, schema, entity);
     judge_exceptions(generator, entity);
 }
 
@@ -244,15 +241,14 @@ static void judge_all(struct generator *generator, const char *schema, struct cl
     judge_close(db);
 }
 
-static void judge_named(struct generator *generator, const struct options *options,
+static void judge_added(struct generator *generator, const struct schemas *schemas,
                         const struct client *client)
 {
-    const struct named_schemas schemas = {
-        .current = options->schema,
-        .released = options->released,
-        .previous = options->previous != NULL ? (unsigned)strtoul(options->previous, NULL, 10) : 0};
-
-    named_judge_all(generator, &schemas, client);
+    for (size_t i = 0; i < generator->n_sources; i++) {
+        for (size_t j = 0; j < generator->sources[i].n_entities; j++) {
+            added_judge(generator, schemas, client, &generator->sources[i].entities[j]);
+        }
+    }
 }
 
 /* Writes TEXT to PATH, unless that is NULL, and releases it. */
@@ -316,36 +312,53 @@ static bool write_client(struct generator *generator, const struct client *clien
     return finish_file(path, &text);
 }
 
+/* Checks the statements and writes all outputs. False: an error was reported or printed. */
+static bool generate(struct generator *generator, const struct options *options,
+                     const struct schemas *schemas)
+{
+    struct client client = {0};
+    struct buffer openapi = {0};
+    bool good;
+
+    judge_all(generator, options->schema, &client);
+    if (generator->diagnostics.n_items == 0) {
+        judge_added(generator, schemas, &client);
+    }
+    if (generator->diagnostics.n_items == 0) {
+        named_judge_all(generator, schemas, &client);
+    }
+    if (generator->diagnostics.n_items == 0 && options->openapi != NULL) {
+        openapi_make(generator, &client, options->openapi_template, &openapi);
+    }
+    good = generator->diagnostics.n_items == 0 && write_mappers(generator, options) &&
+           write_client(generator, &client, options->client_header, emit_client_header) &&
+           write_client(generator, &client, options->client_source, emit_client_source) &&
+           write_client(generator, &client, options->kinds, emit_client_kinds) &&
+           (options->openapi == NULL || output_write(options->openapi, &openapi)) &&
+           (options->report == NULL || write_report(generator, options->report));
+    buffer_close(&openapi);
+    return good;
+}
+
 int main(int argc, char **argv)
 {
     struct options options = {.source_prefix = ""};
     struct generator generator = {.diagnostics.arena = &generator.arena};
-    struct client client = {0};
-    struct buffer openapi = {0};
-    int status = read_options(argc, argv, &options);
+    struct schemas schemas;
+    const int status = read_options(argc, argv, &options);
+    bool good;
 
     if (status != 0) {
         return status - 1;
     }
+    schemas = judge_list_schemas(&generator.arena, options.schema, options.released,
+                                 options.previous != NULL ? naming_number(options.previous) : 0);
     read_inputs(&generator, argv + optind, (size_t)(argc - optind));
     check_across_sources(&generator);
-    if (generator.diagnostics.n_items == 0) {
-        judge_all(&generator, options.schema, &client);
-    }
-    if (generator.diagnostics.n_items == 0) {
-        judge_named(&generator, &options, &client);
-    }
-    if (generator.diagnostics.n_items == 0 && options.openapi != NULL) {
-        openapi_make(&generator, &client, options.openapi_template, &openapi);
-    }
+    good = generator.diagnostics.n_items == 0 &&
+           (options.update != NULL ? added_write_update(&generator, &schemas, options.update)
+                                   : generate(&generator, &options, &schemas));
     diagnostics_print(&generator.diagnostics, stderr);
-    status = generator.diagnostics.n_items > 0 || !write_mappers(&generator, &options) ||
-             !write_client(&generator, &client, options.client_header, emit_client_header) ||
-             !write_client(&generator, &client, options.client_source, emit_client_source) ||
-             !write_client(&generator, &client, options.kinds, emit_client_kinds) ||
-             (options.openapi != NULL && !output_write(options.openapi, &openapi)) ||
-             (options.report != NULL && !write_report(&generator, options.report));
-    buffer_close(&openapi);
     arena_close(&generator.arena);
-    return status;
+    return good ? 0 : 1;
 }

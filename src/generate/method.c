@@ -109,7 +109,7 @@ static bool check_kind(struct generator *generator, const struct entity *entity,
 {
     struct diagnostics *diagnostics = &generator->diagnostics;
 
-    if (!entity_is_association(entity)) {
+    if (!entity->is_association) {
         if (method->kind == METHOD_UPDATE && method->n_fields > 0) {
             report(diagnostics, method->at,
                    "`Update` can't have fields, because it finds the row by its natural key");

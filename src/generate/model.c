@@ -102,9 +102,9 @@ const char *member_join_name(const struct member *member)
     return member->joinas.text == NULL ? member->join.table : member->joinas.text;
 }
 
-bool entity_is_association(const struct entity *entity)
+bool entity_has_id(const struct entity *entity)
 {
-    return entity->first_stored == 0;
+    return entity->first_stored == 1;
 }
 
 size_t entity_first_joined(const struct entity *entity)
@@ -205,4 +205,36 @@ bool entity_looks_up(const struct entity *entity, const char *column)
         }
     }
     return false;
+}
+
+const char *member_column_type(const struct member *member)
+{
+    switch (member->kind) {
+    case TYPE_INTEGER:
+    case TYPE_BOOL:
+    case TYPE_ENUM:
+        return "INTEGER";
+    case TYPE_DOUBLE:
+        return "REAL";
+    case TYPE_BYTES:
+        return "BLOB";
+    case TYPE_TEXT:
+    case TYPE_OBJECTS:
+    case TYPE_STRINGS:
+    case TYPE_MAP:
+    case TYPE_CUSTOM:
+        break;
+    }
+    return "TEXT";
+}
+
+void query_add_older(struct query *query, unsigned since, struct query *older)
+{
+    while (query->older != NULL) {
+        query = query->older;
+    }
+    if (strcmp(query->sql, older->sql) != 0) {
+        query->since = since;
+        query->older = older;
+    }
 }

@@ -68,6 +68,12 @@ struct member {
     struct word coalesce;   /* coalesce=: the SQL literal that replaces NULL. */
     struct word references; /* references=. */
 
+    /* A field that a later version of the schema has added (added.h). */
+    unsigned schema; /* schema=: that version. 0: the field isn't such a one. */
+    struct location schema_at;
+    const char *default_sql; /* Its default as a literal. */
+    bool is_missing;         /* The statements that are being made are for an earlier version. */
+
     /* The field as a member of JSON. */
     struct word json_tag;  /* The key of the first tag below, for messages; json=no isn't one. */
     bool is_hidden;        /* json=no: `*` leaves it out. */
@@ -105,6 +111,7 @@ struct enumeration {
     const char *name;
     const char **values;
     size_t n_values;
+    bool has_numbers; /* A value has `=`, so the numbers aren't the positions. */
 };
 
 enum command { COMMAND_TARGET, COMMAND_STMT, COMMAND_METHOD, COMMAND_JSON, COMMAND_CLIENT };
@@ -157,7 +164,8 @@ struct statement {
     struct member *output; /* STATEMENT_NAMES: the selected field. */
     struct exception scan;
     struct exception sort;
-    bool is_used; /* A method uses the statement. */
+    const char *label; /* metric=, or NULL. */
+    bool is_used;      /* A method uses the statement. */
 };
 
 enum method_kind {
@@ -236,7 +244,9 @@ struct query {
     const char *plan;        /* This member and those below are results of judge.h. */
     int steps_few;
     int steps_many;
-    bool grows; /* The number of steps depends on the number of unrelated rows. */
+    bool grows;          /* The number of steps depends on the number of unrelated rows. */
+    struct query *older; /* Not NULL: it runs instead on the schema's versions before SINCE. */
+    unsigned since;
 };
 
 struct entity {
@@ -248,7 +258,8 @@ struct entity {
     struct record *filter;   /* NULL if there is none. */
     struct member **columns; /* The id, then the stored columns, then the joined ones. */
     size_t n_columns;
-    size_t first_stored; /* 1, after the id; 0 in an association, which has no id. */
+    size_t first_stored; /* 1, after the id; 0 if there is none. */
+    bool is_association; /* It has no id, and each row links two rows of other tables. */
     size_t n_stored;
     struct join **joins; /* Each join comes after the one that it depends on. */
     size_t n_joins;
@@ -316,9 +327,8 @@ struct member *record_find_member(struct record *record, const char *name);
 struct statement *entity_find_statement(struct entity *entity, const char *name);
 bool entity_is_column(const struct entity *entity, const struct member *member);
 
-/* True: the entity is an association. Its rows have no id; each one links two rows of other
- * tables. */
-bool entity_is_association(const struct entity *entity);
+/* False: only the natural key identifies a row. */
+bool entity_has_id(const struct entity *entity);
 
 /* Returns the index of the first joined column. */
 size_t entity_first_joined(const struct entity *entity);
@@ -359,6 +369,13 @@ bool entity_looks_up(const struct entity *entity, const char *column);
 
 /* Returns the name of the field's column in the entity's or the joined table. */
 const char *member_column(const struct member *member);
+
+/* Returns the type that the field's column has in the schema, such as "INTEGER". */
+const char *member_column_type(const struct member *member);
+
+/* Makes OLDER the form of QUERY for the versions before SINCE, unless the SQL stays the same there.
+ * SINCE must fall from call to call. */
+void query_add_older(struct query *query, unsigned since, struct query *older);
 
 /* Return the value of jointo= (default: "id") and joinas= (default: the joined table). */
 const char *member_join_column(const struct member *member);

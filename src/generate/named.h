@@ -5,6 +5,7 @@
 
 #include "base/buffer.h"
 #include "generate/client.h"
+#include "generate/judge.h"
 #include "generate/sql_lexer.h"
 
 /* The word after a query's name. Those before NAMED_EXEC return rows. */
@@ -58,12 +59,6 @@ struct named_variant {
     struct word index; /* index=. */
 };
 
-/* A variant as SQLite gets it. One with kinds= has several. */
-struct named_statement {
-    unsigned until;
-    struct query query;
-};
-
 struct named_query {
     struct location at;
     const char *name;     /* Also the label in the metrics: "network.page". */
@@ -76,10 +71,9 @@ struct named_query {
     unsigned since;                 /* The first version of the schema on which it runs. */
     bool has_kinds;                 /* kinds=network. */
     const char *extension;          /* function=: an SQL function that the program adds; or NULL. */
-    struct named_variant *variants; /* The newest first, as the statements. */
+    struct named_variant *variants; /* The newest first. */
     size_t n_variants;
-    struct named_statement *statements; /* Made by named_judge_all(). */
-    size_t n_statements;
+    struct query *statement; /* With its older forms. Made by named_judge_all(). */
 };
 
 struct named_file {
@@ -87,12 +81,6 @@ struct named_file {
     const char *target;   /* "network.queries" for network.sql. */
     struct named_query *queries;
     size_t n_queries;
-};
-
-struct named_schemas {
-    const char *current;  /* The file. */
-    const char *released; /* The folder with schema-1.sql and so on; may be NULL. */
-    unsigned previous;    /* The released version that is still served; 0: none. */
 };
 
 static inline bool named_returns_rows(const struct named_query *query)
@@ -123,7 +111,7 @@ struct named_sql named_make_sql(struct arena *arena, const struct named_query *q
                                 const struct client_type *const *kinds, size_t n_kinds);
 
 /* Makes and checks the statements of all files, which must have no errors (judge_named.c). */
-void named_judge_all(struct generator *generator, const struct named_schemas *schemas,
+void named_judge_all(struct generator *generator, const struct schemas *schemas,
                      const struct client *client);
 
 /* Write TARGET.h and TARGET.c (emit_named.c). PREFIX is the text before the names in #include. */

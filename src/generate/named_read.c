@@ -3,10 +3,7 @@
 #include "generate/memory.h"
 #include "generate/naming.h"
 
-#include <stdlib.h>
 #include <string.h>
-
-#define VERSION_DIGITS_MAX 6
 
 static const char *const kinds[NAMED_N_KINDS] = {
     [NAMED_ONE] = ":one",       [NAMED_OPTIONAL] = ":optional", [NAMED_MANY] = ":many",
@@ -182,11 +179,10 @@ static bool read_version(const struct word *word, const char *key, unsigned *ret
 {
     const char *value = value_of(word, key);
 
-    if (value == NULL || value[0] == '0' || strlen(value) > VERSION_DIGITS_MAX ||
-        value[strspn(value, "0123456789")] != '\0') {
+    if (value == NULL || naming_number(value) == 0) {
         return false;
     }
-    *ret_version = (unsigned)strtoul(value, NULL, 10);
+    *ret_version = naming_number(value);
     return true;
 }
 

@@ -3,6 +3,7 @@
 #include "generate/memory.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 static bool ends_with(const char *text, size_t size, const char *suffix)
@@ -144,4 +145,12 @@ bool naming_is_snake(const char *name)
         }
     }
     return true;
+}
+
+unsigned naming_number(const char *text)
+{
+    const size_t size = strspn(text, "0123456789");
+
+    return size <= 3 && text[0] != '0' && text[size] == '\0' ? (unsigned)strtoul(text, NULL, 10)
+                                                             : 0;
 }

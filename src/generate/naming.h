@@ -35,4 +35,7 @@ const char *naming_replace(struct arena *arena, const char *text, char from, con
 /* True: NAME matches [a-z][a-z0-9_]*. */
 bool naming_is_snake(const char *name);
 
+/* Returns the number that TEXT has as one to three digits; 0: it has none. */
+unsigned naming_number(const char *text);
+
 #endif

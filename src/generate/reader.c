@@ -364,6 +364,7 @@ static void read_enumeration(struct reader *reader, const struct token *name)
         } else if (token_is(token, ",")) {
             expect_name = true;
         }
+        enumeration.has_numbers |= token_is(token, "=");
     }
     *MEMORY_APPEND(&reader->generator->arena, reader->source->enumerations,
                    reader->source->n_enumerations) = enumeration;

@@ -6,36 +6,36 @@
 
 typedef void (*query_fn)(const char *name, const struct query *query, struct buffer *out);
 
-static void for_each_named(struct arena *arena, const struct named_file *file, query_fn act,
-                           struct buffer *out)
+static void for_each_form(struct arena *arena, const char *name, const struct query *query,
+                          query_fn act, struct buffer *out)
 {
-    for (size_t i = 0; i < file->n_queries; i++) {
-        const struct named_query *query = &file->queries[i];
-
-        for (size_t j = 0; j < query->n_statements; j++) {
-            const unsigned until = query->statements[j].until;
-
-            act(until == 0 ? query->name : memory_printf(arena, "%s until=%u", query->name, until),
-                &query->statements[j].query, out);
-        }
+    act(name, query, out);
+    for (; query->older != NULL; query = query->older) {
+        act(memory_printf(arena, "%s until=%u", name, query->since), query->older, out);
     }
 }
 
 static void for_each(struct generator *generator, query_fn act, struct buffer *out)
 {
+    struct arena *arena = &generator->arena;
+
     for (size_t i = 0; i < generator->n_sources; i++) {
         for (size_t j = 0; j < generator->sources[i].n_entities; j++) {
             const struct entity *entity = &generator->sources[i].entities[j];
 
             for (size_t k = 0; k < entity->n_queries; k++) {
-                act(memory_printf(&generator->arena, "%s.%s", entity->name,
-                                  entity->queries[k].name),
-                    &entity->queries[k], out);
+                for_each_form(arena,
+                              memory_printf(arena, "%s.%s", entity->name, entity->queries[k].name),
+                              &entity->queries[k], act, out);
             }
         }
     }
     for (size_t i = 0; i < generator->n_named_files; i++) {
-        for_each_named(&generator->arena, &generator->named_files[i], act, out);
+        const struct named_file *file = &generator->named_files[i];
+
+        for (size_t j = 0; j < file->n_queries; j++) {
+            for_each_form(arena, file->queries[j].name, file->queries[j].statement, act, out);
+        }
     }
 }
 

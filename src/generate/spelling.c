@@ -107,7 +107,7 @@ bool spelling_check_parameters(struct generator *generator, const struct directi
         if (!knows_parameter(kind, parameter, &generator->arena)) {
             report(&generator->diagnostics, parameter->at, "unknown parameter `%s` of %s",
                    parameter->name, kind->word);
-            report_note(&generator->diagnostics, "the parameters are:%stable, label",
+            report_note(&generator->diagnostics, "the parameters are:%stable label",
                         kind->parameters);
             good = false;
         }

@@ -10,6 +10,10 @@
 static void append_value(const struct entity *entity, const struct member *member,
                          struct buffer *sql)
 {
+    if (member->is_missing) {
+        buffer_append_string(sql, member->default_sql);
+        return;
+    }
     if (member->coalesce.text != NULL) {
         buffer_append_string(sql, "coalesce(");
     }
@@ -363,7 +367,7 @@ static void build_statement(struct generator *generator, struct entity *entity,
         build_id(generator, entity, statement);
         break;
     case STATEMENT_CREATE:
-        if (entity_is_association(entity)) {
+        if (entity->is_association) {
             build_create_many(generator, entity, statement);
         } else {
             build_create(generator, entity, statement);

@@ -2,19 +2,20 @@
 
 #include "generate/memory.h"
 #include "generate/method.h"
+#include "generate/naming.h"
 #include "generate/spelling.h"
 
 #include <string.h>
 
 static const struct kind statement_kinds[] = {
-    {"objects", STATEMENT_OBJECTS, true, false, " scan sort "},
-    {"names", STATEMENT_NAMES, true, false, " scan sort "},
-    {"id", STATEMENT_ID, false, false, " "},
-    {"create", STATEMENT_CREATE, false, false, " scan "},
-    {"create-or-replace", STATEMENT_CREATE_OR_REPLACE, false, false, " scan "},
-    {"update", STATEMENT_UPDATE, false, false, " scan "},
-    {"rename", STATEMENT_RENAME, false, false, " scan "},
-    {"delete", STATEMENT_DELETE, true, true, " scan "},
+    {"objects", STATEMENT_OBJECTS, true, false, " scan sort metric "},
+    {"names", STATEMENT_NAMES, true, false, " scan sort metric "},
+    {"id", STATEMENT_ID, false, false, " metric "},
+    {"create", STATEMENT_CREATE, false, false, " scan metric "},
+    {"create-or-replace", STATEMENT_CREATE_OR_REPLACE, false, false, " scan metric "},
+    {"update", STATEMENT_UPDATE, false, false, " scan metric "},
+    {"rename", STATEMENT_RENAME, false, false, " scan metric "},
+    {"delete", STATEMENT_DELETE, true, true, " scan metric "},
 };
 
 /* True: generated functions have another argument with this name. */
@@ -50,6 +51,26 @@ static bool read_exception(struct generator *generator, const struct directive *
         }
         exception->at = parameter->at;
         exception->is_allowed = true;
+    }
+    return true;
+}
+
+static bool read_label(struct generator *generator, const struct directive *directive,
+                       struct statement *statement)
+{
+    for (size_t i = 0; i < directive->n_parameters; i++) {
+        const struct parameter *parameter = &directive->parameters[i];
+
+        if (strcmp(parameter->name, "metric") != 0) {
+            continue;
+        }
+        if (!naming_is_snake(naming_replace(&generator->arena, parameter->value, '.', "_"))) {
+            report(&generator->diagnostics, parameter->at, "malformed value `%s` of `metric`",
+                   parameter->value);
+            report_note(&generator->diagnostics, "write a name such as `network.get`");
+            return false;
+        }
+        statement->label = parameter->value;
     }
     return true;
 }
@@ -101,17 +122,17 @@ static bool find_output(struct generator *generator, const struct entity *entity
     return true;
 }
 
-/* Checks that an association isn't deleted by joined fields, because that needs an id. */
+/* Checks that rows without an id aren't deleted by joined fields, because that needs one. */
 static bool check_deletes(struct generator *generator, const struct entity *entity,
                           const struct statement *statement)
 {
-    for (size_t i = 0; entity_is_association(entity) && i < statement->n_fields; i++) {
+    for (size_t i = 0; !entity_has_id(entity) && i < statement->n_fields; i++) {
         if (statement->fields[i]->join.table != NULL) {
             report(&generator->diagnostics, statement->at,
-                   "an association can't delete rows by `%s`, a column of another table",
+                   "rows without an id can't be deleted by `%s`, a column of another table",
                    statement->fields[i]->name);
             report_note(&generator->diagnostics,
-                        "use fields with columns of the association's own table");
+                        "use fields with columns of the entity's own table");
             return false;
         }
     }
@@ -128,7 +149,7 @@ static bool fits_association(enum statement_kind kind)
 static bool check_creates(struct generator *generator, const struct entity *entity,
                           const struct statement *statement)
 {
-    for (size_t i = 0; entity_is_association(entity) && i < entity_first_joined(entity); i++) {
+    for (size_t i = 0; entity->is_association && i < entity_first_joined(entity); i++) {
         const struct member *member = entity->columns[i];
 
         if (member->kind == TYPE_BYTES && (member->omit & OMIT_CREATE) == 0) {
@@ -154,6 +175,7 @@ static void read_statement(struct generator *generator, struct entity *entity,
         !spelling_check_parameters(generator, directive, spelling.kind) ||
         !read_exception(generator, directive, "scan", &statement.scan) ||
         !read_exception(generator, directive, "sort", &statement.sort) ||
+        !read_label(generator, directive, &statement) ||
         !spelling_read_fields(generator, entity, word->at, spelling.fields, &statement.fields,
                               &statement.n_fields)) {
         return;
@@ -161,11 +183,17 @@ static void read_statement(struct generator *generator, struct entity *entity,
     statement.kind = (enum statement_kind)spelling.kind->kind;
     statement.name =
         spelling_name(&generator->arena, spelling.kind->word, statement.fields, statement.n_fields);
-    if (entity_is_association(entity) && !fits_association(statement.kind)) {
+    if (entity->is_association && !fits_association(statement.kind)) {
         report(&generator->diagnostics, word->at, "an association can't have `%s`",
                statement.spelling);
         report_note(&generator->diagnostics, "the kinds are: objects, objects-by-FIELD, create, "
                                              "delete-by-FIELD");
+        return;
+    }
+    if (statement.kind == STATEMENT_ID && !entity_has_id(entity)) {
+        report(&generator->diagnostics, word->at, "`struct %s` has no `int64_t id`", entity->name);
+        report_note(&generator->diagnostics,
+                    "add it for the table's INTEGER PRIMARY KEY, or use GetOne");
         return;
     }
     if ((statement.kind == STATEMENT_DELETE && !check_deletes(generator, entity, &statement)) ||

@@ -115,6 +115,20 @@ static bool read_marshal(struct generator *generator, struct location at, const 
     return true;
 }
 
+static bool read_schema(struct generator *generator, struct location at, const char *value,
+                        struct member *member)
+{
+    member->schema = naming_number(value);
+    member->schema_at = at;
+    if (member->schema < 2) {
+        report(&generator->diagnostics, at, "malformed value `%s` of `schema`", value);
+        report_note(&generator->diagnostics,
+                    "write the version of the schema that adds the field, from 2 to 999");
+        member->schema = 0;
+    }
+    return member->schema != 0;
+}
+
 static bool read_pair(struct generator *generator, struct location at, const char *key,
                       const char *value, struct member *member)
 {
@@ -132,6 +146,9 @@ static bool read_pair(struct generator *generator, struct location at, const cha
     }
     if (strcmp(key, "omit") == 0) {
         return read_omissions(generator, at, value, member);
+    }
+    if (strcmp(key, "schema") == 0) {
+        return read_schema(generator, at, value, member);
     }
     if (tag_json_has(key)) {
         return tag_json_read(generator, at, key, value, member);
@@ -169,7 +186,7 @@ static bool read_pair(struct generator *generator, struct location at, const cha
         &generator->diagnostics,
         "the tags are: primary=yes, order=yes, marshal=json, marshal=yes, sql=T.C, join=T.C, "
         "leftjoin=T.C, joinon=T.C, jointo=C, joinas=NAME, coalesce=LITERAL, omit=KINDS, "
-        "references=X, embed=yes, since=VERSION, until=VERSION, "
+        "references=X, embed=yes, schema=N, since=VERSION, until=VERSION, "
         "json=NAME, json=no, readonly=yes, omitempty=yes, max=N, range=A..B, values=WORDS, "
         "default=VALUE, create_timestamp, update_timestamp, ignore");
     return false;

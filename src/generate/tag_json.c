@@ -203,7 +203,9 @@ bool tag_json_read(struct generator *generator, struct location at, const char *
     if (!find_reader(key)->read(generator, &tag, member)) {
         return false;
     }
-    if (member->json_tag.text == NULL && (strcmp(key, "json") != 0 || !member->is_hidden)) {
+    /* An added column has a default without JSON, too. */
+    if (member->json_tag.text == NULL && strcmp(key, "default") != 0 &&
+        (strcmp(key, "json") != 0 || !member->is_hidden)) {
         member->json_tag = (struct word){.at = at, .text = key};
     }
     return true;

@@ -57,6 +57,8 @@ struct field {
     const struct field_enum *enumeration; /* FIELD_ENUM. */
     const struct field_codec *codec;      /* FIELD_CUSTOM. */
     unsigned omit;                        /* Bits of enum field_omission, of columns. */
+    int64_t schema;        /* The version of the schema that has added the field; 0: the first. */
+    int64_t default_value; /* FIELD_INTEGER, FIELD_ENUM: the value of a missing member or column. */
 
     /* Members of JSON only. */
     bool is_key;       /* Part of the natural key; identifies an item of an array. */
@@ -67,7 +69,6 @@ struct field {
     int64_t minimum;
     int64_t maximum;
     size_t max;               /* Limit of bytes, items or pairs in requests; 0: none. */
-    int64_t default_value;    /* FIELD_INTEGER, FIELD_ENUM: the value of a missing member. */
     const char *const *names; /* FIELD_ENUM: the text of each value; NULL: JSON has the number. */
 };
 

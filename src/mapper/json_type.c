@@ -33,6 +33,38 @@ bool json_type_equal(const struct json_type *type, const void *a, const void *b)
     return true;
 }
 
+const struct field *json_type_find_newer(const struct json_type *type, const void *object,
+                                         int64_t schema)
+{
+    const struct field *found = NULL;
+
+    for (size_t i = 0; found == NULL && i < type->n_fields; i++) {
+        const struct field *field = &type->fields[i];
+        const size_t n_items = field->kind == FIELD_OBJECTS ? field_count(field, object) : 0;
+
+        if (field->schema > schema && !field_is_default(field, object)) {
+            return field;
+        }
+        for (size_t j = 0; found == NULL && j < n_items; j++) {
+            const char *items = *(const char *const *)field_of(field, object);
+
+            found = json_type_find_newer(field->items, items + j * field->items->size, schema);
+        }
+    }
+    return found;
+}
+
+void json_type_init_added(const struct json_type *type, const void *from, void *object)
+{
+    for (size_t i = 0; i < type->n_fields; i++) {
+        if (type->fields[i].schema != 0 && from != NULL) {
+            field_copy(&type->fields[i], object, from);
+        } else if (type->fields[i].schema != 0) {
+            field_set_default(&type->fields[i], object);
+        }
+    }
+}
+
 /* False also if TYPE has no key. */
 static bool same_key(const struct json_type *type, const void *a, const void *b)
 {
@@ -79,16 +111,24 @@ static bool is_used(const struct field *field, const void *object, const struct 
     return false;
 }
 
-/* Sets the members that the version SENT lacks in the N new ITEMS of the array STORED in OBJECT. */
+static bool is_unknown(const struct json_change *change, const struct field *member)
+{
+    return change->client_schema != 0 && member->schema > change->client_schema;
+}
+
+/* Sets the members that the version SENT or the client lacks in the N new ITEMS of the array STORED in
+ * OBJECT. */
 static void keep_members(const struct field *stored, const struct json_type *sent,
-                         const void *object, char *items, size_t n)
+                         const struct json_change *change, const void *object, char *items,
+                         size_t n)
 {
     for (size_t i = 0; i < stored->items->n_fields; i++) {
         const struct field *member = &stored->items->fields[i];
+        const bool is_in_version = json_type_find(sent, member->name) != NULL;
         size_t next = 0;
         bool must_search;
 
-        if (json_type_find(sent, member->name) != NULL) {
+        if (is_in_version && !is_unknown(change, member)) {
             continue;
         }
         must_search = is_used(stored, object, member);
@@ -96,6 +136,9 @@ static void keep_members(const struct field *stored, const struct json_type *sen
             char *item = items + j * sent->size;
             const void *old = must_search ? find_item(stored, object, item, &next) : NULL;
 
+            if (is_in_version && !field_is_default(member, item)) {
+                continue;
+            }
             if (old == NULL) {
                 field_set_default(member, item);
             } else {
@@ -105,9 +148,10 @@ static void keep_members(const struct field *stored, const struct json_type *sen
     }
 }
 
-static bool merge_array(const struct field *stored, const struct field *sent, const void *body,
-                        struct arena *arena, void *object)
+static bool merge_array(const struct field *stored, const struct field *sent,
+                        const struct json_change *change, struct arena *arena, void *object)
 {
+    const void *body = change->object;
     size_t size = sent->kind == FIELD_OBJECTS ? sent->items->size : sizeof(const char *);
     size_t n = field_count(sent, body);
     char *items = arena_calloc(arena, n, size);
@@ -119,7 +163,7 @@ static bool merge_array(const struct field *stored, const struct field *sent, co
         memcpy(items, *(const void *const *)field_of(sent, body), n * size);
     }
     if (sent->kind == FIELD_OBJECTS) {
-        keep_members(stored, sent->items, object, items, n);
+        keep_members(stored, sent->items, change, object, items, n);
     }
     *(void **)field_in(stored, object) = items;
     field_set_count(stored, object, n);
@@ -151,18 +195,19 @@ int json_type_merge(const struct json_type *stored, const struct json_change *ch
     assert(stored->size == change->type->size);
     for (size_t i = 0; ok && i < change->type->n_fields; i++) {
         const struct field *sent = &change->type->fields[i];
+        const bool is_given = (change->given >> i & 1) != 0;
 
-        if (sent->is_key || sent->is_read_only) {
+        if (sent->is_key || sent->is_read_only || (!is_given && is_unknown(change, sent)) ||
+            (change->is_only_added && sent->schema == 0)) {
             continue;
         }
         if (sent->kind == FIELD_MAP) {
             ok = merge_map(field_of(sent, change->object), change->is_patch, arena,
                            field_in(sent, object));
-        } else if (change->is_patch && (change->given >> i & 1) == 0) {
+        } else if (change->is_patch && !is_given) {
             continue;
         } else if (sent->kind == FIELD_OBJECTS || sent->kind == FIELD_STRINGS) {
-            ok = merge_array(json_type_find(stored, sent->name), sent, change->object, arena,
-                             object);
+            ok = merge_array(json_type_find(stored, sent->name), sent, change, arena, object);
         } else {
             field_copy(sent, object, change->object);
         }

@@ -50,6 +50,8 @@ void json_type_write(struct json_writer *w, const struct json_type *type, const 
 /* The same without the braces, for an object with further members. */
 void json_type_write_members(struct json_writer *w, const struct json_type *type,
                              const void *object);
+/* The same for only the members that a version of the schema has added. */
+void json_type_write_added(struct json_writer *w, const struct json_type *type, const void *object);
 void json_field_write(struct json_writer *w, const struct field *field, const void *object);
 
 /* Fills the struct at RET_OBJECT, which has type->size bytes. Missing members get their defaults
@@ -70,12 +72,25 @@ bool json_type_has(const struct json_type *type, uint64_t given, const char *nam
 /* True: A and B differ at most in read-only members. */
 bool json_type_equal(const struct json_type *type, const void *a, const void *b);
 
+/* Returns the first member of OBJECT or of its items that came after version SCHEMA, and hasn't its
+ * default; or NULL. */
+const struct field *json_type_find_newer(const struct json_type *type, const void *object,
+                                         int64_t schema);
+
+/* Gives the members that a version of the schema has added their values in FROM; if that is NULL,
+ * their defaults. A new record needs that, because its request may lack them. */
+void json_type_init_added(const struct json_type *type, const void *from, void *object);
+
 /* The body of a request that creates or changes a record. */
 struct json_change {
     const struct json_type *type; /* Of the request's version. */
     const void *object;           /* This and GIVEN are results of json_type_read(). */
     uint64_t given;
-    bool is_patch; /* Members that aren't given stay, and the pairs of maps are added. */
+    bool is_patch;      /* Members that aren't given stay, and the pairs of maps are added. */
+    bool is_only_added; /* Only members that a version of the schema has added change. */
+    /* Not 0: the client doesn't know the members that came after this version of the schema. So they
+     * stay unless they are given; in an item, unless they differ from their default. */
+    int64_t client_schema;
 };
 
 /* Applies CHANGE to OBJECT, whose table with all members is STORED. The key, read-only members and

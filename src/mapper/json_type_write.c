@@ -69,17 +69,28 @@ static bool is_written(const struct field *field, const void *object)
     return !(field->is_added || field->omits_empty) || !field_is_default(field, object);
 }
 
-void json_type_write_members(struct json_writer *w, const struct json_type *type,
-                             const void *object)
+static void write_members(struct json_writer *w, const struct json_type *type, const void *object,
+                          bool is_only_added)
 {
     for (size_t i = 0; i < type->n_fields; i++) {
         const struct field *field = &type->fields[i];
 
-        if (is_written(field, object)) {
+        if (is_written(field, object) && (!is_only_added || field->schema != 0)) {
             json_write_key(w, field->name);
             json_field_write(w, field, object);
         }
     }
+}
+
+void json_type_write_members(struct json_writer *w, const struct json_type *type,
+                             const void *object)
+{
+    write_members(w, type, object, false);
+}
+
+void json_type_write_added(struct json_writer *w, const struct json_type *type, const void *object)
+{
+    write_members(w, type, object, true);
 }
 
 void json_type_write(struct json_writer *w, const struct json_type *type, const void *object)

@@ -1,7 +1,6 @@
 #include "mapper/kind.h"
 
 #include "base/crc32.h"
-#include "db/copy.h"
 
 /* generate/kind.c has the SQL. Each statement with keys selects the first of these columns. */
 static const struct field key_columns[] = {
@@ -180,10 +179,9 @@ int mapper_kind_each_version(struct db_tx *tx, const struct mapper_kind *kind, i
     const struct db_value params[] = {db_integer(network_id),
                                       name != NULL ? db_text(name) : db_null()};
     struct version_taker taker = {take, data};
-    const struct db_copy_reader reader = {.data = &taker, .row = pass_version};
 
-    return db_copy_query_each(tx, name != NULL ? kind->version : kind->versions, params, &reader,
-                              error);
+    return db_query_each(tx, name != NULL ? kind->version : kind->versions, params, pass_version,
+                         &taker, error);
 }
 
 static int set_stamp(void *data, const struct db_value *row, size_t n_columns, struct error *error)
@@ -198,8 +196,7 @@ int mapper_kind_get_stamp(struct db_tx *tx, const struct mapper_kind *kind, int6
 {
     const struct db_value param = db_integer(id);
     uint64_t stamp = 0;
-    const struct db_copy_reader reader = {.data = &stamp, .row = set_stamp};
-    int rv = db_copy_query_each(tx, kind->version_by_id, &param, &reader, error);
+    int rv = db_query_each(tx, kind->version_by_id, &param, set_stamp, &stamp, error);
 
     if (rv == ERROR_NONE) {
         *ret_stamp = stamp;

@@ -179,7 +179,7 @@ int mapper_create(struct db_tx *tx, const struct mapper *mapper, const void *obj
     size_t n_values;
     int rv;
 
-    rv = mapper_encode(mapper, object, FIELD_OMIT_CREATE, &arena, &values, &n_values, error);
+    rv = mapper_encode(tx, mapper, object, FIELD_OMIT_CREATE, &arena, &values, &n_values, error);
     if (rv != ERROR_NONE) {
         goto err_after_arena;
     }
@@ -188,7 +188,7 @@ int mapper_create(struct db_tx *tx, const struct mapper *mapper, const void *obj
         goto err_after_arena;
     }
     rv = insert_references(tx, mapper, object, result.last_insert_id, &arena, error);
-    if (rv == ERROR_NONE) {
+    if (rv == ERROR_NONE && !mapper->has_no_id) {
         *ret_id = result.last_insert_id;
     }
 
@@ -205,7 +205,7 @@ int mapper_create_or_replace(struct db_tx *tx, const struct mapper *mapper, cons
     size_t n_values;
     int rv;
 
-    rv = mapper_encode(mapper, object, FIELD_OMIT_CREATE, &arena, &values, &n_values, error);
+    rv = mapper_encode(tx, mapper, object, FIELD_OMIT_CREATE, &arena, &values, &n_values, error);
     if (rv == ERROR_NONE) {
         rv = db_exec(tx, mapper->create_or_replace, values, NULL, error);
         rv = mapper_map_conflict(mapper, rv, error);
@@ -262,7 +262,7 @@ int mapper_update(struct db_tx *tx, const struct mapper *mapper, const struct db
     size_t n_values;
     int rv;
 
-    rv = mapper_encode(mapper, object, FIELD_OMIT_UPDATE, &arena, &values, &n_values, error);
+    rv = mapper_encode(tx, mapper, object, FIELD_OMIT_UPDATE, &arena, &values, &n_values, error);
     if (rv != ERROR_NONE) {
         goto err_after_arena;
     }

@@ -4,10 +4,11 @@
  * with the tables of its entity. So the code that binds parameters, decodes rows and maps errors
  * exists only once.
  *
- * Errors, besides those of db/tx.h:
+ * Errors, besides those of db/statement.h:
  *   ERROR_NOT_FOUND  `Network load balancer not found`
  *   ERROR_CONFLICT   `This "Network load balancer" entry already exists`
  *   ERROR_CORRUPT    `networks_load_balancers row 7: ports: expected text, found NULL`
+ *   ERROR_UNAVAILABLE  a write has a value for a column that this version of the schema lacks
  *
  * Several selectors in one call are joined by OR. No SQL is written at run time for this: all
  * selectors of one kind are passed as a JSON array to one statement, and the rows of several kinds
@@ -17,7 +18,7 @@
 
 #include "base/arena.h"
 #include "base/error.h"
-#include "db/tx.h"
+#include "db/statement.h"
 #include "mapper/entity.h"
 #include "mapper/field.h"
 #include "mapper/json_type.h"
@@ -56,7 +57,7 @@ struct mapper {
      * look up the row that these identify. */
     const unsigned *keys;
     unsigned n_keys;
-    bool has_no_id;        /* An association: the first column is a stored one. */
+    bool has_no_id;        /* The first column is a stored one. */
     const unsigned *order; /* Indexes of the values that order the rows; NULL: the natural key. */
     unsigned n_order;
     const struct mapper_reference *references;
@@ -110,7 +111,7 @@ MUST_CHECK int mapper_exists(struct db_tx *tx, const struct mapper *mapper,
                              const struct db_value *key, bool *ret_exists, struct error *error);
 
 /* Maps are written by deferred statements (see db/tx.h), here and in mapper_update().
- * ERROR_INVALID: a row that the natural key refers to doesn't exist. */
+ * ERROR_INVALID: a row that the natural key refers to doesn't exist. Without an id, RET_ID is unused. */
 MUST_CHECK int mapper_create(struct db_tx *tx, const struct mapper *mapper, const void *object,
                              int64_t *ret_id, struct error *error);
 /* Updates the row with the same natural key, if there is one. Doesn't write maps. */

@@ -1,6 +1,5 @@
 #include "mapper/query.h"
 
-#include "db/copy.h"
 #include "mapper/row.h"
 
 #include <inttypes.h>
@@ -110,9 +109,8 @@ int mapper_query_each(struct db_tx *tx, const struct db_stmt *stmt, const struct
 {
     struct arena arena = {0};
     struct each each = {stmt, row, arena_alloc(&arena, row->size), take, data};
-    const struct db_copy_reader reader = {.data = &each, .row = pass_on};
     int rv = each.object == NULL ? error_no_memory(error)
-                                 : db_copy_query_each(tx, stmt, params, &reader, error);
+                                 : db_query_each(tx, stmt, params, pass_on, &each, error);
 
     arena_close(&arena);
     return rv;

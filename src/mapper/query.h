@@ -1,14 +1,14 @@
 /* query.h - the runtime for the functions of named queries (doc/development/named-queries.md).
  *
  * Text and blobs of the results are in ARENA. Outputs stay as they are after an error. Errors,
- * besides those of db/tx.h:
+ * besides those of db/statement.h:
  *   ERROR_CORRUPT  `network.page: row 7: name: expected text, found a blob` */
 #ifndef LBSTATE_MAPPER_QUERY_H
 #define LBSTATE_MAPPER_QUERY_H
 
 #include "base/arena.h"
 #include "base/error.h"
-#include "db/tx.h"
+#include "db/statement.h"
 #include "mapper/entity.h"
 #include "mapper/field.h"
 
@@ -46,8 +46,7 @@ MUST_CHECK int mapper_query_many(struct db_tx *tx, const struct db_stmt *stmt,
                                  struct arena *arena, void **ret_rows, size_t *ret_n_rows,
                                  struct error *error);
 
-/* Passes each row to TAKE without copying its text. TX is a read on a copy (db/copy.h), and TAKE
- * must not use it. */
+/* Passes each row to TAKE without copying its text, as db_query_each() does. */
 MUST_CHECK int mapper_query_each(struct db_tx *tx, const struct db_stmt *stmt,
                                  const struct db_value *params, const struct mapper_row *row,
                                  mapper_take_fn take, void *data, struct error *error);

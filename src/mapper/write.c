@@ -4,6 +4,7 @@
 #include "base/json_writer.h"
 #include "base/utf8.h"
 
+#include <inttypes.h>
 #include <math.h>
 
 /* Maximum bytes of JSON for one statement; much less than the limit of a message. */
@@ -17,9 +18,22 @@ int mapper_map_conflict(const struct mapper *mapper, int rv, struct error *error
     return rv;
 }
 
-int mapper_encode(const struct mapper *mapper, const void *object, enum field_omission omit,
-                  struct arena *arena, struct db_value **ret_values, size_t *ret_n_values,
-                  struct error *error)
+/* The schema lacks COLUMN, so a later read would return its default. */
+static int check_unused(const struct db_tx *tx, const struct mapper *mapper,
+                        const struct field *column, const void *object, struct error *error)
+{
+    if (field_is_default(column, object) || db_tx_is_trial(tx)) {
+        return ERROR_NONE;
+    }
+    return error_set(error, ERROR_UNAVAILABLE,
+                     "%s: %s needs version %" PRId64
+                     " of the schema, but the database has %" PRId64,
+                     mapper->title, column->name, column->schema, db_tx_schema(tx));
+}
+
+int mapper_encode(const struct db_tx *tx, const struct mapper *mapper, const void *object,
+                  enum field_omission omit, struct arena *arena, struct db_value **ret_values,
+                  size_t *ret_n_values, struct error *error)
 {
     unsigned first_stored = mapper->has_no_id ? 0 : 1;
     size_t n = 0;
@@ -36,7 +50,9 @@ int mapper_encode(const struct mapper *mapper, const void *object, enum field_om
         if ((column->omit & omit) != 0) {
             continue;
         }
-        rv = row_encode_field(column, object, arena, &values[n++], error);
+        rv = column->schema != 0 && column->schema > db_tx_schema(tx)
+                 ? check_unused(tx, mapper, column, object, error)
+                 : row_encode_field(column, object, arena, &values[n++], error);
         if (rv != ERROR_NONE) {
             return rv;
         }
@@ -82,15 +98,15 @@ const char *mapper_write_value(struct json_writer *w, const struct db_value *val
 }
 
 /* Writes `[value, ...]`, the parameters of create for OBJECT. */
-static int write_row(const struct mapper *mapper, const void *object, struct json_writer *w,
-                     struct error *error)
+static int write_row(const struct db_tx *tx, const struct mapper *mapper, const void *object,
+                     struct json_writer *w, struct error *error)
 {
     struct arena arena = {0};
     struct db_value *values;
     size_t n_values;
     int rv;
 
-    rv = mapper_encode(mapper, object, FIELD_OMIT_CREATE, &arena, &values, &n_values, error);
+    rv = mapper_encode(tx, mapper, object, FIELD_OMIT_CREATE, &arena, &values, &n_values, error);
     if (rv != ERROR_NONE) {
         goto err_after_arena;
     }
@@ -123,7 +139,7 @@ static int create_batch(struct db_tx *tx, const struct mapper *mapper, const cha
     json_writer_init(&w, buffer, false);
     json_write_array_begin(&w);
     while (n < n_objects && buffer->size < BATCH_SIZE && rv == ERROR_NONE) {
-        rv = write_row(mapper, objects + n * mapper->object_size, &w, error);
+        rv = write_row(tx, mapper, objects + n * mapper->object_size, &w, error);
         n++;
     }
     json_write_array_end(&w);

@@ -12,9 +12,10 @@ MUST_CHECK int mapper_map_conflict(const struct mapper *mapper, int rv, struct e
 
 /* Returns the parameters of a statement for OBJECT: its stored columns without the id and without
  * columns that have OMIT, then the fields of the natural key that belong to other tables. The array
- * has room for a key after them. */
-MUST_CHECK int mapper_encode(const struct mapper *mapper, const void *object,
-                             enum field_omission omit, struct arena *arena,
+ * has room for a key after them. It lacks the columns that the schema of TX lacks; ERROR_UNAVAILABLE:
+ * such a one hasn't its default. */
+MUST_CHECK int mapper_encode(const struct db_tx *tx, const struct mapper *mapper,
+                             const void *object, enum field_omission omit, struct arena *arena,
                              struct db_value **ret_values, size_t *ret_n_values,
                              struct error *error);
 

@@ -475,8 +475,7 @@ static int check_load_balancers(struct store_tx *tx, int64_t network_id,
 static int check_staged(struct store_tx *tx, int64_t network_id, struct error *error)
 {
     const char *address = NULL;
-    int rv =
-        query_dependents_staged(tx->db, tx->schema, network_id, tx->arena, &address, NULL, error);
+    int rv = query_dependents_staged(tx->db, network_id, tx->arena, &address, NULL, error);
 
     if (address != NULL) {
         error_set(error, ERROR_INVALID, STAGED_NO_BGP ". Change %s first", address);

@@ -9,11 +9,11 @@ int store_holdings(struct store_request *request, struct store_tx *tx, struct er
     struct store_holdings_request *r = (struct store_holdings_request *)request;
     struct https_counts https;
     const char *text;
-    int rv = query_store_holdings_https(tx->db, tx->schema, &https, error);
+    int rv = query_store_holdings_https(tx->db, &https, error);
 
     if (rv == ERROR_NONE) {
-        rv = query_store_holdings(tx->db, tx->schema, https.n_addresses, https.n_certificates,
-                                  tx->arena, &text, error);
+        rv = query_store_holdings(tx->db, https.n_addresses, https.n_certificates, tx->arena, &text,
+                                  error);
     }
     if (rv == ERROR_NONE) {
         snprintf(r->text, sizeof r->text, "%s", text);

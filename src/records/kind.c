@@ -13,7 +13,7 @@ bool record_kind_exists(unsigned kind)
 
 bool record_kind_is_stored(const struct store_tx *tx, unsigned kind)
 {
-    return record_kind_exists(kind) && tx->schema >= record_descriptors[kind]->schema;
+    return record_kind_exists(kind) && tx->db->schema >= record_descriptors[kind]->schema;
 }
 
 bool record_kind_is_frontend(unsigned kind)

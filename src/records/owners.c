@@ -8,7 +8,7 @@
 int owner_get(struct store_tx *tx, enum record_kind kind, int64_t id, struct arena *arena,
               const char **ret_owner, struct error *error)
 {
-    if (tx->schema < SCHEMA_WITH_OWNERS) {
+    if (tx->db->schema < SCHEMA_WITH_OWNERS) {
         *ret_owner = "";
         return ERROR_NONE;
     }
@@ -37,7 +37,7 @@ int owner_set(struct store_tx *tx, enum record_kind kind, int64_t id, const char
     if (owner_equal(before, owner)) {
         return ERROR_NONE;
     }
-    assert(tx->schema >= SCHEMA_WITH_OWNERS);
+    assert(tx->db->schema >= SCHEMA_WITH_OWNERS);
     return mapper_kind_set_owner(tx->db, record_entity(kind), id, owner == NULL ? "" : owner,
                                  error);
 }

@@ -22,8 +22,7 @@ size_t change_entry_size(const struct change_entry *entry)
     return ROW_OVERHEAD + entry->changes.size + entry->events_size + entry->formers.size;
 }
 
-int change_log_add(struct db_tx *tx, int64_t schema, const struct change_entry *entry,
-                   struct error *error)
+int change_log_add(struct db_tx *tx, const struct change_entry *entry, struct error *error)
 {
     const int64_t size = (int64_t)change_entry_size(entry);
     const bool is_routine = entry->events_size == 0;
@@ -54,9 +53,9 @@ int change_log_add(struct db_tx *tx, int64_t schema, const struct change_entry *
                                                      changes_size, first, logged_at, formers_size,
                                                      formers, entry->project, error);
         } else {
-            rv = query_store_changes_create(tx, schema, entry->revision, size, events_size,
-                                            changes_size, first, is_routine ? size : 0, logged_at,
-                                            formers_size, formers, error);
+            rv = query_store_changes_create(tx, entry->revision, size, events_size, changes_size,
+                                            first, is_routine ? size : 0, logged_at, formers_size,
+                                            formers, error);
         }
     }
     buffer_close(&packed);
@@ -236,13 +235,13 @@ int change_log_is_complete(struct db_tx *tx, bool *ret_is_complete, struct error
     return rv;
 }
 
-int change_log_prune(struct db_tx *tx, int64_t schema, size_t size, int64_t *thinned,
-                     bool *ret_done, struct error *error)
+int change_log_prune(struct db_tx *tx, size_t size, int64_t *thinned, bool *ret_done,
+                     struct error *error)
 {
     struct db_exec_result of_quotas = {.rows_affected = 0};
     struct db_exec_result result;
     int64_t last = *thinned;
-    int rv = schema < SCHEMA_WITH_FORMERS
+    int rv = tx->schema < SCHEMA_WITH_FORMERS
                  ? ERROR_NONE
                  : query_store_changes_find_part(tx, *thinned, (int64_t)size, PRUNE_ROWS_MAX,
                                                  PRUNE_SIZE_MAX, &last, error);
@@ -253,13 +252,13 @@ int change_log_prune(struct db_tx *tx, int64_t schema, size_t size, int64_t *thi
     if (last > *thinned) {
         rv = query_store_changes_prune_routine(tx, *thinned, last, &result, error);
     }
-    if (rv == ERROR_NONE && schema >= SCHEMA_WITH_QUOTAS) {
+    if (rv == ERROR_NONE && tx->schema >= SCHEMA_WITH_QUOTAS) {
         rv = query_store_changes_prune_shares(tx, last, (int64_t)size / CHANGE_QUOTA_DIVISOR,
                                               PRUNE_ROWS_MAX, PRUNE_SIZE_MAX, &of_quotas, error);
     }
     if (rv == ERROR_NONE) {
-        rv = query_store_changes_prune(tx, schema, (int64_t)size, PRUNE_ROWS_MAX, PRUNE_SIZE_MAX,
-                                       &result, error);
+        rv = query_store_changes_prune(tx, (int64_t)size, PRUNE_ROWS_MAX, PRUNE_SIZE_MAX, &result,
+                                       error);
     }
     if (rv == ERROR_NONE) {
         *ret_done = last == *thinned && result.rows_affected == 0 && of_quotas.rows_affected == 0;

@@ -6,7 +6,7 @@
  * A user's write has events. An entry without any is "routine": a move of an address, for example.
  * A tenant's entry counts in the *quota* of its project. Routine entries, the entries of each
  * project, and all others displace only their own kind, so the older part of the log has gaps.
- * SCHEMA is the database's version. Errors are those of db/tx.h. */
+ * Errors are those of db/tx.h. */
 #ifndef LBSTATE_STORE_CHANGE_LOG_H
 #define LBSTATE_STORE_CHANGE_LOG_H
 
@@ -47,7 +47,7 @@ struct change_page {
 size_t change_entry_size(const struct change_entry *entry);
 
 /* The write is deferred. On a copy, the transaction can't read the entry (db_exec_unread()). */
-MUST_CHECK int change_log_add(struct db_tx *tx, int64_t schema, const struct change_entry *entry,
+MUST_CHECK int change_log_add(struct db_tx *tx, const struct change_entry *entry,
                               struct error *error);
 
 /* Reads the page that begins with revision AFTER + 1 into ARENA. The page
@@ -78,7 +78,7 @@ MUST_CHECK int change_log_is_complete(struct db_tx *tx, bool *ret_is_complete, s
  * stays until SIZE bytes of such entries are newer. So does a tenant's, while it is within its
  * project's quota. Before SCHEMA_WITH_FORMERS none stays. *RET_DONE: there were none. No routine
  * entry up to the revision *THINNED is left; it is 0 in the first call. */
-MUST_CHECK int change_log_prune(struct db_tx *tx, int64_t schema, size_t size, int64_t *thinned,
-                                bool *ret_done, struct error *error);
+MUST_CHECK int change_log_prune(struct db_tx *tx, size_t size, int64_t *thinned, bool *ret_done,
+                                struct error *error);
 
 #endif

@@ -39,7 +39,8 @@ void change_reader_unwatch(struct change_reader *reader, void *data);
 MUST_CHECK int change_reader_update(struct change_reader *reader, struct db_image **ret_image,
                                     struct error *error);
 
-/* change_reader_update() and READ, on the same image. READ must be short. */
+/* change_reader_update() and READ, on the same image. READ must be short. Its TX has DB_SCHEMA_NEWEST,
+ * so it runs only statements that are the same on each served schema. */
 MUST_CHECK int change_reader_run(struct change_reader *reader,
                                  int (*read)(struct db_tx *tx, void *data, struct error *error),
                                  void *data, struct error *error);

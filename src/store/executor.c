@@ -45,8 +45,8 @@ static int look_up(struct store_batch *batch, struct store_request *request)
     db_tx_set_context(&batch->tx, &context);
     rv = batch_load_revision(batch, &request->error);
     if (rv == ERROR_NONE) {
-        rv = request_ids_find(&batch->ids, &batch->tx, batch->schema, &request->arena, &stored,
-                              &request->replayed, &request->error);
+        rv = request_ids_find(&batch->ids, &batch->tx, &request->arena, &stored, &request->replayed,
+                              &request->error);
     }
     if (rv == ERROR_NONE && request->replayed && batch->schema >= SCHEMA_WITH_CHANGES) {
         rv = change_log_get(&batch->tx, stored.revision, &request->arena, &request->changes,
@@ -153,11 +153,8 @@ static bool must_run_on_engine(const struct store_request *request)
 static int run_request(struct store_batch *batch, struct store_request *request,
                        struct error *error)
 {
-    struct store_tx tx = {.db = &batch->tx,
-                          .arena = &request->arena,
-                          .schema = batch->schema,
-                          .request = request,
-                          .batch = batch};
+    struct store_tx tx = {
+        .db = &batch->tx, .arena = &request->arena, .request = request, .batch = batch};
     size_t n_recorded = batch->recording.writes.size;
     int rollback_rv;
     int rv;
@@ -262,11 +259,12 @@ static int begin_on_copy(struct store_batch *batch, struct error *error)
     }
     batch->on_copy = rv == ERROR_NONE;
     if (batch->on_copy) {
+        batch->tx.schema = batch->schema;
         /* All answers depend on the revision, errors too: batch_commit() checks it. */
         rv = batch_load_revision(batch, error);
     }
     if (batch->on_copy && rv == ERROR_NONE && batch->revision - batch->ids.known > IDS_BEHIND_MAX) {
-        rv = request_ids_follow(&batch->ids, &batch->tx, batch->schema, error);
+        rv = request_ids_follow(&batch->ids, &batch->tx, error);
     }
     if (batch->on_copy && rv != ERROR_NONE) {
         db_tx_rollback(&batch->tx);
@@ -320,6 +318,7 @@ static int run_batch(struct store_batch *batch, struct error *error)
         db_tx_rollback(&batch->tx);
         return rv;
     }
+    batch->tx.schema = batch->schema;
     if (batch->schema >= SCHEMA_WITH_DELTAS) {
         db_replica_allow_deltas(worker->store->replica);
     }
@@ -415,7 +414,6 @@ static int work(struct worker *worker, struct store_batch *batch, struct error *
 
 static int follow_on_copy(struct store_batch *batch, struct error *error)
 {
-    int64_t schema = 0;
     int rv = db_tx_begin(&batch->tx, batch->copy, DB_READ, &batch->worker->context, error);
 
     if (rv != ERROR_NONE) {
@@ -424,9 +422,9 @@ static int follow_on_copy(struct store_batch *batch, struct error *error)
     batch->revision_known = false;
     rv = batch_load_revision(batch, error);
     if (rv == ERROR_NONE && batch->revision - batch->ids.known > IDS_BEHIND_MAX) {
-        rv = schema_read_version(&batch->tx, &schema, error);
+        rv = schema_read_version(&batch->tx, &batch->tx.schema, error);
         if (rv == ERROR_NONE) {
-            rv = request_ids_follow_leader(&batch->ids, &batch->tx, schema, error);
+            rv = request_ids_follow_leader(&batch->ids, &batch->tx, error);
         }
     }
     db_tx_rollback(&batch->tx);

@@ -31,11 +31,8 @@ static int count_members_after(struct worker *worker, uint64_t id, int64_t *ret_
 static int write_history(struct store_batch *batch, struct error *error)
 {
     struct store_request request = {.name = "history_renew", .id_is_short_lived = true};
-    struct store_tx tx = {.db = &batch->tx,
-                          .arena = &request.arena,
-                          .schema = batch->schema,
-                          .request = &request,
-                          .batch = batch};
+    struct store_tx tx = {
+        .db = &batch->tx, .arena = &request.arena, .request = &request, .batch = batch};
     int rv = journal_renew_history(tx.db, error);
 
     if (rv == ERROR_NONE) {
@@ -70,6 +67,7 @@ static int renew_history(struct store_batch *batch, struct error *error)
     if (rv != ERROR_NONE) {
         return rv;
     }
+    batch->tx.schema = batch->schema;
     rv = write_history(batch, error);
     if (rv != ERROR_NONE) {
         db_tx_rollback(&batch->tx);

@@ -82,12 +82,12 @@ int journal_renew_history(struct db_tx *tx, struct error *error)
     return query_store_revision_renew_history(tx, history, error);
 }
 
-int journal_find_request(struct db_tx *tx, int64_t schema, struct arena *arena,
-                         struct journal_request *request, bool *ret_found, struct error *error)
+int journal_find_request(struct db_tx *tx, struct arena *arena, struct journal_request *request,
+                         bool *ret_found, struct error *error)
 {
     struct request_result row;
-    int rv = query_store_requests_find(tx, schema, request->revision, request->id, arena, &row,
-                                       ret_found, error);
+    int rv = query_store_requests_find(tx, request->revision, request->id, arena, &row, ret_found,
+                                       error);
 
     if (rv == ERROR_NONE && *ret_found) {
         request->result = row.result;
@@ -96,10 +96,10 @@ int journal_find_request(struct db_tx *tx, int64_t schema, struct arena *arena,
     return rv;
 }
 
-int journal_add_request(struct db_tx *tx, int64_t schema, const struct journal_request *request,
+int journal_add_request(struct db_tx *tx, const struct journal_request *request,
                         struct error *error)
 {
-    return query_store_requests_create(tx, schema, request->id, request->revision, request->result,
+    return query_store_requests_create(tx, request->id, request->revision, request->result,
                                        clock_wall_s(), request->key_note, request->is_short_lived,
                                        error);
 }

@@ -50,14 +50,14 @@ struct journal_request {
 };
 
 /* Checks whether the table has a row with the revision and the id of REQUEST. If so, sets its
- * RESULT and KEY_NOTE, which are in ARENA. SCHEMA is the database's version. */
-MUST_CHECK int journal_find_request(struct db_tx *tx, int64_t schema, struct arena *arena,
+ * RESULT and KEY_NOTE, which are in ARENA. */
+MUST_CHECK int journal_find_request(struct db_tx *tx, struct arena *arena,
                                     struct journal_request *request, bool *ret_found,
                                     struct error *error);
 
 /* The write is deferred. On a copy, the transaction can't read the row (db_exec_unread()). */
-MUST_CHECK int journal_add_request(struct db_tx *tx, int64_t schema,
-                                   const struct journal_request *request, struct error *error);
+MUST_CHECK int journal_add_request(struct db_tx *tx, const struct journal_request *request,
+                                   struct error *error);
 
 /* These delete some thousand ids up to revision LAST, oldest first. The newest id stays, because an
  * export shows its time. */

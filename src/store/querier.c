@@ -50,7 +50,7 @@ static int prepare(struct store_request *request, struct store_tx *tx, struct er
     int rv = journal_get_revision(tx->db, &request->revision, error);
 
     if (rv == ERROR_NONE) {
-        rv = schema_read_version(tx->db, &tx->schema, error);
+        rv = schema_read_version(tx->db, &tx->db->schema, error);
     }
     /* An administrator's SQL and dumps see the tables as they are. */
     return rv == ERROR_NONE && request->kind == STORE_LIST ? schema_views_create(tx, error) : rv;

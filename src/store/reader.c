@@ -148,14 +148,14 @@ int store_tx_count(struct store_tx *tx, size_t n_records, struct error *error)
 static void run(struct worker *worker, struct reading *reading, struct store_request *request)
 {
     struct db_tx db;
-    struct store_tx tx = {
-        .db = &db, .arena = &request->arena, .schema = reading->schema, .request = request};
+    struct store_tx tx = {.db = &db, .arena = &request->arena, .request = request};
 
     store_set_history(worker->store, reading->history);
     request->revision = reading->revision;
     request->image_number = db_image_number(reading->image);
     if (db_tx_begin(&db, reading->conn, DB_READ, &request->context, &request->error) ==
         ERROR_NONE) {
+        db.schema = reading->schema;
         if (schema_views_create(&tx, &request->error) == ERROR_NONE) {
             worker_run(request, &tx);
         }

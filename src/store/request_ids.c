@@ -82,8 +82,7 @@ static int make_room(struct request_ids *ids, size_t n, struct db_tx *tx, struct
     return ERROR_NONE;
 }
 
-int request_ids_follow(struct request_ids *ids, struct db_tx *tx, int64_t schema,
-                       struct error *error)
+int request_ids_follow(struct request_ids *ids, struct db_tx *tx, struct error *error)
 {
     struct request_id_row_list rows = {.n_objects = ROWS_MAX};
     int rv = ERROR_NONE;
@@ -91,7 +90,7 @@ int request_ids_follow(struct request_ids *ids, struct db_tx *tx, int64_t schema
     while (rv == ERROR_NONE && rows.n_objects == ROWS_MAX) {
         struct arena arena = {0};
 
-        rv = query_store_requests_get(tx, schema, ids->known, ROWS_MAX, &arena, &rows, error);
+        rv = query_store_requests_get(tx, ids->known, ROWS_MAX, &arena, &rows, error);
         if (rv == ERROR_NONE && 4 * (ids->n_used + rows.n_objects) >= 3 * ids->n_slots) {
             rv = make_room(ids, rows.n_objects, tx, error);
         }
@@ -114,10 +113,9 @@ int request_ids_follow(struct request_ids *ids, struct db_tx *tx, int64_t schema
     return rv;
 }
 
-int request_ids_follow_leader(struct request_ids *ids, struct db_tx *tx, int64_t schema,
-                              struct error *error)
+int request_ids_follow_leader(struct request_ids *ids, struct db_tx *tx, struct error *error)
 {
-    if (schema >= SCHEMA_WITH_CHANGES) {
+    if (tx->schema >= SCHEMA_WITH_CHANGES) {
         int64_t oldest = 0;
         int rv = query_store_requests_find_short_lived(tx, ids->short_lived_pruned, &oldest, NULL,
                                                        error);
@@ -127,14 +125,14 @@ int request_ids_follow_leader(struct request_ids *ids, struct db_tx *tx, int64_t
         }
         ids->short_lived_pruned = oldest != 0 ? oldest : ids->committed;
     }
-    return request_ids_follow(ids, tx, schema, error);
+    return request_ids_follow(ids, tx, error);
 }
 
-int request_ids_find(struct request_ids *ids, struct db_tx *tx, int64_t schema, struct arena *arena,
+int request_ids_find(struct request_ids *ids, struct db_tx *tx, struct arena *arena,
                      struct journal_request *request, bool *ret_found, struct error *error)
 {
     uint32_t hash = request_ids_hash(ids, request->id);
-    int rv = request_ids_follow(ids, tx, schema, error);
+    int rv = request_ids_follow(ids, tx, error);
 
     *ret_found = false;
     if (rv != ERROR_NONE || ids->n_slots == 0) {
@@ -145,7 +143,7 @@ int request_ids_find(struct request_ids *ids, struct db_tx *tx, int64_t schema, 
          i = (i + 1) & (ids->n_slots - 1)) {
         if (ids->slots[i].hash == hash) {
             request->revision = ids->slots[i].revision;
-            rv = journal_find_request(tx, schema, arena, request, ret_found, error);
+            rv = journal_find_request(tx, arena, request, ret_found, error);
         }
     }
     return rv;

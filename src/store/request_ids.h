@@ -40,19 +40,18 @@ void request_ids_begin(struct request_ids *ids, int64_t revision);
 
 /* Reads the ids that were added since the last call. request_ids_find() does this, too; calling it
  * more often keeps that short. ERROR_NO_MEMORY, and the errors of db_query(). */
-MUST_CHECK int request_ids_follow(struct request_ids *ids, struct db_tx *tx, int64_t schema,
-                                  struct error *error);
+MUST_CHECK int request_ids_follow(struct request_ids *ids, struct db_tx *tx, struct error *error);
 
 /* request_ids_follow() for a node that doesn't lead. It also finds out which ids the leader has
  * pruned. */
-MUST_CHECK int request_ids_follow_leader(struct request_ids *ids, struct db_tx *tx, int64_t schema,
+MUST_CHECK int request_ids_follow_leader(struct request_ids *ids, struct db_tx *tx,
                                          struct error *error);
 
 /* Looks for the id of REQUEST. If it is found, sets REQUEST's revision, and the fields that
  * journal_find_request() sets. Errors as above. */
-MUST_CHECK int request_ids_find(struct request_ids *ids, struct db_tx *tx, int64_t schema,
-                                struct arena *arena, struct journal_request *request,
-                                bool *ret_found, struct error *error);
+MUST_CHECK int request_ids_find(struct request_ids *ids, struct db_tx *tx, struct arena *arena,
+                                struct journal_request *request, bool *ret_found,
+                                struct error *error);
 
 void request_ids_close(struct request_ids *ids);
 

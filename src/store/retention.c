@@ -69,7 +69,7 @@ uint64_t retention_due_us(const struct retention *retention)
     return short_lived_us < all_us ? short_lived_us : all_us;
 }
 
-static int prune_part(struct retention *next, struct db_tx *tx, int64_t schema, uint64_t now_us,
+static int prune_part(struct retention *next, struct db_tx *tx, uint64_t now_us,
                       struct error *error)
 {
     const struct retention_mark *mark = next_short_lived(next);
@@ -77,8 +77,8 @@ static int prune_part(struct retention *next, struct db_tx *tx, int64_t schema, 
     int rv = ERROR_NONE;
 
     if (is_log_due(next)) {
-        if (schema >= SCHEMA_WITH_CHANGES) {
-            rv = change_log_prune(tx, schema, next->log_size, &next->thinned, &done, error);
+        if (tx->schema >= SCHEMA_WITH_CHANGES) {
+            rv = change_log_prune(tx, next->log_size, &next->thinned, &done, error);
         }
         next->n_logged = done ? 0 : next->n_logged;
     } else if (now_us >= all_due_us(next)) {
@@ -86,7 +86,7 @@ static int prune_part(struct retention *next, struct db_tx *tx, int64_t schema, 
         if (done) {
             memmove(next->marks, next->marks + 1, --next->n_marks * sizeof *next->marks);
         }
-    } else if (schema >= SCHEMA_WITH_CHANGES) {
+    } else if (tx->schema >= SCHEMA_WITH_CHANGES) {
         assert(mark != NULL);
         rv = journal_prune_short_lived(tx, mark->revision, &next->short_lived_pruned, error);
     } else {
@@ -110,7 +110,8 @@ int retention_prune(struct retention *retention, struct db_conn *conn,
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = prune_part(&next, &tx, schema, now_us, error);
+    tx.schema = schema;
+    rv = prune_part(&next, &tx, now_us, error);
     if (rv != ERROR_NONE) {
         db_tx_rollback(&tx);
         return rv;

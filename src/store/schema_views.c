@@ -12,5 +12,6 @@
 
 int schema_views_create(struct store_tx *tx, struct error *error)
 {
-    return tx->schema == 1 ? db_copy_define(tx->db, LOAD_BALANCERS FORWARDS, error) : ERROR_NONE;
+    return tx->db->schema == 1 ? db_copy_define(tx->db, LOAD_BALANCERS FORWARDS, error)
+                               : ERROR_NONE;
 }

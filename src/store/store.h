@@ -72,9 +72,8 @@ struct store_request;
  * outstanding: call db_tx_flush() before db_conn_exec_sql() or db_conn_query_sql() on its
  * connection. */
 struct store_tx {
-    struct db_tx *db;    /* For the generated functions. */
+    struct db_tx *db;    /* For the generated functions. It has the version of the schema. */
     struct arena *arena; /* The request's own; its owner closes it. */
-    int64_t schema;      /* The version that the database has; see upgrade.h. */
     /* Set by RUN: it has written what only this newer version may store, so its caller must not let
      * it succeed. 0: it hasn't. The store doesn't read it. */
     int64_t needed_schema;

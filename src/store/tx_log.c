@@ -99,7 +99,7 @@ int store_tx_log(struct store_tx *tx, const struct change *change, struct error 
     change_encode(&tx->changes, change);
     rv = store_tx_check_log(tx, error);
     /* Beyond this size add_entry() drops all former records. */
-    if (rv == ERROR_NONE && change_has_former(change) && tx->schema >= SCHEMA_WITH_FORMERS &&
+    if (rv == ERROR_NONE && change_has_former(change) && tx->db->schema >= SCHEMA_WITH_FORMERS &&
         tx->formers.size <= STORE_CHANGES_SIZE_MAX) {
         rv = log_former(tx, change, start, error);
     }
@@ -147,7 +147,7 @@ static const char *find_quota(const struct store_tx *tx, const struct change_ent
     struct changes changes = entry->changes;
     struct change first;
 
-    return tx->is_rationed && tx->schema >= SCHEMA_WITH_QUOTAS && entry->events_size > 0 &&
+    return tx->is_rationed && tx->db->schema >= SCHEMA_WITH_QUOTAS && entry->events_size > 0 &&
                    change_next(&changes, &first)
                ? first.project
                : NULL;
@@ -172,7 +172,7 @@ static int add_entry(struct store_tx *tx, struct error *error)
     entry.project = find_quota(tx, &entry);
     tx->request->changes = (struct changes){copy, entry.changes.size};
     tx->batch->n_logged += change_entry_size(&entry);
-    return change_log_add(tx->db, tx->schema, &entry, error);
+    return change_log_add(tx->db, &entry, error);
 }
 
 int store_tx_record(struct store_tx *tx, struct error *error)
@@ -195,8 +195,8 @@ int store_tx_record(struct store_tx *tx, struct error *error)
                          request->name, STORE_RESULT_SIZE_MAX);
     }
     tx->request->n_events = changes_are_reset(store_tx_changes(tx)) ? 0 : tx->n_events;
-    if (tx->schema >= SCHEMA_WITH_CHANGES) {
+    if (tx->db->schema >= SCHEMA_WITH_CHANGES) {
         rv = add_entry(tx, error);
     }
-    return rv == ERROR_NONE ? journal_add_request(tx->db, tx->schema, &row, error) : rv;
+    return rv == ERROR_NONE ? journal_add_request(tx->db, &row, error) : rv;
 }

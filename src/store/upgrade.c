@@ -188,5 +188,6 @@ int store_require_schema(struct store *store, int64_t version, struct error *err
 
 int store_tx_require_schema(struct store_tx *tx, int64_t version, struct error *error)
 {
-    return tx->schema >= version ? ERROR_NONE : refuse(tx->request->store, "The request", error);
+    return tx->db->schema >= version ? ERROR_NONE
+                                     : refuse(tx->request->store, "The request", error);
 }

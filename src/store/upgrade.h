@@ -20,7 +20,8 @@ int64_t store_copy_version(struct store *store);
 int64_t store_schema_version(struct store *store);
 
 /* Runs READ on this node's newest copy, whichever schema that has. READ must be short, because the
- * loop waits. ERROR_UNAVAILABLE: there is no copy. Errors of READ and of db/tx.h. */
+ * loop waits. It sets tx->schema before a statement that depends on that. ERROR_UNAVAILABLE: there is no
+ * copy. Errors of READ and of db/tx.h. */
 MUST_CHECK int store_read_now(struct store *store,
                               int (*read)(struct db_tx *tx, void *data, struct error *error),
                               void *data, struct error *error);

@@ -26,6 +26,7 @@ void golden_fails(int rv, enum error_code code, const char *message);
 int64_t golden_integer(const char *sql);
 
 #define GOLDEN_CASES(DO)                                                                           \
+    DO(added) \
     DO(association)                                                                                \
     DO(coalesce)                                                                                   \
     DO(column)                                                                                     \
@@ -47,6 +48,7 @@ int64_t golden_integer(const char *sql);
     DO(minimal)                                                                                    \
     DO(named)                                                                                      \
     DO(names)                                                                                      \
+    DO(no_id) \
     DO(omit)                                                                                       \
     DO(order)                                                                                      \
     DO(references)                                                                                 \

@@ -32,7 +32,9 @@ test_golden_behaviour_SOURCES = test/golden/behaviour.c test/golden/behaviour.h 
 	test/golden/right/versions/expect.mapper.c test/golden/right/embed/behaviour.c \
 	test/golden/right/embed/expect.mapper.c test/golden/right/members/behaviour.c \
 	test/golden/right/members/expect.mapper.c test/golden/right/named/behaviour.c \
-	test/golden/right/named/input.queries.c
+	test/golden/right/named/input.queries.c test/golden/right/added/behaviour.c \
+	test/golden/right/added/expect.mapper.c test/golden/right/no_id/behaviour.c \
+	test/golden/right/no_id/expect.mapper.c
 test_golden_behaviour_CPPFLAGS = $(AM_CPPFLAGS) -DCASES_DIR='"$(abs_top_srcdir)/test/golden/right"'
 
 TESTS += test/golden/golden.sh
@@ -45,6 +47,10 @@ update-golden: src/generate/generate-database$(EXEEXT)
 
 # What is built stands beside the cases of right/, so their files are named.
 EXTRA_DIST += \
+	test/golden/right/no_id/input.h test/golden/right/no_id/schema.sql \
+	test/golden/right/no_id/expect.mapper.h \
+	test/golden/right/added/input.h test/golden/right/added/schema.sql \
+	test/golden/right/added/released test/golden/right/added/expect.mapper.h \
 	test/golden/right/named/input.sql test/golden/right/named/schema.sql \
 	test/golden/right/named/released test/golden/right/named/input.queries.h \
 	test/golden/right/embed/input.h test/golden/right/embed/schema.sql \

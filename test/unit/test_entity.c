@@ -1,9 +1,11 @@
 /* The mappers of src/entity, on a real engine. */
+#include "db/tx.h"
+#include "entity/external_address.mapper.h"
+#include "entity/external_address.queries.h"
 #include "entity/network.mapper.h"
 #include "entity/network_frontend.mapper.h"
 #include "entity/project.mapper.h"
 #include "entity/server_config.mapper.h"
-#include "records/addresses/external_address.h"
 #include "test/lib/cmocka_all.h"
 #include "test/unit/mapper_fixture.h"
 
@@ -175,7 +177,6 @@ static void a_forward_comes_back_as_it_went(void **state)
 
 static void an_address_has_one_frontend(void **state)
 {
-    struct store_tx store = {.db = &tx, .arena = &arena};
     struct external_address address = {.address = "203.0.113.9"};
     struct external_address got;
     struct network_forward forward = {.frontend.listen_address = "203.0.113.9"};
@@ -190,17 +191,17 @@ static void an_address_has_one_frontend(void **state)
     address.network_id = network;
     address.network_forward_id = some_i64(forward_id);
     address.network_load_balancer_id = some_i64(create_balancer(network, "203.0.113.9"));
-    assert_int_equal(external_address_create(&store, &address, &last_error), ERROR_INVALID);
+    assert_int_equal(external_address_create(&tx, &address, &last_error), ERROR_INVALID);
     address.network_load_balancer_id = (struct opt_i64){0};
-    succeed(external_address_create(&store, &address, &last_error));
-    succeed(external_address_get(&store, uplink, "203.0.113.9", &got, &last_error));
+    succeed(external_address_create(&tx, &address, &last_error));
+    succeed(external_address_get_one(&tx, uplink, "203.0.113.9", &arena, &got, &last_error));
     assert_true(got.network_forward_id.set);
     assert_int_equal(got.network_forward_id.value, forward_id);
     assert_false(got.network_load_balancer_id.set);
     /* The load balancer on the same address comes too late. */
     address.network_load_balancer_id = some_i64(1);
     address.network_forward_id = (struct opt_i64){0};
-    assert_int_equal(external_address_create(&store, &address, &last_error), ERROR_CONFLICT);
+    assert_int_equal(external_address_create(&tx, &address, &last_error), ERROR_CONFLICT);
     /* It is free again once the forward is gone. */
     succeed(network_forward_delete_by_network_id_and_listen_address(&tx, network, "203.0.113.9",
                                                                     &last_error));
@@ -209,14 +210,13 @@ static void an_address_has_one_frontend(void **state)
 
 static void an_own_address_goes_with_its_network(void **state)
 {
-    struct store_tx store = {.db = &tx, .arena = &arena};
     struct external_address address = {.address = "203.0.113.9"};
     int64_t uplink = create_network("up", (struct opt_i64){0});
 
     (void)state;
     address.uplink_id = uplink;
     address.network_id = create_network("n", some_i64(uplink));
-    succeed(external_address_create(&store, &address, &last_error));
+    succeed(external_address_create(&tx, &address, &last_error));
     assert_int_equal(network_delete_by_id(&tx, uplink, &last_error), ERROR_INVALID);
     succeed(network_delete_by_id(&tx, address.network_id, &last_error));
     assert_int_equal(integer("SELECT count(*) FROM networks_external_addresses"), 0);
@@ -274,9 +274,8 @@ static void other_entities_come_back_too(void **state)
 {
     struct project project = {.name = "p", .description = "x"};
     struct server_config setting = {.key = "cluster.https_address", .value = "[::1]:8443"};
-    struct store_tx store = {.db = &tx, .arena = &arena};
     struct external_address address = {.address = "203.0.113.9"};
-    struct external_address_list addresses;
+    struct address_in_use_list addresses;
     struct server_config_list settings;
     struct project got;
     bool exists = false;
@@ -308,14 +307,14 @@ static void other_entities_come_back_too(void **state)
 
     address.network_id = create_network("n", (struct opt_i64){0});
     address.uplink_id = address.network_id;
-    succeed(external_address_create(&store, &address, &last_error));
-    succeed(query_networks_external_addresses_get_by_prefix(store.db, address.uplink_id, "203.",
-                                                            store.arena, &addresses, &last_error));
+    succeed(external_address_create(&tx, &address, &last_error));
+    succeed(query_networks_external_addresses_get_by_prefix(&tx, address.uplink_id, "203.", &arena,
+                                                            &addresses, &last_error));
     assert_int_equal(addresses.n_objects, 1);
-    assert_true(external_address_is_own(&addresses.objects[0]));
+    assert_int_equal(addresses.objects[0].network_id, address.network_id);
     assert_string_equal(addresses.objects[0].address, "203.0.113.9");
-    succeed(query_networks_external_addresses_get_own(store.db, address.network_id, store.arena,
-                                                      &addresses, &last_error));
+    succeed(query_networks_external_addresses_get_own(&tx, address.network_id, &arena, &addresses,
+                                                      &last_error));
     assert_int_equal(addresses.n_objects, 1);
 }
 

@@ -4,6 +4,7 @@
  * malloc(), calloc() and realloc() of our own code are wrapped by the linker. The
  * libraries keep theirs: jansson 2.14 doesn't survive without memory. */
 #include "base/string_map.h"
+#include "db/tx.h"
 #include "entity/network_frontend.mapper.h"
 #include "test/golden/right/association/expect.mapper.h"
 #include "test/golden/right/create_or_replace/expect.mapper.h"

@@ -278,9 +278,7 @@ static void index_drops_pruned_ids_behind_an_old_key(void **state)
 
     assert_int_equal(db_tx_begin(&tx, conn, DB_READ, &context, &error), ERROR_NONE);
     request_ids_begin(&ids, N_OLD);
-    assert_int_equal(
-        request_ids_find(&ids, &tx, schema_of_program.version, &arena, &key, &found, &error),
-        ERROR_NONE);
+    assert_int_equal(request_ids_find(&ids, &tx, &arena, &key, &found, &error), ERROR_NONE);
     assert_true(found);
     assert_in_range(ids.n_used, N_OLD / 10, N_OLD / 2);
     db_tx_rollback(&tx);

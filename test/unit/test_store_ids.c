@@ -80,10 +80,8 @@ static void assert_found(struct db_conn *conn, struct request_ids *ids, int64_t 
 
     begin_write(&tx, conn, &context);
     request_ids_begin(ids, committed);
-    assert_int_equal(journal_add_request(&tx, SCHEMA_WITH_CHANGES, &added, &error), ERROR_NONE);
-    assert_int_equal(
-        request_ids_find(ids, &tx, SCHEMA_WITH_CHANGES, &arena, &wanted, &found, &error),
-        ERROR_NONE);
+    assert_int_equal(journal_add_request(&tx, &added, &error), ERROR_NONE);
+    assert_int_equal(request_ids_find(ids, &tx, &arena, &wanted, &found, &error), ERROR_NONE);
     if (!found) {
         fail_msg("%s isn't found", id);
     }
@@ -120,7 +118,7 @@ static void add_id(struct db_tx *tx, int64_t revision, bool is_short_lived)
         .revision = revision, .id = id, .result = "", .is_short_lived = is_short_lived};
 
     snprintf(id, sizeof id, "%d", (int)revision);
-    assert_int_equal(journal_add_request(tx, SCHEMA_WITH_CHANGES, &added, &error), ERROR_NONE);
+    assert_int_equal(journal_add_request(tx, &added, &error), ERROR_NONE);
 }
 
 /* The leader keeps the first id for long, and the last 100 of the others. */
@@ -148,8 +146,7 @@ static void follower_forgets_the_ids_that_the_leader_has_pruned(void **state)
         if (revision % 50 == 0) {
             assert_int_equal(db_exec(&tx, &prune, NULL, NULL, &error), ERROR_NONE);
             request_ids_begin(&ids, revision);
-            assert_int_equal(request_ids_follow_leader(&ids, &tx, SCHEMA_WITH_CHANGES, &error),
-                             ERROR_NONE);
+            assert_int_equal(request_ids_follow_leader(&ids, &tx, &error), ERROR_NONE);
         }
     }
     assert_int_equal(ids.known, 2000);
@@ -160,9 +157,7 @@ static void follower_forgets_the_ids_that_the_leader_has_pruned(void **state)
         bool found;
 
         snprintf(id, sizeof id, "%d", revision);
-        assert_int_equal(
-            request_ids_find(&ids, &tx, SCHEMA_WITH_CHANGES, &arena, &wanted, &found, &error),
-            ERROR_NONE);
+        assert_int_equal(request_ids_find(&ids, &tx, &arena, &wanted, &found, &error), ERROR_NONE);
         assert_int_equal(found, revision == 1 || revision > 1900);
     }
     db_tx_rollback(&tx);

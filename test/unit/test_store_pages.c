@@ -151,8 +151,7 @@ static int prune_log(struct store_request *request, struct store_tx *tx, struct 
     int rv = store_tx_unwatched(tx, NULL, error);
 
     (void)request;
-    return rv != ERROR_NONE ? rv
-                            : change_log_prune(tx->db, tx->schema, 100000, &thinned, &done, error);
+    return rv != ERROR_NONE ? rv : change_log_prune(tx->db, 100000, &thinned, &done, error);
 }
 
 /* Pruning frees some 470 pages here. SQLite changes half of them before it frees them. */

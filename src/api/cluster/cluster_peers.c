@@ -277,11 +277,11 @@ static int run_join(struct store_request *request, struct store_tx *tx, struct e
 {
     const struct join_request *body = &((struct joining *)request)->body;
 
-    if (tx->schema < body->oldest_schema || tx->schema > body->schema_version) {
+    if (tx->db->schema < body->oldest_schema || tx->db->schema > body->schema_version) {
         return error_set(error, ERROR_INVALID,
                          "The cluster has schema version %lld, but the joining server has %lld: "
                          "install the same version of lbstate",
-                         (long long)tx->schema, (long long)body->schema_version);
+                         (long long)tx->db->schema, (long long)body->schema_version);
     }
     return store_member_join(request, tx, error);
 }

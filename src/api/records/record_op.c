@@ -191,12 +191,21 @@ int record_op_prepare_v1(struct record_op *op, struct http_request *http, struct
     return rv != ERROR_NONE ? rv : finish_body(op, error);
 }
 
+/* Only for the kinds whose collection has body_offset. */
+static void *body_of(const struct record_op *op)
+{
+    return (char *)op->request + op->collection->body_offset;
+}
+
 /* OP has a body. */
 static bool has_additions(const struct record_op *op)
 {
     const struct store_frontend_request *r = (const struct store_frontend_request *)op->request;
+    const struct json_change sent = body_sent(record_entity(op->collection->kind), body_of(op));
 
-    return (op->collection->body_config != NULL &&
+    return (sent.type != NULL &&
+            json_type_find_newer(sent.type, sent.object, SCHEMA_OF_PREVIOUS_RELEASE) != NULL) ||
+           (op->collection->body_config != NULL &&
             additions_in_config(op->collection->body_config(op->request))) ||
            (is_frontend(op) && additions_in_fields(r->kind, &r->body->frontend));
 }
@@ -215,9 +224,13 @@ void record_op_require_schema(const struct record_op *op, struct api_call *call)
 void record_op_suit_client(const struct record_op *op, const struct http_request *http)
 {
     assert(!op->is_v1);
+    if (record_op_has_body(op)) {
+        body_set_client_schema(record_entity(op->collection->kind), body_of(op),
+                               client_release_schema(http));
+    }
     if (is_frontend(op)) {
         ((struct store_frontend_request *)op->request)->keeps_backups =
-            client_release_if_outdated(http) != NULL;
+            client_release_lacks_backups(http);
     }
 }
 
@@ -471,7 +484,7 @@ static int run_unwatched(const struct record_op *op, const struct record_view *c
     const size_t n_logged = store_tx_changes(tx).size;
     struct record_view former;
     struct error ignored; /* The step reports it in its own words. */
-    const bool is_update = tx->schema >= SCHEMA_WITH_FORMERS && may_update_settings(op) &&
+    const bool is_update = tx->db->schema >= SCHEMA_WITH_FORMERS && may_update_settings(op) &&
                            record_op_find(op, tx, &former, &ignored) == ERROR_NONE;
     int rv = record_op_is_for_files(op) ? run_unless_equal(op, current, run, tx, error)
                                         : run_and_report(op, current, run, tx, error);
@@ -481,11 +494,11 @@ static int run_unwatched(const struct record_op *op, const struct record_view *c
                : rv;
 }
 
-/* OP has changed its record. Only the first such operation of a dry run gets the warning. */
-static void note_additions(const struct record_op *op, struct record_run *run, struct store_tx *tx)
+/* An operation with additions has changed its record on the previous schema. Only the first such
+ * operation of a dry run gets the warning. */
+static void note_additions(struct record_run *run, struct store_tx *tx)
 {
-    if (tx->schema < SCHEMA_WITH_ADDITIONS && tx->needed_schema == 0 && record_op_has_body(op) &&
-        has_additions(op)) {
+    if (tx->needed_schema == 0) {
         tx->needed_schema = SCHEMA_WITH_ADDITIONS;
         warnings_add(run->warnings, "This change updates the schema. No node can return to the "
                                     "previous release afterwards");
@@ -503,11 +516,14 @@ int record_op_run(const struct record_op *op, const struct record_view *current,
         record_op_skip(op, current, run);
         return ERROR_NONE;
     }
+    tx->db->is_trial =
+        tx->db->schema < SCHEMA_WITH_ADDITIONS && record_op_has_body(op) && has_additions(op);
     rv = is_watched(op) ? run_and_report(op, current, run, tx, error)
                         : run_unwatched(op, current, run, tx, error);
-    if (rv == ERROR_NONE && store_tx_changes(tx).size > n_logged) {
-        note_additions(op, run, tx);
+    if (rv == ERROR_NONE && tx->db->is_trial && store_tx_changes(tx).size > n_logged) {
+        note_additions(run, tx);
     }
+    tx->db->is_trial = false;
     return rv;
 }
 

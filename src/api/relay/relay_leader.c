@@ -205,7 +205,7 @@ void relay_send_to_leader(struct relay *r)
     if (!is_get) {
         add_header(r, "If-Match", r->terms.if_match);
         add_header(r, "If-None-Match", r->terms.if_none_match);
-        add_header(r, CLIENT_RELEASE_HEADER, client_release_if_outdated(http));
+        add_header(r, CLIENT_RELEASE_HEADER, client_release_to_forward(http));
         add_header(r, RELAY_KEEP_SCHEMA_HEADER, http_header_get(http, RELAY_KEEP_SCHEMA_HEADER));
     }
     add_header(r, "Lbstate-Request-Id", r->terms.id);

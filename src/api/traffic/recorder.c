@@ -175,7 +175,7 @@ static int read_all(struct store_request *request, struct store_tx *tx, struct e
 {
     struct round *round = (struct round *)request;
     const uint64_t start_us = clock_thread_cpu_us();
-    int rv = tx->schema >= SCHEMA_WITH_LEASES
+    int rv = tx->db->schema >= SCHEMA_WITH_LEASES
                  ? status_read(request, tx, error)
                  : error_set(error, ERROR_UNAVAILABLE, "The schema is too old for the status");
 

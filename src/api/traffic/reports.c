@@ -39,7 +39,7 @@ static int read_members(struct store_request *request, struct store_tx *tx, stru
 {
     struct lease_call *l = (struct lease_call *)request;
 
-    l->level = leases_level_of_schema(tx->schema);
+    l->level = leases_level_of_schema(tx->db->schema);
     return traffic_members_read(tx, l->own_id, &l->members, error);
 }
 

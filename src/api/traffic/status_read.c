@@ -278,7 +278,7 @@ int status_read(struct store_request *request, struct store_tx *tx, struct error
                                   .is_own_view = found->is_own_view,
                                   .n_wanted_places = found->n_wanted_places,
                                   .asks_health = found->roster.asks_health,
-                                  .needed_level = leases_level_of_schema(tx->schema)}};
+                                  .needed_level = leases_level_of_schema(tx->db->schema)}};
     int rv;
 
     found->summary.unstored = found->roster.unstored;

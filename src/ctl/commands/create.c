@@ -1,7 +1,6 @@
 #include "ctl/commands/create.h"
 
 #include "base/xalloc.h"
-#include "ctl/commands/frontends/backend_state.h"
 #include "ctl/commands/record_input.h"
 #include "ctl/io/text.h"
 #include "ctl/io/xjson.h"
@@ -63,7 +62,7 @@ static int post(struct ctl *ctl, const char *path, const struct file_kind *kind,
     struct buffer chosen = {0};
     int rv;
 
-    buffer_printf(&chosen, "%s%s", backend_state_needs_v2(record) ? "/2.0" : "/1.0",
+    buffer_printf(&chosen, "%s%s", fields_need_v2(record, kind->fields) ? "/2.0" : "/1.0",
                   path + strlen("/1.0"));
     rv = record_input_send(ctl, input, kind, "POST", xalloc_string(&chosen), NULL, record, NULL,
                            error);

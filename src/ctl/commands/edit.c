@@ -2,8 +2,8 @@
 
 #include "base/xalloc.h"
 #include "ctl/advice.h"
+#include "ctl/commands/added_fields.h"
 #include "ctl/commands/frontends/backend_state.h"
-#include "ctl/commands/frontends/load_balancer.h"
 #include "ctl/commands/mention.h"
 #include "ctl/commands/record_input.h"
 #include "ctl/io/editor.h"
@@ -112,6 +112,7 @@ static int find_lost_states(struct ctl *ctl, const json_t *before, const json_t 
 /* What the user has written. */
 struct edit {
     const struct file_kind *kind;
+    const char *path; /* Of the record, in either version of the API. */
     struct input input;
     json_t *record; /* Made of INPUT. */
 };
@@ -132,6 +133,7 @@ static int replace(struct ctl *ctl, const struct edit *edit, const struct origin
 
         backend_state_copy(record, marked);
         json_decref(marked);
+        added_fields_copy(record, before, edit->kind->fields);
     }
     if (compares && before == NULL) {
         rv = record_get(ctl, original->path, &before, NULL, error);
@@ -156,17 +158,17 @@ static int replace(struct ctl *ctl, const struct edit *edit, const struct origin
     return rv;
 }
 
-/* A record_attempt for a load balancer. DATA is a struct edit. */
+/* A record_attempt. DATA is a struct edit. */
 static int replace_in_v2(struct ctl *ctl, void *data, struct lbstate_error *error)
 {
-    struct original original = {.is_v2 = true};
-    int rv = load_balancer_path_v2(ctl, &original.path, error);
+    const struct edit *edit = data;
+    struct original original = {.path = xalloc_check(strdup(edit->path)), .is_v2 = true};
+    int rv;
 
+    record_path_to_v2(original.path);
+    rv = record_get(ctl, original.path, &original.record, &original.etag, error);
     if (rv == LBSTATE_OK) {
-        rv = record_get(ctl, original.path, &original.record, &original.etag, error);
-    }
-    if (rv == LBSTATE_OK) {
-        rv = replace(ctl, data, &original, error);
+        rv = replace(ctl, edit, &original, error);
     }
     close_original(&original);
     return rv;
@@ -176,7 +178,7 @@ static int replace_in_v2(struct ctl *ctl, void *data, struct lbstate_error *erro
 static int put(struct ctl *ctl, const struct original *original, const struct file_kind *kind,
                const char *file, struct lbstate_error *error)
 {
-    struct edit edit = {.kind = kind};
+    struct edit edit = {.kind = kind, .path = original->path};
     int rv = record_input_read(ctl, file, kind, &edit.input, error);
 
     if (rv != LBSTATE_OK) {
@@ -190,7 +192,7 @@ static int put(struct ctl *ctl, const struct original *original, const struct fi
         if (kind->name_field != NULL) {
             warn_of_other_name(ctl, &edit.input, kind);
         }
-        rv = !original->is_v2 && backend_state_needs_v2(edit.record)
+        rv = !original->is_v2 && fields_need_v2(edit.record, kind->fields)
                  ? record_repeat(ctl, replace_in_v2, &edit, error)
                  : replace(ctl, &edit, original, error);
         json_decref(edit.record);
@@ -262,15 +264,20 @@ static int end_file(const char *file, int rv, struct lbstate_error *error)
     return rv;
 }
 
-/* Reads ORIGINAL, which has its path in /1.0. A load balancer comes from /2.0 if that is served, because
- * only that ETag changes with a backend's weight or state. */
+/* Reads ORIGINAL, which has its path in /1.0. A record with fields that only /2.0 has comes from there
+ * if that is served, because only that ETag changes with them. */
 static int read_original(struct ctl *ctl, const struct file_kind *kind, struct original *original,
                          struct lbstate_error *error)
 {
-    int rv = kind == &file_kinds[FILE_KIND_LOAD_BALANCER]
-                 ? backend_state_get(ctl, &original->record, &original->etag, error)
-                 : LBSTATE_OK;
+    int rv = LBSTATE_OK;
 
+    if (kind == &file_kinds[FILE_KIND_LOAD_BALANCER] || fields_have_added(kind->fields)) {
+        char *path = xalloc_check(strdup(original->path));
+
+        record_path_to_v2(path);
+        rv = record_get_v2(ctl, NULL, path, &original->record, &original->etag, error);
+        free(path);
+    }
     if (rv != LBSTATE_OK) {
         return rv;
     }
@@ -281,9 +288,8 @@ static int read_original(struct ctl *ctl, const struct file_kind *kind, struct o
     json_object_del(original->record, "owner");
     backend_state_add_defaults(original->record);
     original->is_v2 = true;
-    free(original->path);
-    original->path = NULL;
-    return load_balancer_path_v2(ctl, &original->path, error);
+    record_path_to_v2(original->path);
+    return LBSTATE_OK;
 }
 
 static int edit_on_terminal(struct ctl *ctl, struct original *original,

@@ -4,6 +4,7 @@
 #include "client/call.h"
 #include "ctl/io/json_text.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -144,6 +145,41 @@ int record_get(struct ctl *ctl, const char *path, json_t **ret_record, char **re
     }
     lbstate_response_close(&response);
     return rv;
+}
+
+int record_get_v2(struct ctl *ctl, const char *project, const char *path, json_t **ret_object,
+                  char **ret_etag, struct lbstate_error *error)
+{
+    struct lbstate_response response;
+    int rv = record_read(ctl, project, path, &response, error);
+    /* A 503 that passes mustn't be taken for an old cluster. That refuses /2.0 again and again,
+     * while it serves /1.0. */
+    bool serves_v1 =
+        rv == LBSTATE_REFUSED && error->http_status == 503 && record_can_read(ctl, false);
+
+    if (serves_v1) {
+        rv = record_read(ctl, project, path, &response, error);
+    }
+    *ret_object = NULL;
+    if (rv == LBSTATE_OK) {
+        rv = record_decode(&response, JSON_OBJECT, ret_object, error);
+        if (rv == LBSTATE_OK && ret_etag != NULL) {
+            *ret_etag = response.etag;
+            response.etag = NULL;
+        }
+        lbstate_response_close(&response);
+    } else if (rv == LBSTATE_REFUSED &&
+               (error->http_status == 404 || (error->http_status == 503 && serves_v1))) {
+        rv = LBSTATE_OK;
+    }
+    return rv;
+}
+
+void record_path_to_v2(char *path)
+{
+    assert(strncmp(path, "/1.0/", strlen("/1.0/")) == 0 ||
+           strncmp(path, "/2.0/", strlen("/2.0/")) == 0);
+    path[1] = '2';
 }
 
 int record_get_to_print(struct ctl *ctl, record_path make_path, json_t **ret_record,

@@ -29,6 +29,14 @@ int record_list(struct ctl *ctl, const char *path, json_t **ret_records,
 int record_get(struct ctl *ctl, const char *path, json_t **ret_record, char **ret_etag,
                struct lbstate_error *error);
 
+/* Gets the object at PATH of /2.0. *RET_OBJECT is NULL if the daemon or the cluster is too old for
+ * /2.0, or if the record was deleted since the caller read it. RET_ETAG may be NULL. */
+int record_get_v2(struct ctl *ctl, const char *project, const char *path, json_t **ret_object,
+                  char **ret_etag, struct lbstate_error *error);
+
+/* Changes PATH, that of a record in either version of the API, to that in /2.0. */
+void record_path_to_v2(char *path);
+
 /* Sends REQUEST. The answer must be an object; RET_OBJECT is for json_decref(). */
 int record_call(struct ctl *ctl, const struct lbstate_request *request, json_t **ret_object,
                 struct lbstate_error *error);

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "ctl/advice.h"
+#include "ctl/commands/added_fields.h"
 #include "ctl/commands/record_input.h"
 #include "ctl/io/xjson.h"
 
@@ -20,7 +21,7 @@ static const char *const writable_members[] = {"roles",  "failure_domain", "desc
 #define N_WRITABLE_MEMBERS (sizeof writable_members / sizeof writable_members[0])
 
 /* Returns the members of RECORD that a PUT may change. */
-static json_t *record_writable(const json_t *record)
+static json_t *record_writable(json_t *record)
 {
     json_t *writable = xalloc_check(json_object());
 
@@ -29,6 +30,11 @@ static json_t *record_writable(const json_t *record)
 
         if (value != NULL) {
             xjson_set(writable, writable_members[i], json_incref(value));
+        }
+    }
+    for (void *i = json_object_iter(record); i != NULL; i = json_object_iter_next(record, i)) {
+        if (added_fields_have(json_object_iter_key(i))) {
+            xjson_set(writable, json_object_iter_key(i), json_incref(json_object_iter_value(i)));
         }
     }
     return writable;
@@ -53,7 +59,7 @@ static const struct file_kind *frontend_kind_of(const json_t *record)
 }
 
 /* Puts RECORD, which was BEFORE until it was changed. */
-static int put(struct ctl *ctl, const char *path, const json_t *before, const json_t *record,
+static int put(struct ctl *ctl, const char *path, const json_t *before, json_t *record,
                const char *etag, struct lbstate_error *error)
 {
     const struct file_kind *kind = frontend_kind_of(record);

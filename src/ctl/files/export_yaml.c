@@ -56,7 +56,8 @@ static bool is_initial(enum file_kind_id kind, const json_t *record)
 {
     const char *description = member_text(record, "description");
 
-    if (json_object_size(json_object_get(record, "config")) > 0) {
+    if (json_object_size(json_object_get(record, "config")) > 0 ||
+        fields_use_added(record, file_kinds[kind].fields)) {
         return false;
     }
     return kind == FILE_KIND_SERVER ||

@@ -18,6 +18,7 @@ struct dump_reader {
     /* Prepared once for each table: they get the config and the owner of a row's id. */
     sqlite3_stmt *config;
     sqlite3_stmt *owner; /* NULL: the dump has no owners. */
+    sqlite3_stmt *added; /* The added fields, as one object. NULL: the dump has none. */
     struct lbstate_error *error;
 };
 
@@ -209,6 +210,22 @@ static int set_owner(struct dump_reader *reader, const struct dump_row *row)
     return step == SQLITE_DONE ? rv : fail_sql(reader);
 }
 
+static int set_added(struct dump_reader *reader, const struct dump_row *row)
+{
+    json_t *added;
+    int rv = bind_id(reader, row, reader->added);
+
+    if (rv != LBSTATE_OK || sqlite3_step(reader->added) != SQLITE_ROW) {
+        return rv != LBSTATE_OK ? rv : fail_sql(reader);
+    }
+    added = json_loads((const char *)sqlite3_column_text(reader->added, 0), JSON_ALLOW_NUL, NULL);
+    if (added == NULL) {
+        return wrong(reader, row, "a text in it isn't UTF-8");
+    }
+    return json_object_update_new(row->object, added) == 0 ? LBSTATE_OK
+                                                           : client_no_memory(reader->error);
+}
+
 /* -- The kinds ---------------------------------------------------------------
  * The columns begin with id, name and description. Each function reads the further ones. */
 
@@ -316,10 +333,36 @@ static int add_row(struct dump_reader *reader, const struct table *table, sqlite
     if (rv == LBSTATE_OK && reader->owner != NULL) {
         rv = set_owner(reader, &row);
     }
+    if (rv == LBSTATE_OK && reader->added != NULL) {
+        rv = set_added(reader, &row);
+    }
     if (rv == LBSTATE_OK) {
         rv = import_offer(reader->walk, &row.source, &input, reader->error);
     }
     input_close(&input);
+    return rv;
+}
+
+/* A dump of an earlier release or of Incus lacks the columns. */
+static int prepare_added(struct dump_reader *reader, const struct table *table)
+{
+    struct buffer sql = {0};
+    int rv = LBSTATE_OK;
+
+    for (const struct field *field = file_kinds[table->kind].fields; field->name != NULL; field++) {
+        if (field->column != NULL && has_column(reader, table->name, field->column)) {
+            /* The patch drops the members that are null. */
+            buffer_printf(&sql, "%s'%s', %s",
+                          sql.size == 0 ? "SELECT json_patch('{}', json_object(" : ", ",
+                          field->name, field->column_sql);
+        }
+    }
+    if (sql.size > 0 || buffer_failed(&sql)) {
+        buffer_printf(&sql, ")) FROM %s WHERE id = ?", table->name);
+        rv = buffer_string(&sql) != NULL ? prepare(reader, sql.data, &reader->added)
+                                         : client_no_memory(reader->error);
+    }
+    buffer_close(&sql);
     return rv;
 }
 
@@ -339,6 +382,9 @@ static int add_table(struct dump_reader *reader, const struct table *table)
     if (rv == LBSTATE_OK && has_column(reader, owners, NULL)) {
         rv = prepare(reader, sql, &reader->owner);
     }
+    if (rv == LBSTATE_OK) {
+        rv = prepare_added(reader, table);
+    }
     while (rv == LBSTATE_OK && (step = sqlite3_step(stmt)) == SQLITE_ROW) {
         rv = add_row(reader, table, stmt);
     }
@@ -348,11 +394,12 @@ static int add_table(struct dump_reader *reader, const struct table *table)
     sqlite3_finalize(stmt);
     sqlite3_finalize(reader->config);
     sqlite3_finalize(reader->owner);
-    reader->config = reader->owner = NULL;
+    sqlite3_finalize(reader->added);
+    reader->config = reader->owner = reader->added = NULL;
     return rv;
 }
 
-/* Besides the fields that all frontends have, only their lists are read. */
+/* Besides the fields that all frontends have and the added ones, only their lists are read. */
 static int add_frontends(struct dump_reader *reader, enum file_kind_id kind)
 {
     const char *name = file_kinds[kind].table;
@@ -362,7 +409,8 @@ static int add_frontends(struct dump_reader *reader, enum file_kind_id kind)
 
     buffer_append_string(&rows, "SELECT f.id, f.listen_address, f.description, n.name, p.name");
     for (const struct field *field = file_kinds[kind].fields; field->name != NULL; field++) {
-        if (field->type == FIELD_RECORD_LIST || field->type == FIELD_TEXT_LIST) {
+        if (!field->is_added &&
+            (field->type == FIELD_RECORD_LIST || field->type == FIELD_TEXT_LIST)) {
             buffer_printf(&rows, ", f.%s AS %s", field->name, field->name);
         }
     }

@@ -123,6 +123,7 @@ static bool is_untouched(const struct step *step)
         return true;
     }
     return strcmp(step->name, "default") == 0 &&
+           !fields_use_added(step->before, file_kinds[step->kind].fields) &&
            ((step->kind == FILE_KIND_PROJECT &&
              strcmp(description, "Default Incus project") == 0) ||
             (step->kind == FILE_KIND_CLUSTER_GROUP &&

@@ -49,6 +49,43 @@ bool fields_is_stray_key(const struct input *input, const char *field, const cha
             strstr(reason, "configuration key") != NULL);
 }
 
+bool fields_need_v2(const json_t *record, const struct field *fields)
+{
+    bool needs = false;
+
+    for (const struct field *field = fields; !needs && field->name != NULL; field++) {
+        const json_t *value = json_object_get(record, field->name);
+
+        needs = field->use == FIELD_API_2 && value != NULL;
+        for (size_t i = 0; !needs && field->type == FIELD_RECORD_LIST && i < json_array_size(value);
+             i++) {
+            needs = fields_need_v2(json_array_get(value, i), field->fields);
+        }
+    }
+    return needs;
+}
+
+bool fields_have_added(const struct field *fields)
+{
+    for (const struct field *field = fields; field->name != NULL; field++) {
+        if (field->is_added ||
+            (field->type == FIELD_RECORD_LIST && fields_have_added(field->fields))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool fields_use_added(const json_t *record, const struct field *fields)
+{
+    for (const struct field *field = fields; field->name != NULL; field++) {
+        if (field->is_added && json_object_get(record, field->name) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void fields_keep(json_t *record, const struct field *fields)
 {
     const char *key;

@@ -31,6 +31,11 @@ struct field {
     enum field_type type;
     const struct field *fields; /* Of the records of a FIELD_RECORD_LIST. */
     enum field_use use;
+    bool is_key;   /* It identifies an item of a list, alone or with others. */
+    bool is_added; /* A version of the schema has added it (ctl/commands/added_fields.h). */
+    /* Of an added field that has a column; else NULL. The SQL gives its JSON, or NULL for the default. */
+    const char *column;
+    const char *column_sql;
 };
 
 /* Gives the members of INPUT, a mapping, the types of FIELDS in place, and removes the ignored and
@@ -46,6 +51,15 @@ int fields_check(struct input *input, const struct field *fields, json_t *warnin
 /* True: the daemon's REASON to refuse FIELD is that it is an unknown config key, and that key has no
  * value in the checked INPUT. It is then probably a part of another key or value. */
 bool fields_is_stray_key(const struct input *input, const char *field, const char *reason);
+
+/* True: RECORD, or an item of its lists, has a member that FIELDS mark as FIELD_API_2. */
+bool fields_need_v2(const json_t *record, const struct field *fields);
+
+/* True: FIELDS, or those of their lists' items, have an added field. */
+bool fields_have_added(const struct field *fields);
+
+/* True: RECORD itself has an added field of FIELDS. */
+bool fields_use_added(const json_t *record, const struct field *fields);
 
 /* Removes the members from RECORD that aren't in FIELDS. */
 void fields_keep(json_t *record, const struct field *fields);

@@ -1,8 +1,9 @@
 #include "records/addresses/free_address.h"
 
+#include "entity/external_address.mapper.h"
+#include "entity/external_address.queries.h"
 #include "entity/network_external_subnet.mapper.h"
 #include "records/frontends/floating_targets.h"
-#include "records/addresses/external_address.h"
 #include "records/kind.h"
 #include "records/addresses/served.h"
 #include "rules/records/frontend.h"
@@ -362,7 +363,8 @@ static int try_address(struct search *search, const struct ip *ip, struct error 
         return add_conflict(search, ip, error);
     }
     if (rv == ERROR_NONE) {
-        rv = external_address_get(search->tx, search->uplink->id, text, &held, error);
+        rv = external_address_get_one(search->tx->db, search->uplink->id, text, search->tx->arena,
+                                      &held, error);
     }
     if (rv == ERROR_NOT_FOUND) {
         search->is_found = true;

@@ -1,6 +1,6 @@
 #include "records/addresses/frontend_address.h"
 
-#include "records/addresses/external_address.h"
+#include "entity/external_address.mapper.h"
 #include "records/addresses/served.h"
 #include "records/addresses/uplink.h"
 #include "records/lookup.h"
@@ -58,7 +58,8 @@ int frontend_address_check_own(struct store_tx *tx, struct frontend_address *add
     if (network->type == NETWORK_LAN) {
         return ERROR_NONE;
     }
-    rv = external_address_get(tx, network->uplink_id.value, address->text, &held, error);
+    rv = external_address_get_one(tx->db, network->uplink_id.value, address->text, tx->arena, &held,
+                                  error);
     if (rv == ERROR_NOT_FOUND) {
         error_clear(error);
         return ERROR_NONE;
@@ -211,13 +212,14 @@ int frontend_address_hold(struct store_tx *tx, const struct frontend_address *ad
         return ERROR_NONE;
     }
     if (address->is_networks_own) {
-        rv = query_networks_external_addresses_delete(tx->db, held.uplink_id, held.address, error);
+        rv = external_address_delete_many_by_uplink_id_and_address(tx->db, held.uplink_id,
+                                                                   held.address, NULL, error);
         if (rv != ERROR_NONE) {
             return rv;
         }
     }
     assert(offset != 0);
     *(struct opt_i64 *)(void *)((char *)&held + offset) = some_i64(id);
-    rv = external_address_create(tx, &held, error);
+    rv = external_address_create(tx->db, &held, error);
     return rv == ERROR_CONFLICT ? overlap_host(address, error) : rv;
 }

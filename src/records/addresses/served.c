@@ -64,7 +64,7 @@ static int check_source_pools(struct store_tx *tx, const char *address, struct e
 static int check_records(struct store_tx *tx, const char *address, struct error *error)
 {
     struct served_address_list rows;
-    int rv = query_served_get_owners(tx->db, tx->schema, address, tx->arena, &rows, error);
+    int rv = query_served_get_owners(tx->db, address, tx->arena, &rows, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < rows.n_objects; i++) {
         const struct served_address *row = &rows.objects[i];
@@ -89,7 +89,7 @@ int served_check_rights(struct store_tx *tx, const char *address, struct error *
 {
     struct served_address_list rows;
     bool exists = false;
-    int rv = query_served_get_owners(tx->db, tx->schema, address, tx->arena, &rows, error);
+    int rv = query_served_get_owners(tx->db, address, tx->arena, &rows, error);
 
     for (size_t i = 0; rv == ERROR_NONE && !exists && i < rows.n_objects; i++) {
         const struct served_address *row = &rows.objects[i];
@@ -114,7 +114,7 @@ int served_list_addresses(struct store_tx *tx, struct buffer *ips, struct error 
     for (size_t i = 0; i < sources.n_objects; i++) {
         buffer_append(ips, &sources.objects[i].ip, sizeof(struct ip));
     }
-    if (rv == ERROR_NONE && tx->schema >= SCHEMA_WITH_SERVED_ADDRESSES) {
+    if (rv == ERROR_NONE && tx->db->schema >= SCHEMA_WITH_SERVED_ADDRESSES) {
         rv = query_served_get_all(tx->db, &arena, &rows, error);
     }
     for (size_t i = 0; rv == ERROR_NONE && i < rows.n_objects; i++) {
@@ -204,7 +204,7 @@ int served_check_member(struct store_tx *tx, const struct cluster_member *member
     int rv;
 
     /* Members also change under older schemas, which have other tables and nothing served. */
-    if (tx->schema < SCHEMA_WITH_CHANGES || !served_parse_host(member->address, &ip)) {
+    if (tx->db->schema < SCHEMA_WITH_CHANGES || !served_parse_host(member->address, &ip)) {
         return ERROR_NONE;
     }
     ip_format(&ip, host);

@@ -7,7 +7,7 @@
 /* Reads and changes of members also run on older schemas. */
 static bool has_table(const struct store_tx *tx)
 {
-    return tx->schema >= SCHEMA_WITH_SOURCE_ADDRESSES;
+    return tx->db->schema >= SCHEMA_WITH_SOURCE_ADDRESSES;
 }
 
 /* Appends ROW to LIST if it counts. */

@@ -1,8 +1,9 @@
 #include "records/addresses/uplink.h"
 
+#include "entity/external_address.mapper.h"
+#include "entity/external_address.queries.h"
 #include "entity/network.queries.h"
 #include "entity/network_external_subnet.mapper.h"
-#include "records/addresses/external_address.h"
 #include "records/addresses/routed_subnet.h"
 #include "records/lookup.h"
 #include "rules/keys/config_key.h"
@@ -216,7 +217,8 @@ static bool is_taken(const struct ip *ip, void *data)
         return false;
     }
     ip_format(ip, text);
-    rv = external_address_get(search->tx, search->uplink_id, text, &held, &search->error);
+    rv = external_address_get_one(search->tx->db, search->uplink_id, text, search->tx->arena, &held,
+                                  &search->error);
     if (rv != ERROR_NOT_FOUND) {
         return rv == ERROR_NONE;
     }
@@ -361,7 +363,7 @@ static int overlap_address(struct store_tx *tx, int64_t uplink_id, const char *a
     struct external_address held;
     char host[IP_TEXT_SIZE];
     struct ip ip;
-    int rv = external_address_get(tx, uplink_id, address, &held, error);
+    int rv = external_address_get_one(tx->db, uplink_id, address, tx->arena, &held, error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -415,7 +417,7 @@ static int hold_address(struct store_tx *tx, const struct network *network, cons
         .address = address,
         .network_id = network->id,
     };
-    int rv = external_address_create(tx, &held, error);
+    int rv = external_address_create(tx->db, &held, error);
 
     return rv == ERROR_CONFLICT ? overlap_address(tx, held.uplink_id, address, error) : rv;
 }
@@ -444,7 +446,8 @@ static int is_held(struct store_tx *tx, const struct network *network, const cha
                    bool *ret_held, struct error *error)
 {
     struct external_address held;
-    int rv = external_address_get(tx, network->uplink_id.value, address, &held, error);
+    int rv = external_address_get_one(tx->db, network->uplink_id.value, address, tx->arena, &held,
+                                      error);
 
     *ret_held = rv == ERROR_NONE && held.network_id == network->id;
     if (rv == ERROR_NOT_FOUND) {
@@ -458,19 +461,20 @@ static int is_held(struct store_tx *tx, const struct network *network, const cha
 static int release_addresses(struct store_tx *tx, const struct network *network,
                              char own[][IP_TEXT_SIZE], size_t n_own, struct error *error)
 {
-    struct external_address_list held;
+    struct address_in_use_list held;
     int rv =
         query_networks_external_addresses_get_own(tx->db, network->id, tx->arena, &held, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < held.n_objects; i++) {
-        const struct external_address *h = &held.objects[i];
+        const struct address_in_use *h = &held.objects[i];
         bool wanted = false;
 
         for (size_t j = 0; j < n_own && h->uplink_id == network->uplink_id.value; j++) {
             wanted = wanted || strcmp(h->address, own[j]) == 0;
         }
         if (!wanted) {
-            rv = query_networks_external_addresses_delete(tx->db, h->uplink_id, h->address, error);
+            rv = external_address_delete_many_by_uplink_id_and_address(tx->db, h->uplink_id,
+                                                                       h->address, NULL, error);
         }
     }
     return rv;
@@ -516,12 +520,12 @@ static int check_addresses_in(struct store_tx *tx, const struct network *network
     int rv = ERROR_NONE;
 
     for (unsigned i = 0; rv == ERROR_NONE && ip_subnet_text_prefix(subnet, i, prefix); i++) {
-        struct external_address_list near;
+        struct address_in_use_list near;
 
         rv = query_networks_external_addresses_get_by_prefix(tx->db, network->uplink_id.value,
                                                              prefix, tx->arena, &near, error);
         for (size_t j = 0; rv == ERROR_NONE && j < near.n_objects; j++) {
-            const struct external_address *other = &near.objects[j];
+            const struct address_in_use *other = &near.objects[j];
             struct ip ip;
 
             if (other->network_id != network->id && ip_parse(other->address, &ip) &&

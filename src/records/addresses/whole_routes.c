@@ -180,7 +180,7 @@ int whole_routes_check_member(struct store_tx *tx, const struct cluster_member *
     int rv;
 
     /* Members also change under older schemas, which have other tables and nothing served. */
-    if (tx->schema < SCHEMA_WITH_CHANGES || !served_parse_host(member->address, &address)) {
+    if (tx->db->schema < SCHEMA_WITH_CHANGES || !served_parse_host(member->address, &address)) {
         return ERROR_NONE;
     }
     rv = query_whole_routes_get_all(tx->db, tx->arena, &ids, &n_ids, error);

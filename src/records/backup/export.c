@@ -268,6 +268,7 @@ static int write_project(struct exporter *e, const struct page_key *row, struct 
         return rv;
     }
     begin_record(&e->w, project.name, project.description, &project.config);
+    json_type_write_added(&e->w, &project_json, &project);
     if (strcmp(project.name, PROJECT_DEFAULT) == 0 && e->request->project[0] == '\0') {
         rv = write_server(e, error);
     }
@@ -299,6 +300,7 @@ static int write_network(struct exporter *e, const struct page_key *row, struct 
     begin_record(&e->w, network->name, network->description, &network->config);
     json_write_member(&e->w, "project", network->project_name);
     json_write_member(&e->w, "type", network_type_name(network->type));
+    json_type_write_added(&e->w, &network_json, network);
     return end_record(e, RECORD_NETWORK, network->id, error);
 }
 

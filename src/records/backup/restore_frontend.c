@@ -175,6 +175,9 @@ int store_frontend_restore(struct store_request *request, struct store_tx *tx,
     }
     error_clear(error);
     restore.record = current;
+    if (is_new) {
+        json_type_init_added(record_entity(r->kind)->stored, NULL, &restore.record.frontend);
+    }
     *frontend_record_owner(&restore.record) = r->owner;
     rv = read_record(&restore, r->body, error);
     if (rv == ERROR_NONE) {

@@ -1,7 +1,7 @@
 #include "records/backup/restore.h"
 
+#include "entity/external_address.mapper.h"
 #include "entity/network.mapper.h"
-#include "records/addresses/external_address.h"
 #include "records/addresses/served.h"
 #include "records/addresses/uplink.h"
 #include "records/addresses/whole_routes.h"
@@ -161,16 +161,18 @@ static int move_address(const struct restore *restore, const char *address, stru
 {
     const int64_t from = restore->current->uplink_id.value;
     struct external_address held;
-    int rv = external_address_get(restore->tx, from, address, &held, error);
+    int rv =
+        external_address_get_one(restore->tx->db, from, address, restore->tx->arena, &held, error);
 
     if (rv == ERROR_NONE) {
-        rv = query_networks_external_addresses_delete(restore->tx->db, from, address, error);
+        rv = external_address_delete_many_by_uplink_id_and_address(restore->tx->db, from, address,
+                                                                   NULL, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
     }
     held.uplink_id = restore->network.uplink_id.value;
-    rv = external_address_create(restore->tx, &held, error);
+    rv = external_address_create(restore->tx->db, &held, error);
     if (rv == ERROR_CONFLICT) {
         error_set(error, ERROR_CONFLICT,
                   "The network listens on \"%s\", which another network has on uplink %s", address,
@@ -257,9 +259,8 @@ static bool is_stored(const struct restore *restore)
 {
     const struct network *current = restore->current;
 
-    return current != NULL && strcmp(current->description, restore->network.description) == 0 &&
-           owner_equal(current->owner, restore->network.owner) &&
-           string_map_equal(&current->config, &restore->network.config);
+    return current != NULL && owner_equal(current->owner, restore->network.owner) &&
+           json_type_equal(&network_json, current, &restore->network);
 }
 
 int store_network_restore(struct store_request *request, struct store_tx *tx,
@@ -298,6 +299,10 @@ int store_network_restore(struct store_request *request, struct store_tx *tx,
     }
     if (rv == ERROR_NONE) {
         rv = set_type(&restore, r->body->type, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = body_fill_added(&network_kind, &r->body->sent, restore.current, tx->arena, network,
+                             error);
     }
     if (rv == ERROR_NONE) {
         rv = warnings_tolerate(warnings, network_check_empty_keys(network, &r->body->config, error),

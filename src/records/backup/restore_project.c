@@ -79,9 +79,8 @@ static int replace(struct store_tx *tx, struct store_project *current, struct pr
     if (rv != ERROR_NONE) {
         return rv;
     }
-    if (strcmp(current->project.description, project->description) == 0 &&
-        owner_equal(current->project.owner, project->owner) &&
-        string_map_equal(&current->project.config, &project->config)) {
+    if (owner_equal(current->project.owner, project->owner) &&
+        json_type_equal(&project_json, &current->project, project)) {
         return ERROR_NONE;
     }
     project->id = current->project.id;
@@ -103,6 +102,7 @@ int store_project_restore(struct store_request *request, struct store_tx *tx,
         .owner = r->owner,
     };
     struct store_project current = {0};
+    bool is_new;
     int rv = warnings_tolerate(warnings, project_check_empty_keys(&r->body->config, error), error);
 
     if (rv != ERROR_NONE) {
@@ -113,10 +113,18 @@ int store_project_restore(struct store_request *request, struct store_tx *tx,
     }
     config_drop_empty(&project.config);
     rv = project_get_one(tx->db, project.name, tx->arena, &current.project, error);
-    if (rv != ERROR_NOT_FOUND) {
-        return rv != ERROR_NONE ? rv : replace(tx, &current, &project, warnings, error);
+    is_new = rv == ERROR_NOT_FOUND;
+    if (is_new) {
+        error_clear(error);
+        rv = project_validate_name(project.name, error);
     }
-    error_clear(error);
-    rv = project_validate_name(project.name, error);
-    return rv != ERROR_NONE ? rv : put(tx, NULL, &project, warnings, error);
+    if (rv == ERROR_NONE) {
+        rv = body_fill_added(&project_kind, &r->body->sent, is_new ? NULL : &current.project,
+                             tx->arena, &project, error);
+    }
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    return is_new ? put(tx, NULL, &project, warnings, error)
+                  : replace(tx, &current, &project, warnings, error);
 }

@@ -100,7 +100,7 @@ static int list(struct store_certificate_request *r, struct store_tx *tx, bool w
 {
     struct client_certificate_list all = {0};
     size_t n = 0;
-    int rv = tx->schema < SCHEMA_WITH_RIGHTS
+    int rv = tx->db->schema < SCHEMA_WITH_RIGHTS
                  ? ERROR_NONE
                  : client_certificate_get_many(tx->db, NULL, 0, tx->arena, &all, error);
 
@@ -369,7 +369,10 @@ int store_certificate_update(struct store_request *request, struct store_tx *tx,
                              struct error *error)
 {
     struct store_certificate_request *r = from_base(request);
-    const struct json_change change = {&certificate_record_json, &r->body, r->given, r->patch};
+    const struct json_change change = {.type = &certificate_record_json,
+                                       .object = &r->body,
+                                       .given = r->given,
+                                       .is_patch = r->patch};
     struct store_certificate changed;
     int rv = store_certificate_get(request, tx, error);
 

@@ -1,5 +1,6 @@
 #include "records/cluster/https.h"
 
+#include "entity/https.mapper.h"
 #include "entity/https.queries.h"
 #include "rules/records/server_config.h"
 #include "store/schema.h"
@@ -11,7 +12,7 @@ int store_https_load(struct store_tx *tx, uint64_t member_id, struct https_setti
                      struct error *error)
 {
     struct https_row row;
-    int rv = query_https_load(tx->db, tx->schema, (int64_t)member_id, tx->arena, &row, error);
+    int rv = query_https_load(tx->db, (int64_t)member_id, tx->arena, &row, error);
 
     if (rv == ERROR_NONE) {
         *ret_settings = (struct https_settings){.address = row.address,
@@ -26,8 +27,9 @@ int store_https_load(struct store_tx *tx, uint64_t member_id, struct https_setti
 int store_https_read_ends(struct store_tx *tx, struct https_ends *ret_ends, struct error *error)
 {
     struct https_ends_row row = {.certificate = ""};
-    int rv = tx->schema < SCHEMA_WITH_HTTPS ? ERROR_NONE
-                                            : query_https_read_ends(tx->db, tx->arena, &row, error);
+    int rv = tx->db->schema < SCHEMA_WITH_HTTPS
+                 ? ERROR_NONE
+                 : query_https_read_ends(tx->db, tx->arena, &row, error);
 
     *ret_ends = (struct https_ends){.client_s = row.client_s};
     return row.certificate[0] == '\0'
@@ -45,6 +47,7 @@ int store_https_set_certificate(struct store_tx *tx, const struct server_pem *pe
 int store_https_set_address(struct store_tx *tx, uint64_t member_id, const char *address,
                             struct error *error)
 {
+    const struct https_address row = {(int64_t)member_id, address};
     struct https_settings settings;
     struct server_pem pem;
     int rv;
@@ -56,8 +59,8 @@ int store_https_set_address(struct store_tx *tx, uint64_t member_id, const char 
                          address);
     }
     rv = address[0] == '\0'
-             ? query_https_unset_address(tx->db, (int64_t)member_id, NULL, error)
-             : query_https_set_address(tx->db, (int64_t)member_id, address, NULL, error);
+             ? https_address_delete_many_by_member_id(tx->db, row.member_id, NULL, error)
+             : https_address_create_or_replace(tx->db, &row, error);
     if (rv == ERROR_NONE) {
         rv = store_https_load(tx, member_id, &settings, error);
     }
@@ -95,8 +98,9 @@ int store_https_contact(struct store_tx *tx, struct https_contact *ret_contact, 
 {
     struct https_contact contact = {.fingerprint = ""};
     struct https_listener_list rows = {0};
-    int rv = tx->schema < SCHEMA_WITH_HTTPS ? ERROR_NONE
-                                            : query_https_contact(tx->db, tx->arena, &rows, error);
+    int rv = tx->db->schema < SCHEMA_WITH_HTTPS
+                 ? ERROR_NONE
+                 : query_https_contact(tx->db, tx->arena, &rows, error);
 
     if (rv == ERROR_NONE && rows.n_objects > 0) {
         contact.fingerprint = rows.objects[0].fingerprint;

@@ -35,7 +35,7 @@ int store_server_load(struct store_tx *tx, struct string_map *ret_config, struct
 
 static bool has_own_address(const struct store_server_request *r, const struct store_tx *tx)
 {
-    return r->member_id != 0 && tx->schema >= SCHEMA_WITH_HTTPS;
+    return r->member_id != 0 && tx->db->schema >= SCHEMA_WITH_HTTPS;
 }
 
 int store_server_get(struct store_request *request, struct store_tx *tx, struct error *error)

@@ -277,6 +277,7 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
     int64_t id;
     int rv;
 
+    json_type_init_added(record_entity(r->kind)->stored, NULL, &record.frontend);
     rv = frontend_address_check_network(&address, error);
     if (rv == ERROR_NONE && r->checks_empty_keys) {
         rv = store_frontend_check_empty_keys(r, error);

@@ -438,7 +438,10 @@ int store_network_create(struct store_request *request, struct store_tx *tx, str
     }
     network.project_id = projects.effective.id;
     network.project_name = projects.effective.name;
-    rv = prepare(r, tx, &projects, &network, error);
+    rv = body_fill_added(&network_kind, &r->body->sent, NULL, tx->arena, &network, error);
+    if (rv == ERROR_NONE) {
+        rv = prepare(r, tx, &projects, &network, error);
+    }
     if (rv == ERROR_NONE) {
         rv = whole_routes_check_network(tx, NULL, &network, error);
     }
@@ -482,7 +485,7 @@ static int merge(const struct network *current, const struct network_body *body,
     }
     config_drop_empty(&network.config);
     *ret_network = network;
-    return ERROR_NONE;
+    return body_apply_added(&network_kind, &body->sent, patch, arena, ret_network, error);
 }
 
 /* Sets the defaults of NETWORK, the new version of CURRENT, and checks it. */
@@ -566,8 +569,7 @@ static int update(struct store_network_request *r, struct store_tx *tx,
     }
     if (is_adopted) {
         network.owner = r->owner;
-    } else if (strcmp(current->description, network.description) == 0 &&
-               string_map_equal(&current->config, &network.config)) {
+    } else if (json_type_equal(&network_json, current, &network)) {
         return ERROR_NONE;
     }
     rv = store_tx_revision(tx, &network.revision, error);

@@ -207,6 +207,9 @@ int store_project_create(struct store_request *request, struct store_tx *tx, str
     int rv;
 
     rv = config_merge(&project.config, &r->body->config, false, tx->arena, &project.config, error);
+    if (rv == ERROR_NONE) {
+        rv = body_fill_added(&project_kind, &r->body->sent, NULL, tx->arena, &project, error);
+    }
     if (rv == ERROR_NONE && r->checks_empty_keys) {
         rv = project_check_empty_keys(&r->body->config, error);
     }
@@ -294,6 +297,9 @@ static int update(struct store_project_request *r, struct store_tx *tx,
     }
     rv = config_merge(&current->project.config, &r->body->config, r->patch, tx->arena,
                       &changed.config, error);
+    if (rv == ERROR_NONE) {
+        rv = body_apply_added(&project_kind, &r->body->sent, r->patch, tx->arena, &changed, error);
+    }
     if (rv == ERROR_NONE && r->checks_empty_keys) {
         rv = project_check_empty_keys(&r->body->config, error);
     }
@@ -329,8 +335,7 @@ static int update(struct store_project_request *r, struct store_tx *tx,
         rv = owner_adopt(tx, RECORD_PROJECT, changed.id, r->owner, &is_adopted, error);
     }
     if (rv != ERROR_NONE ||
-        (!is_adopted && strcmp(current->project.description, changed.description) == 0 &&
-         string_map_equal(&current->project.config, &changed.config))) {
+        (!is_adopted && json_type_equal(&project_json, &current->project, &changed))) {
         return rv;
     }
     rv = store_tx_revision(tx, &changed.revision, error);

@@ -268,9 +268,9 @@ static int read_row(struct work *work, int64_t network_id, const char *address,
     struct address_state *row = arena_alloc(tx->arena, sizeof *row);
 
     *ret_row = row;
-    return row == NULL ? error_no_memory(error)
-                       : query_traffic_address_one(tx->db, tx->schema, network_id, address,
-                                                   tx->arena, row, error);
+    return row == NULL
+               ? error_no_memory(error)
+               : query_traffic_address_one(tx->db, network_id, address, tx->arena, row, error);
 }
 
 /* Finds the row of the served record with the address IP, and selects its network. *RET_ROW is NULL if
@@ -473,9 +473,8 @@ static int assign_page(struct work *work, struct error *error)
     struct store_tx *tx = work->tx;
     struct address_state_list rows = {0};
     size_t n = 0;
-    int rv =
-        query_traffic_address_page(tx->db, tx->schema, r->cursor->network_id, r->cursor->address,
-                                   TRAFFIC_PAGE_ADDRESSES, tx->arena, &rows, error);
+    int rv = query_traffic_address_page(tx->db, r->cursor->network_id, r->cursor->address,
+                                        TRAFFIC_PAGE_ADDRESSES, tx->arena, &rows, error);
 
     r->next = *r->cursor;
     for (; rv == ERROR_NONE && n < rows.n_objects && !is_full(work); n++) {

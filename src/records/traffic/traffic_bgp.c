@@ -30,7 +30,7 @@ int traffic_bgp_read(struct store_tx *tx, const struct traffic_summary *summary,
         bool is_whole = announce_is_whole(string_map_get_or_empty(&network->config, ANNOUNCE_KEY));
         struct bgp_row_list rows;
 
-        rv = query_traffic_bgp_addresses(tx->db, tx->schema, network->id, tx->arena, &rows, error);
+        rv = query_traffic_bgp_addresses(tx->db, network->id, tx->arena, &rows, error);
         for (size_t j = 0; rv == ERROR_NONE && j < rows.n_objects && bgp.n < (size_t)summary->n_bgp;
              j++) {
             const struct bgp_row *row = &rows.objects[j];

@@ -12,7 +12,7 @@ int store_health_get(struct store_tx *tx, int64_t network_id, const char *addres
                      struct traffic_health *ret_health, struct error *error)
 {
     int rv =
-        tx->schema < SCHEMA_WITH_TRAFFIC
+        tx->db->schema < SCHEMA_WITH_TRAFFIC
             ? ERROR_NOT_FOUND
             : traffic_health_get_one(tx->db, network_id, address, tx->arena, ret_health, error);
 
@@ -27,7 +27,7 @@ int store_holder_get(struct store_tx *tx, int64_t network_id, const char *addres
                      struct traffic_holder *ret_holder, struct error *error)
 {
     int rv =
-        tx->schema < SCHEMA_WITH_TRAFFIC
+        tx->db->schema < SCHEMA_WITH_TRAFFIC
             ? ERROR_NOT_FOUND
             : traffic_holder_get_one(tx->db, network_id, address, tx->arena, ret_holder, error);
 

@@ -2,6 +2,7 @@
 
 #include "base/json_read.h"
 #include "base/json_tree.h"
+#include "entity/traffic.mapper.h"
 #include "entity/traffic.queries.h"
 #include "records/traffic/traffic_health.h"
 #include "records/traffic/traffic_records.h"
@@ -47,6 +48,7 @@ static int find_end(struct store_tx *tx, const struct problem_write *write, cons
 
 static int store_begin(struct store_tx *tx, const struct problem_write *write, struct error *error)
 {
+    const struct open_problem problem = {write->row.subject, write->row.since_s, write->record};
     const char *stored = NULL;
     int rv = find_end(tx, write, &stored, error);
 
@@ -54,10 +56,7 @@ static int store_begin(struct store_tx *tx, const struct problem_write *write, s
         return rv;
     }
     rv = log_record(tx, write->record, error);
-    return rv != ERROR_NONE
-               ? rv
-               : query_traffic_problem_create(tx->db, write->row.subject, write->row.since_s,
-                                              write->record, error);
+    return rv != ERROR_NONE ? rv : open_problem_create(tx->db, &problem, error);
 }
 
 static const char *text_of(const json_t *object, const char *key)

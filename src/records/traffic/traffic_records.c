@@ -7,6 +7,7 @@
 #include "records/kind.h"
 #include "rules/keys/additions.h"
 #include "rules/traffic/health.h"
+#include "store/schema.h"
 
 static int log_change(struct store_tx *tx, struct change change, const struct network *network,
                       struct error *error)
@@ -132,7 +133,12 @@ int traffic_records_find_misread(const struct store_tx *tx, const struct network
             rv = frontend_record_get(&inner, network->id, address, &record, error);
         }
         if (rv == ERROR_NONE) {
-            *ret_name = additions_find_misread(kind, &record.frontend, &network->config);
+            const struct field *field = json_type_find_newer(
+                record_entity(kind)->stored, &record.frontend, SCHEMA_OF_PREVIOUS_RELEASE);
+
+            *ret_name = field != NULL
+                            ? field->name
+                            : additions_find_misread(kind, &record.frontend, &network->config);
         }
     }
     arena_close(&arena);

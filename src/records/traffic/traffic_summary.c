@@ -13,8 +13,8 @@ static int add_addresses(struct store_tx *tx, const struct network *network, boo
 {
     struct listed_address_list rows;
     int rv = query_traffic_summary_addresses(
-        tx->db, tx->schema, network->id, are_unheld,
-        TRAFFIC_LISTED_MAX - (int64_t)summary->n_listed_addresses, tx->arena, &rows, error);
+        tx->db, network->id, are_unheld, TRAFFIC_LISTED_MAX - (int64_t)summary->n_listed_addresses,
+        tx->arena, &rows, error);
 
     for (size_t i = 0; rv == ERROR_NONE && i < rows.n_objects; i++) {
         const struct listed_address *row = &rows.objects[i];
@@ -35,7 +35,7 @@ static int add_network(struct store_tx *tx, const struct network *network,
                        struct traffic_summary *summary, struct error *error)
 {
     struct address_counts counts;
-    int rv = query_traffic_summary_count(tx->db, tx->schema, network->id, &counts, error);
+    int rv = query_traffic_summary_count(tx->db, network->id, &counts, error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -96,7 +96,7 @@ int store_traffic_summarize(struct store_request *request, struct store_tx *tx, 
 
     memset(&r->summary, 0, sizeof r->summary);
     rv = traffic_members_read(tx, r->own_id, &r->summary.members, error);
-    if (rv != ERROR_NONE || tx->schema < SCHEMA_WITH_TRAFFIC) {
+    if (rv != ERROR_NONE || tx->db->schema < SCHEMA_WITH_TRAFFIC) {
         return rv;
     }
     rv = traffic_members_count(tx, false, &r->summary.members, error);

@@ -27,9 +27,9 @@ int traffic_ties_read(struct store_tx *tx, struct ties *ret_ties, struct error *
     struct tie_row_list rows = {0};
     struct tie *all;
     size_t n = 0;
-    int rv = tx->schema < SCHEMA_WITH_TIES
+    int rv = tx->db->schema < SCHEMA_WITH_TIES
                  ? ERROR_NONE
-                 : query_traffic_ties_all(tx->db, tx->schema, tx->arena, &rows, error);
+                 : query_traffic_ties_all(tx->db, tx->arena, &rows, error);
 
     if (rv != ERROR_NONE) {
         return rv;
@@ -50,8 +50,7 @@ int traffic_ties_read_one(struct store_tx *tx, int64_t network_id, const char *a
 {
     struct tie_row row;
     bool found;
-    int rv = query_traffic_ties_one(tx->db, tx->schema, network_id, address, tx->arena, &row,
-                                    &found, error);
+    int rv = query_traffic_ties_one(tx->db, network_id, address, tx->arena, &row, &found, error);
 
     if (rv == ERROR_NONE && (!found || !read_tie(&row, ret_tie))) {
         *ret_tie = (struct tie){.prefer = ""};

@@ -1,5 +1,5 @@
-/* additions.h - the keys, values and fields that the previous release doesn't know. Each is one row in
- * additions_table.c, with these effects:
+/* additions.h - the keys, values and kinds that the previous release doesn't know. Each is one row in
+ * additions_table.c. A new field has the tag schema= instead. Both have these effects:
  *
  * - It is stored only with SCHEMA_WITH_ADDITIONS. An administrator's write has the schema updated for
  *   it, and other writes get 503 (api/relay/relay_schema.c).
@@ -29,7 +29,7 @@ struct addition {
     /* For a new key of networks or frontends whose default is a new behaviour of lbtrafficd: the
      * value that switches it off. Else NULL. */
     const char *off;
-    /* For a field or a kind, which always misleads. True: RECORD uses it. */
+    /* For a kind, or a new meaning of a field. It always misleads. True: RECORD uses it. */
     bool (*is_used)(enum record_kind kind, const struct network_frontend *record);
 };
 

@@ -83,23 +83,45 @@ static int read_json(const struct json_type *type, json_t *json, enum body_versi
                           arena, ret_object, ret_given, error);
 }
 
+static const struct json_type *type_of(const struct mapper_kind *entity, enum body_version version)
+{
+    return version == BODY_V1 ? entity->v1 : entity->v2;
+}
+
+/* Reads a record of ENTITY into ARENA. */
+static int read_sent(const struct mapper_kind *entity, json_t *json, enum body_version version,
+                     struct arena *arena, struct json_change *ret_sent, struct error *error)
+{
+    const struct json_type *type = type_of(entity, version);
+    void *record = arena_calloc(arena, 1, type->size);
+
+    *ret_sent = (struct json_change){.type = type, .object = record};
+    return record == NULL ? error_no_memory(error)
+                          : read_json(type, json, version, arena, record, &ret_sent->given, error);
+}
+
+static bool has(const struct json_change *sent, const char *name)
+{
+    return json_type_has(sent->type, sent->given, name);
+}
+
 static int read_project(json_t *json, enum body_version version, struct arena *arena,
                         struct project_body *ret_body, struct error *error)
 {
-    const struct json_type *type = version == BODY_V1 ? &project_v1_0_json : &project_v2_0_json;
-    struct project project;
-    uint64_t given;
-    int rv = read_json(type, json, version, arena, &project, &given, error);
+    struct json_change sent;
+    int rv = read_sent(&project_kind, json, version, arena, &sent, error);
+    const struct project *project = sent.object;
 
     if (rv != ERROR_NONE) {
         return rv;
     }
     *ret_body = (struct project_body){
-        .name = json_type_has(type, given, "name") ? project.name : NULL,
-        .description = project.description,
-        .config = project.config,
-        .has_description = json_type_has(type, given, "description"),
-        .has_config = json_type_has(type, given, "config"),
+        .name = has(&sent, "name") ? project->name : NULL,
+        .description = project->description,
+        .config = project->config,
+        .has_description = has(&sent, "description"),
+        .has_config = has(&sent, "config"),
+        .sent = sent,
     };
     return ERROR_NONE;
 }
@@ -107,21 +129,21 @@ static int read_project(json_t *json, enum body_version version, struct arena *a
 static int read_network(json_t *json, enum body_version version, struct arena *arena,
                         struct network_body *ret_body, struct error *error)
 {
-    const struct json_type *type = version == BODY_V1 ? &network_v1_0_json : &network_v2_0_json;
-    struct network network;
-    uint64_t given;
-    int rv = read_json(type, json, version, arena, &network, &given, error);
+    struct json_change sent;
+    int rv = read_sent(&network_kind, json, version, arena, &sent, error);
+    const struct network *network = sent.object;
 
     if (rv != ERROR_NONE) {
         return rv;
     }
     *ret_body = (struct network_body){
-        .name = json_type_has(type, given, "name") ? network.name : NULL,
-        .type = json_type_has(type, given, "type") ? network_type_name(network.type) : NULL,
-        .description = network.description,
-        .config = network.config,
-        .has_description = json_type_has(type, given, "description"),
-        .has_config = json_type_has(type, given, "config"),
+        .name = has(&sent, "name") ? network->name : NULL,
+        .type = has(&sent, "type") ? network_type_name(network->type) : NULL,
+        .description = network->description,
+        .config = network->config,
+        .has_description = has(&sent, "description"),
+        .has_config = has(&sent, "config"),
+        .sent = sent,
     };
     return ERROR_NONE;
 }
@@ -142,11 +164,6 @@ static int find_backend_fields(json_t *backends, struct arena *arena, struct fro
     }
     body->backend_fields = fields;
     return ERROR_NONE;
-}
-
-static const struct json_type *type_of(const struct mapper_kind *entity, enum body_version version)
-{
-    return version == BODY_V1 ? entity->v1 : entity->v2;
 }
 
 static int read_frontend(const struct mapper_kind *entity, json_t *json, enum body_version version,
@@ -204,22 +221,67 @@ int body_v2(const struct mapper_kind *entity, struct json_t *json, struct arena 
 
 /* -- Both versions --------------------------------------------------------- */
 
+struct json_change body_sent(const struct mapper_kind *entity, const void *body)
+{
+    const struct frontend_body *frontend = body;
+
+    if (entity == &project_kind) {
+        return ((const struct project_body *)body)->sent;
+    }
+    if (entity == &network_kind) {
+        return ((const struct network_body *)body)->sent;
+    }
+    if (!is_frontend(entity)) {
+        return (struct json_change){0};
+    }
+    return (struct json_change){.type = type_of(entity, frontend->version),
+                                .object = frontend,
+                                .given = frontend->given,
+                                .client_schema = frontend->client_schema};
+}
+
+void body_set_client_schema(const struct mapper_kind *entity, void *body, int64_t schema)
+{
+    if (entity == &project_kind) {
+        ((struct project_body *)body)->sent.client_schema = schema;
+    } else if (entity == &network_kind) {
+        ((struct network_body *)body)->sent.client_schema = schema;
+    } else if (is_frontend(entity)) {
+        ((struct frontend_body *)body)->client_schema = schema;
+    }
+}
+
 int body_apply(const struct mapper_kind *entity, const struct frontend_body *body, bool patch,
                struct arena *arena, void *record, struct error *error)
 {
-    const struct json_change change = {
-        .type = type_of(entity, body->version),
-        .object = body,
-        .given = body->given,
-        .is_patch = patch,
-    };
-    int rv = json_type_merge(entity->stored, &change, arena, record, error);
+    struct json_change change = body_sent(entity, body);
+    int rv;
 
+    change.is_patch = patch;
+    rv = json_type_merge(entity->stored, &change, arena, record, error);
     /* /1.0 leaves this to the rules, which refuse some empty values as Incus does. */
     if (rv == ERROR_NONE && body->version == BODY_V2) {
         config_drop_empty(&((struct network_frontend *)record)->config);
     }
     return rv;
+}
+
+int body_apply_added(const struct mapper_kind *entity, const struct json_change *sent, bool patch,
+                     struct arena *arena, void *record, struct error *error)
+{
+    struct json_change change = *sent;
+
+    change.is_patch = patch;
+    change.is_only_added = true;
+    return sent->type == NULL ? ERROR_NONE
+                              : json_type_merge(entity->stored, &change, arena, record, error);
+}
+
+int body_fill_added(const struct mapper_kind *entity, const struct json_change *sent,
+                    const void *current, struct arena *arena, void *record, struct error *error)
+{
+    json_type_init_added(entity->stored, current, record);
+    return body_apply_added(entity, sent, false, arena, record, error);
 }
 
 /* -- /1.0 ------------------------------------------------------------------ */

@@ -40,7 +40,8 @@ struct frontend_body {
         struct network_frontend frontend; /* Each kind begins with this struct, and fits here. */
     };
     enum body_version version;
-    uint64_t given; /* The members that the body has; see json_type_has(). */
+    uint64_t given;        /* The members that the body has; see json_type_has(). */
+    int64_t client_schema; /* As in struct json_change. */
     /* For each backend: the enum backend_field that the body has. Set only by body_v2(). */
     const unsigned *backend_fields;
 };
@@ -52,6 +53,7 @@ struct network_body {
     struct string_map config;
     bool has_description;
     bool has_config;
+    struct json_change sent; /* For body_apply_added(); may be zeroed. */
 };
 
 struct project_body {
@@ -60,6 +62,7 @@ struct project_body {
     struct string_map config;
     bool has_description;
     bool has_config;
+    struct json_change sent; /* For body_apply_added(); may be zeroed. */
 };
 
 /* Reads a body of /1.0 by any table, as json_type_read() does. */
@@ -100,5 +103,23 @@ MUST_CHECK int body_v2(const struct mapper_kind *entity, struct json_t *json, st
  * config keys whose value is "". ERROR_NO_MEMORY. */
 MUST_CHECK int body_apply(const struct mapper_kind *entity, const struct frontend_body *body,
                           bool patch, struct arena *arena, void *record, struct error *error);
+
+/* Returns BODY, which has the type that body_v2() names, with the table of its version. The result is
+ * zeroed, and BODY is unused, unless ENTITY is that of projects, networks or frontends. */
+struct json_change body_sent(const struct mapper_kind *entity, const void *body);
+
+/* Sets client_schema (mapper/json_type.h) for such a BODY. Does nothing for other entities. */
+void body_set_client_schema(const struct mapper_kind *entity, void *body, int64_t schema);
+
+/* Applies those members of SENT to RECORD, a project or a network, that a version of the schema has
+ * added. The transactions handle the others by their names. ERROR_NO_MEMORY. */
+MUST_CHECK int body_apply_added(const struct mapper_kind *entity, const struct json_change *sent,
+                                bool patch, struct arena *arena, void *record, struct error *error);
+
+/* The same for a RECORD that is made anew. Members that SENT can't have are those of CURRENT, the
+ * stored record. If that is NULL, they get their defaults. */
+MUST_CHECK int body_fill_added(const struct mapper_kind *entity, const struct json_change *sent,
+                               const void *current, struct arena *arena, void *record,
+                               struct error *error);
 
 #endif

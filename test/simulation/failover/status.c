@@ -81,7 +81,8 @@ static void trace_problems(const struct traffic_problems *problems)
 static void on_roster(struct api_call *call)
 {
     struct problems_request *request = call->data;
-    struct store_tx tx = {.arena = &call->http->arena, .schema = schema_of_program.version};
+    struct db_tx db = {.schema = schema_of_program.version};
+    struct store_tx tx = {.db = &db, .arena = &call->http->arena};
     struct error error;
 
     must(status_read(&request->summary.base, &tx, &error), &error);

@@ -144,12 +144,12 @@ static store_run wrapped;
  * schema is missing, a transaction sees that of the previous release. */
 static int run_with_version(struct store_request *request, struct store_tx *tx, struct error *error)
 {
-    const int64_t version = tx->schema;
+    const int64_t version = tx->db->schema;
     int rv;
 
-    tx->schema = test_gadget.schema > version ? SCHEMA_OF_PREVIOUS_RELEASE : version + 1;
+    tx->db->schema = test_gadget.schema > version ? SCHEMA_OF_PREVIOUS_RELEASE : version + 1;
     rv = wrapped(request, tx, error);
-    tx->schema = version;
+    tx->db->schema = version;
     return rv;
 }
 

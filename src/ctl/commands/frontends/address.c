@@ -1,4 +1,5 @@
 /* The verbs for floating addresses. */
+#include "ctl/commands/added_fields.h"
 #include "ctl/commands/create.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/list.h"
@@ -76,7 +77,7 @@ int verb_address_list(struct ctl *ctl, struct lbstate_error *error)
 
 int verb_address_show(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_show(ctl, address_path, error);
+    return added_fields_show(ctl, address_path, kind, error);
 }
 
 int verb_address_get(struct ctl *ctl, struct lbstate_error *error)

@@ -4,6 +4,7 @@
 #include "base/record_diff.h"
 #include "base/xalloc.h"
 #include "ctl/commands/frontends/load_balancer.h"
+#include "ctl/commands/record.h"
 #include "ctl/commands/traffic/drain_progress.h"
 #include "ctl/io/fields.h"
 #include "ctl/io/json_text.h"
@@ -75,17 +76,6 @@ bool backend_state_has_field(const json_t *backend)
     return field->name != NULL;
 }
 
-bool backend_state_needs_v2(const json_t *lb)
-{
-    const json_t *backends = json_object_get(lb, "backends");
-    bool needs = false;
-
-    for (size_t i = 0; !needs && i < json_array_size(backends); i++) {
-        needs = backend_state_has_field(json_array_get(backends, i));
-    }
-    return needs;
-}
-
 void backend_state_copy(json_t *lb, const json_t *others)
 {
     const json_t *backends = json_object_get(lb, "backends");
@@ -131,36 +121,6 @@ void backend_state_add_defaults(json_t *lb)
     }
 }
 
-/* Gets the object at PATH of /2.0. *RET_OBJECT is NULL if the daemon or the cluster is too old for
- * /2.0, or if the record was deleted since the caller read it. RET_ETAG may be NULL. */
-static int get(struct ctl *ctl, const char *project, const char *path, json_t **ret_object,
-               char **ret_etag, struct lbstate_error *error)
-{
-    struct lbstate_response response;
-    int rv = record_read(ctl, project, path, &response, error);
-    /* A 503 that passes mustn't be taken for an old cluster. That refuses /2.0 again and again,
-     * while it serves /1.0. */
-    bool serves_v1 =
-        rv == LBSTATE_REFUSED && error->http_status == 503 && record_can_read(ctl, false);
-
-    if (serves_v1) {
-        rv = record_read(ctl, project, path, &response, error);
-    }
-    *ret_object = NULL;
-    if (rv == LBSTATE_OK) {
-        rv = record_decode(&response, JSON_OBJECT, ret_object, error);
-        if (rv == LBSTATE_OK && ret_etag != NULL) {
-            *ret_etag = response.etag;
-            response.etag = NULL;
-        }
-        lbstate_response_close(&response);
-    } else if (rv == LBSTATE_REFUSED &&
-               (error->http_status == 404 || (error->http_status == 503 && serves_v1))) {
-        rv = LBSTATE_OK;
-    }
-    return rv;
-}
-
 json_t *backend_state_new_marked(const json_t *lb)
 {
     const json_t *backends = json_object_get(lb, "backends");
@@ -183,7 +143,7 @@ int backend_state_get(struct ctl *ctl, json_t **ret_lb, char **ret_etag,
     int rv = load_balancer_path_v2(ctl, &path, error);
 
     if (rv == LBSTATE_OK) {
-        rv = get(ctl, NULL, path, ret_lb, ret_etag, error);
+        rv = record_get_v2(ctl, NULL, path, ret_lb, ret_etag, error);
         free(path);
     }
     return rv;
@@ -247,7 +207,7 @@ static int add_pages(struct ctl *ctl, const char *project, const char *base, jso
     while (rv == LBSTATE_OK && has_more) {
         json_t *page = NULL;
 
-        rv = get(ctl, project, xalloc_string(&path), &page, NULL, error);
+        rv = record_get_v2(ctl, project, xalloc_string(&path), &page, NULL, error);
         add_page(states, page);
         has_more = member_text(page, "next")[0] != '\0';
         buffer_reset(&path);
@@ -299,7 +259,7 @@ int backend_survey_add(struct ctl *ctl, struct backend_survey *survey, size_t si
     if (was_asked || survey->listed_size < SURVEY_SIZE_MIN) {
         return LBSTATE_OK;
     }
-    rv = get(ctl, NULL, "/internal/traffic/status", &survey->status, NULL, error);
+    rv = record_get_v2(ctl, NULL, "/internal/traffic/status", &survey->status, NULL, error);
     return rv == LBSTATE_REFUSED ? LBSTATE_OK : rv;
 }
 

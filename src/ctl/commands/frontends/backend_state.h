@@ -24,9 +24,6 @@ void backend_state_append(struct buffer *out, const char *before, const json_t *
 /* True: BACKEND has one of the three fields, with whatever value. */
 bool backend_state_has_field(const json_t *backend);
 
-/* True: some backend of LB has one, so only /2.0 can store LB. */
-bool backend_state_needs_v2(const json_t *lb);
-
 /* Gives each backend of LB the fields that it lacks from the backend of OTHERS with its name. OTHERS is
  * a result of backend_state_new_marked(), or NULL. A default value is left out. */
 void backend_state_copy(json_t *lb, const json_t *others);

@@ -1,4 +1,5 @@
 /* The verbs for network forwards and their ports. */
+#include "ctl/commands/added_fields.h"
 #include "ctl/commands/create.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/frontends/delete_guard.h"
@@ -76,7 +77,7 @@ int verb_forward_list(struct ctl *ctl, struct lbstate_error *error)
 
 int verb_forward_show(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_show(ctl, forward_path, error);
+    return added_fields_show(ctl, forward_path, kind, error);
 }
 
 int verb_forward_get(struct ctl *ctl, struct lbstate_error *error)

@@ -1,5 +1,6 @@
 #include "ctl/commands/frontends/load_balancer.h"
 
+#include "ctl/commands/added_fields.h"
 #include "ctl/commands/create.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/frontends/backend_state.h"
@@ -109,7 +110,7 @@ int verb_load_balancer_show(struct ctl *ctl, struct lbstate_error *error)
 {
     json_t *marked = NULL;
     json_t *lb = NULL;
-    int rv = record_get_to_print(ctl, load_balancer_path, &lb, error);
+    int rv = added_fields_get(ctl, load_balancer_path, kind, &lb, error);
 
     rv = rv != LBSTATE_OK ? rv : get_marked(ctl, lb, &marked, error);
     if (rv == LBSTATE_OK) {

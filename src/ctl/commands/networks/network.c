@@ -1,3 +1,4 @@
+#include "ctl/commands/added_fields.h"
 #include "ctl/commands/create.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/list.h"
@@ -104,7 +105,7 @@ int verb_network_list(struct ctl *ctl, struct lbstate_error *error)
 
 int verb_network_show(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_show(ctl, network_path, error);
+    return added_fields_show(ctl, network_path, kind, error);
 }
 
 int verb_network_get(struct ctl *ctl, struct lbstate_error *error)

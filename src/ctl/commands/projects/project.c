@@ -1,3 +1,4 @@
+#include "ctl/commands/added_fields.h"
 #include "ctl/commands/create.h"
 #include "ctl/commands/edit.h"
 #include "ctl/commands/list.h"
@@ -112,7 +113,7 @@ int verb_project_list(struct ctl *ctl, struct lbstate_error *error)
 
 int verb_project_show(struct ctl *ctl, struct lbstate_error *error)
 {
-    return record_show(ctl, project_path, error);
+    return added_fields_show(ctl, project_path, kind, error);
 }
 
 int verb_project_get(struct ctl *ctl, struct lbstate_error *error)

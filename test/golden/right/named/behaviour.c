@@ -10,12 +10,14 @@ static void add_parcels(void)
     const struct bytes label = {"a\0b", 3};
     struct db_exec_result result;
 
-    golden_succeed(query_parcel_add(TX, 2, "vase", 1.5, label, "glass", true, &result, ERROR));
+    golden_succeed(query_parcel_add(TX, "vase", 1.5, label, "glass", true, &result, ERROR));
     assert_int_equal(result.rows_affected, 1);
-    golden_succeed(query_parcel_add(TX, 2, "anvil", 50, label, NULL, false, NULL, ERROR));
+    golden_succeed(query_parcel_add(TX, "anvil", 50, label, NULL, false, NULL, ERROR));
     /* The statement for schema 1 doesn't write the flag. */
-    golden_succeed(query_parcel_add(TX, 1, "cup", 0.25, label, NULL, true, NULL, ERROR));
-    assert_int_equal(query_parcel_add(TX, 2, "cup", 1, label, NULL, true, NULL, ERROR),
+    golden.tx.schema = 1;
+    golden_succeed(query_parcel_add(TX, "cup", 0.25, label, NULL, true, NULL, ERROR));
+    golden.tx.schema = 2;
+    assert_int_equal(query_parcel_add(TX, "cup", 1, label, NULL, true, NULL, ERROR),
                      ERROR_CONFLICT);
 }
 

@@ -1,31 +1,30 @@
 /* Written by generate-database from input.sql: don't edit. */
 #include "test/golden/right/named/input.queries.h"
 
-static const struct db_stmt stmt_query_parcel_add = {
-    .name = "parcel.add",
-    .sql = "INSERT INTO parcels (name, weight, label, note, is_fragile) "
-           "VALUES (?1, ?2, ?3, ?4, ?5)",
-    .n_params = 5,
-};
-
 static const struct db_stmt stmt_query_parcel_add_until_2 = {
     .name = "parcel.add",
     .sql = "INSERT INTO parcels (name, weight, label, note) VALUES (?1, ?2, ?3, ?4)",
     .n_params = 4,
 };
 
-int query_parcel_add(struct db_tx *tx, int64_t schema, const char *name, double weight,
-                     struct bytes label, const char *note, bool is_fragile,
-                     struct db_exec_result *ret_result, struct error *error)
+static const struct db_stmt stmt_query_parcel_add = {
+    .name = "parcel.add",
+    .sql = "INSERT INTO parcels (name, weight, label, note, is_fragile) "
+           "VALUES (?1, ?2, ?3, ?4, ?5)",
+    .n_params = 5,
+    .since = 2,
+    .older = &stmt_query_parcel_add_until_2,
+};
+
+int query_parcel_add(struct db_tx *tx, const char *name, double weight, struct bytes label,
+                     const char *note, bool is_fragile, struct db_exec_result *ret_result,
+                     struct error *error)
 {
     const struct db_value params[] = {db_text(name), db_float(weight), mapper_blob(label),
                                       note != NULL ? db_text(note) : db_null(),
                                       db_integer(is_fragile)};
-    const struct db_stmt *stmt =
-        schema < 2 ? &stmt_query_parcel_add_until_2 :
-        &stmt_query_parcel_add;
 
-    return db_exec(tx, stmt, params, ret_result, error);
+    return db_exec(tx, &stmt_query_parcel_add, params, ret_result, error);
 }
 
 static const struct field parcel_row_columns[] = {
@@ -57,9 +56,8 @@ int query_parcel_get(struct db_tx *tx, const char *name, struct arena *arena,
                      struct parcel *ret_row, struct error *error)
 {
     const struct db_value params[] = {db_text(name)};
-    const struct db_stmt *stmt = &stmt_query_parcel_get;
 
-    return mapper_query_one(tx, stmt, params, &parcel_row, arena, ret_row, error);
+    return mapper_query_one(tx, &stmt_query_parcel_get, params, &parcel_row, arena, ret_row, error);
 }
 
 static const struct db_stmt stmt_query_parcel_after = {
@@ -75,10 +73,9 @@ int query_parcel_after(struct db_tx *tx, struct opt_i64 id, int64_t n_rows, stru
 {
     const struct db_value params[] = {id.set ? db_integer(id.value) : db_null(),
                                       db_integer(n_rows)};
-    const struct db_stmt *stmt = &stmt_query_parcel_after;
     void *objects;
-    int rv = mapper_query_many(tx, stmt, params, &parcel_row, arena, &objects, &ret_list->n_objects,
-                               error);
+    int rv = mapper_query_many(tx, &stmt_query_parcel_after, params, &parcel_row, arena, &objects,
+                               &ret_list->n_objects, error);
 
     if (rv == ERROR_NONE) {
         ret_list->objects = objects;
@@ -105,10 +102,10 @@ int query_parcel_is_fragile(struct db_tx *tx, const char *name, bool *ret_is_fra
                             bool *ret_found, struct error *error)
 {
     const struct db_value params[] = {db_text(name)};
-    const struct db_stmt *stmt = &stmt_query_parcel_is_fragile;
 
-    return mapper_query_optional(tx, stmt, params, &query_parcel_is_fragile_row, NULL,
-                                 ret_is_fragile, ret_found, error);
+    return mapper_query_optional(tx, &stmt_query_parcel_is_fragile, params,
+                                 &query_parcel_is_fragile_row, NULL, ret_is_fragile, ret_found,
+                                 error);
 }
 
 static const struct field query_parcel_fragile_names_row_columns[] = {
@@ -130,10 +127,10 @@ int query_parcel_fragile_names(struct db_tx *tx, const char *first, struct arena
                                const char ***ret_values, size_t *ret_n_values, struct error *error)
 {
     const struct db_value params[] = {db_text(first)};
-    const struct db_stmt *stmt = &stmt_query_parcel_fragile_names;
     void *objects;
-    int rv = mapper_query_many(tx, stmt, params, &query_parcel_fragile_names_row, arena, &objects,
-                               ret_n_values, error);
+    int rv = mapper_query_many(tx, &stmt_query_parcel_fragile_names, params,
+                               &query_parcel_fragile_names_row, arena, &objects, ret_n_values,
+                               error);
 
     if (rv == ERROR_NONE) {
         *ret_values = objects;
@@ -161,10 +158,9 @@ int query_parcel_heaviest(struct db_tx *tx, const char *except, struct arena *ar
                           const char ***ret_values, size_t *ret_n_values, struct error *error)
 {
     const struct db_value params[] = {db_text(except)};
-    const struct db_stmt *stmt = &stmt_query_parcel_heaviest;
     void *objects;
-    int rv = mapper_query_many(tx, stmt, params, &query_parcel_heaviest_row, arena, &objects,
-                               ret_n_values, error);
+    int rv = mapper_query_many(tx, &stmt_query_parcel_heaviest, params, &query_parcel_heaviest_row,
+                               arena, &objects, ret_n_values, error);
 
     if (rv == ERROR_NONE) {
         *ret_values = objects;
@@ -181,7 +177,6 @@ static const struct db_stmt stmt_query_parcel_delete = {
 int query_parcel_delete(struct db_tx *tx, const char *name, struct error *error)
 {
     const struct db_value params[] = {db_text(name)};
-    const struct db_stmt *stmt = &stmt_query_parcel_delete;
 
-    return db_exec_deferred(tx, stmt, params, error);
+    return db_exec_deferred(tx, &stmt_query_parcel_delete, params, error);
 }

@@ -5,7 +5,7 @@
 #include "mapper/query.h"
 
 /* Adds a parcel; this * / ends no comment. Runs as db_exec() does. */
-MUST_CHECK int query_parcel_add(struct db_tx *tx, int64_t schema, const char *name, double weight,
+MUST_CHECK int query_parcel_add(struct db_tx *tx, const char *name, double weight,
                                 struct bytes label, const char *note, bool is_fragile,
                                 struct db_exec_result *ret_result, struct error *error);
 

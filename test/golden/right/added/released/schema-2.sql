@@ -1,0 +1,7 @@
+CREATE TABLE kettles (
+    id INTEGER PRIMARY KEY NOT NULL,
+    name TEXT NOT NULL,
+    maker TEXT NOT NULL,
+    litres INTEGER NOT NULL DEFAULT 2,
+    UNIQUE (name)
+);

@@ -1,0 +1,5 @@
+CREATE TABLE kettles (
+    id INTEGER PRIMARY KEY NOT NULL,
+    name TEXT NOT NULL,
+    UNIQUE (name)
+);

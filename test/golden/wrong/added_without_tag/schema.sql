@@ -1,0 +1,6 @@
+CREATE TABLE kettles (
+    id INTEGER PRIMARY KEY NOT NULL,
+    name TEXT NOT NULL,
+    litres INTEGER NOT NULL DEFAULT 0,
+    UNIQUE (name)
+);
