@@ -179,16 +179,45 @@ static int read_samples(struct mnl_socket *socket, struct reading *reading, stru
     return rv != ERROR_NONE ? rv : dump(socket, reading, "attempt_backends", take_backend, error);
 }
 
+static int has_key(struct mnl_socket *socket, struct reading *reading, const char *set,
+                   const uint8_t *key, size_t key_size, bool *ret_has, struct error *error)
+{
+    int rv;
+
+    reading->set.name = set;
+    rv = sets_look_up(socket, reading->set, key, key_size, NULL, NULL, error);
+    *ret_has = rv == ERROR_NONE;
+    return sets_allow_missing(rv, error);
+}
+
+/* The dump has lacked SAMPLE among the served ones. But a dump can skip an element, and this process
+ * may have been held up until the element expired. A stage never expires before its arrival, so the
+ * failure is certain if the arrival is still there afterwards. */
+static int confirm_failure(struct mnl_socket *socket, struct reading *reading,
+                           struct sample *sample, bool *ret_is_certain, struct error *error)
+{
+    const size_t size = get_key_size(reading);
+    int rv = has_key(socket, reading, stage_sets[STAGE_SERVED], sample->key, size, ret_is_certain,
+                     error);
+
+    if (rv != ERROR_NONE || *ret_is_certain) {
+        sample->stages |= 1U << STAGE_SERVED;
+        return rv;
+    }
+    return has_key(socket, reading, "attempt_arrived", sample->key, size, ret_is_certain, error);
+}
+
 static int visit_samples(struct mnl_socket *socket, struct reading *reading,
                          void (*visit)(void *data, const struct attempt *attempt), void *data,
                          struct error *error)
 {
-    const struct sample *samples = (const void *)reading->samples.data;
+    struct sample *samples = (void *)reading->samples.data;
     int rv = ERROR_NONE;
 
-    reading->set.name = "known_clients";
     for (size_t i = 0; i < reading->samples.size / sizeof *samples && rv == ERROR_NONE; i++) {
-        struct attempt attempt = describe(reading, &samples[i]);
+        struct attempt attempt;
+        bool is_certain = true;
+        bool is_known = false;
 
         /* A dump may return an element twice, and only one of the two has got the stages. */
         if ((i > 0 && compare_keys(&samples[i - 1], &samples[i]) == 0) ||
@@ -196,13 +225,16 @@ static int visit_samples(struct mnl_socket *socket, struct reading *reading,
              compare_keys(&samples[i], &samples[i + 1]) == 0)) {
             continue;
         }
-        if (!outcome_is_success(attempt.outcome.kind)) {
-            rv = sets_look_up(socket, reading->set, samples[i].key, get_key_size(reading) - 4, NULL,
-                              NULL, error);
-            attempt.outcome.is_known = rv == ERROR_NONE;
-            rv = sets_allow_missing(rv, error);
+        if (!has_reached(&samples[i], STAGE_SERVED)) {
+            rv = confirm_failure(socket, reading, &samples[i], &is_certain, error);
         }
-        if (rv == ERROR_NONE) {
+        if (rv == ERROR_NONE && !has_reached(&samples[i], STAGE_SERVED)) {
+            rv = has_key(socket, reading, "known_clients", samples[i].key,
+                         get_key_size(reading) - 4, &is_known, error);
+        }
+        if (rv == ERROR_NONE && is_certain) {
+            attempt = describe(reading, &samples[i]);
+            attempt.outcome.is_known = is_known;
             visit(data, &attempt);
         }
     }

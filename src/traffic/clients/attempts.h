@@ -38,8 +38,8 @@ struct attempt {
     struct outcome outcome;
 };
 
-/* Calls VISIT for each attempt that is at least MIN_AGE_MS old, and younger than MAX_AGE_MS. A table
- * may be missing. There are at most a few thousand attempts, so this may run on the loop. Returns
+/* Calls VISIT for each attempt that is at least MIN_AGE_MS old, and younger than MAX_AGE_MS. One that
+ * expires during the call is left out unless it was served. A table may be missing. There are at most a few thousand attempts, so this may run on the loop. Returns
  * errors of nfnetlink.h, and ERROR_NO_MEMORY. */
 MUST_CHECK int attempts_read(struct mnl_socket *socket, uint32_t min_age_ms, uint32_t max_age_ms,
                              void (*visit)(void *data, const struct attempt *attempt), void *data,

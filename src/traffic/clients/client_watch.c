@@ -17,8 +17,6 @@
 /* The kernel tells ages in ticks, so readings overlap by this time. */
 #define OVERLAP_MS 20
 
-#define READING_MS 250 /* A reading takes less. */
-
 /* While the table of ports is full, a port is removed this long after it last served. */
 #define SHORT_HISTORY_US UINT64_C(300000000)
 
@@ -153,8 +151,7 @@ static void take_attempt(void *data, const struct attempt *attempt)
     add_outcome(watch, port, &watched, &outcome);
 }
 
-/* Adds the attempts that have become ATTEMPTS_WAIT_MS old since the reading at LAST_US. The stages
- * of the oldest ones may expire during the reading, so those are left out after a stall. */
+/* Adds the attempts that have become ATTEMPTS_WAIT_MS old since the reading at LAST_US. */
 static void read_attempts(struct client_watch *watch, uint64_t last_us)
 {
     const uint64_t max_age_ms = ATTEMPTS_WAIT_MS + (watch->now_us - last_us) / 1000 + OVERLAP_MS;
@@ -163,8 +160,8 @@ static void read_attempts(struct client_watch *watch, uint64_t last_us)
 
     if (rv == ERROR_NONE) {
         rv = attempts_read(watch->socket, ATTEMPTS_WAIT_MS,
-                           (uint32_t)MIN(max_age_ms, ATTEMPTS_MEMORY_MS - READING_MS), take_attempt,
-                           watch, &error);
+                           (uint32_t)MIN(max_age_ms, ATTEMPTS_MEMORY_MS), take_attempt, watch,
+                           &error);
     }
     if (rv != ERROR_NONE) {
         nfnetlink_close(watch->socket); /* The socket may hold the rest of a dump. */
