@@ -31,7 +31,7 @@
 //generate-database:mapper method -e network DeleteOne-by-ID
 //
 //generate-database:mapper json -e network versions=1.0,2.0 name type description config project_name *
-//generate-database:mapper client -e network network kind=2 in=project fixed=type ignored=used_by,managed,status,locations
+//generate-database:mapper client -e network network kind=2 in=project fixed=type ignored=used_by,managed,status,locations fields=7
 
 /* The numbers are those of Incus. It has no lan, whose number leaves room for further types. */
 enum network_type {

@@ -16,9 +16,9 @@
 //generate-database:mapper json -e network_load_balancer_backend versions=1.0,2.0 *
 //generate-database:mapper json -e network_load_balancer_port versions=1.0,2.0 *
 //generate-database:mapper json -e network_forward_port versions=1.0,2.0 *
-//generate-database:mapper client -e network_load_balancer_backend backend
-//generate-database:mapper client -e network_load_balancer_port load_balancer_port
-//generate-database:mapper client -e network_forward_port forward_port
+//generate-database:mapper client -e network_load_balancer_backend backend fields=7
+//generate-database:mapper client -e network_load_balancer_port load_balancer_port fields=4
+//generate-database:mapper client -e network_forward_port forward_port fields=6
 //
 //generate-database:mapper stmt -e network_load_balancer objects table=networks_load_balancers scan=allowed
 //generate-database:mapper stmt -e network_load_balancer objects-by-ID
@@ -42,7 +42,7 @@
 //generate-database:mapper method -e network_load_balancer DeleteMany-by-NetworkID
 //
 //generate-database:mapper json -e network_load_balancer versions=1.0,2.0 first-2.0=listen_address description config backends ports *
-//generate-database:mapper client -e network_load_balancer load_balancer kind=3 in=network ignored=location
+//generate-database:mapper client -e network_load_balancer load_balancer kind=3 in=network ignored=location fields=7
 //
 //generate-database:mapper stmt -e network_forward objects-by-NetworkID table=networks_forwards
 //generate-database:mapper stmt -e network_forward objects-by-ID
@@ -62,7 +62,7 @@
 //generate-database:mapper method -e network_forward DeleteOne-by-NetworkID-and-ListenAddress
 //
 //generate-database:mapper json -e network_forward versions=1.0,2.0 first-2.0=listen_address description config ports *
-//generate-database:mapper client -e network_forward forward kind=4 in=network ignored=location
+//generate-database:mapper client -e network_forward forward kind=4 in=network ignored=location fields=6
 //
 //generate-database:mapper stmt -e network_address objects-by-ID table=networks_addresses "label=Network floating address"
 //generate-database:mapper stmt -e network_address objects-by-NetworkID-and-ListenAddress
@@ -80,7 +80,7 @@
 //generate-database:mapper method -e network_address DeleteOne-by-NetworkID-and-ListenAddress
 //
 //generate-database:mapper json -e network_address versions=1.0,2.0 first-2.0=listen_address description config *
-//generate-database:mapper client -e network_address address kind=7 in=network ignored=location noun=floating_address
+//generate-database:mapper client -e network_address address kind=7 in=network ignored=location noun=floating_address fields=5
 
 /* The fields that all have. The revision isn't here, because the fields must have the order of the
  * table's columns. */

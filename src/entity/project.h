@@ -26,7 +26,7 @@
 //generate-database:mapper method -e project DeleteOne-by-Name
 //
 //generate-database:mapper json -e project versions=1.0,2.0 name description config *
-//generate-database:mapper client -e project project kind=1 ignored=used_by
+//generate-database:mapper client -e project project kind=1 ignored=used_by fields=5
 
 struct project {
     int64_t id;

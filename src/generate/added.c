@@ -95,6 +95,8 @@ void added_refuse_version(struct generator *generator, const struct member *memb
                           unsigned current)
 {
     report(&generator->diagnostics, member->schema_at, "the schema has no such version");
-    report_note(&generator->diagnostics,
-                "the current version is %u, the one after the last released schema", current);
+    report_note(
+        &generator->diagnostics,
+        "the current version is %u, the one after the last schema in the folder of --released",
+        current);
 }

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <sqlite3.h>
+#include <stdio.h>
 #include <string.h>
 
 struct update {
@@ -15,6 +16,7 @@ struct update {
     unsigned version;
     const char *schema;       /* The text of the schema's file, with the columns so far. */
     struct buffer statements; /* The same for the update's file. */
+    const char *added;        /* The statements of this run. */
     bool is_needed;           /* A field has this version. */
 };
 
@@ -92,6 +94,7 @@ static void add_column(struct update *update, const struct member *member)
     update->schema = memory_printf(arena, "%.*s,\n    %s%s", (int)(place - update->schema),
                                    update->schema, definition, place);
     add_statement(&update->statements, sql);
+    update->added = memory_printf(arena, "%s%s", update->added, sql);
     /* The next column of this table must find the text that the file will have. */
     judge_close(update->judge.db);
     update->judge.db = judge_open_text(generator, member->at, update->schema);
@@ -108,9 +111,17 @@ static void add_columns(struct update *update, const struct entity *entity)
             added_refuse_version(update->judge.generator, member, update->version);
         }
         update->is_needed |= member->schema == update->version;
-        if (member->schema == update->version && entity->table != NULL &&
-            !schema_find_column(&update->judge, entity->table, member_column(member), &column)) {
+        if (member->schema == 0 || member->schema > update->version || entity->table == NULL ||
+            schema_find_column(&update->judge, entity->table, member_column(member), &column)) {
+            continue;
+        }
+        if (member->schema == update->version) {
             add_column(update, member);
+        } else {
+            report(&update->judge.generator->diagnostics, member->schema_at,
+                   "version %u is released, and can't get a column", member->schema);
+            report_note(&update->judge.generator->diagnostics, "write `schema=%u`",
+                        update->version);
         }
     }
 }
@@ -139,7 +150,7 @@ bool added_write_update(struct generator *generator, const struct schemas *schem
     const char *schema_path = schemas->paths[schemas->current];
     const char *path =
         memory_printf(&generator->arena, "%s/update-%u.sql", folder, schemas->current);
-    struct update update = {.judge.generator = generator, .version = schemas->current};
+    struct update update = {.judge.generator = generator, .version = schemas->current, .added = ""};
     bool good;
 
     if (!output_read(path, &update.statements) && errno != ENOENT) {
@@ -155,6 +166,11 @@ bool added_write_update(struct generator *generator, const struct schemas *schem
     }
     good = generator->diagnostics.n_items == 0 &&
            (!update.is_needed || write_files(&update, schema_path, path));
+    if (good && update.added[0] != '\0') {
+        printf("Changed %s, and added to %s:\n%s", schema_path, path, update.added);
+    } else if (good) {
+        printf("No field with `schema=%u` lacks its column\n", update.version);
+    }
     judge_close(update.judge.db);
     buffer_close(&update.statements);
     return good;

@@ -42,6 +42,9 @@ static void read_parameter(struct generator *generator, const struct parameter *
     } else if (strcmp(parameter->name, "ignored") == 0) {
         type->ignored = value;
         is_valid = value[strspn(value, "abcdefghijklmnopqrstuvwxyz0123456789_,")] == '\0';
+    } else if (strcmp(parameter->name, "fields") == 0) {
+        type->n_released = naming_number(value);
+        is_valid = type->n_released > 0;
     } else if (strcmp(parameter->name, "noun") == 0) {
         is_valid = naming_is_snake(value);
         type->noun = is_valid ? value : type->noun;
@@ -51,7 +54,7 @@ static void read_parameter(struct generator *generator, const struct parameter *
                value);
         report_note(&generator->diagnostics,
                     "the parameters of client are kind=1 to kind=%d, in=project or in=network, "
-                    "calls=no, fixed=FIELD, ignored=NAME,NAME and noun=SOME_WORDS",
+                    "calls=no, fields=N, fixed=FIELD, ignored=NAME,NAME and noun=SOME_WORDS",
                     KIND_MAX);
     }
 }
@@ -85,6 +88,51 @@ static bool is_in_version(const struct entity *entity, const struct member *memb
     return false;
 }
 
+/* True: a file for `lbctl apply` or `import` has NAME beside the members of a record. */
+static bool is_word_of_files(const char *name)
+{
+    return strcmp(name, "kind") == 0 || strcmp(name, "project") == 0 ||
+           strcmp(name, "network") == 0 || strcmp(name, "exact") == 0 ||
+           strcmp(name, "server") == 0;
+}
+
+/* A released struct grows only at its end, and only by fields that wait for a version of the schema.
+ * The previous release couldn't read a record with any other. */
+static void check_additions(struct generator *generator, const struct client_type *type)
+{
+    struct diagnostics *diagnostics = &generator->diagnostics;
+    const struct member *added = NULL;
+    const struct member *last = NULL;
+    size_t n_untagged = 0;
+
+    for (size_t i = 0; i < type->n_members; i++) {
+        const struct member *member = type->members[i];
+
+        if (member->schema != 0 && type->kind != 0 && is_word_of_files(member_json_name(member))) {
+            report(diagnostics, member->at, "a record can't have the member `%s`",
+                   member_json_name(member));
+            report_note(diagnostics, "rename it: lbctl's files have a member of this name");
+        }
+        if (added != NULL && member->schema < added->schema) {
+            report(diagnostics, added->at, "`%s` comes before the older field `%s`", added->name,
+                   member->name);
+            report_note(diagnostics,
+                        "move it to the end: the order of the fields is part of the ABI");
+            return;
+        }
+        added = member->schema != 0 ? member : NULL;
+        last = member->schema == 0 ? member : last;
+        n_untagged += member->schema == 0;
+    }
+    if (last != NULL && type->n_released != 0 && n_untagged != type->n_released) {
+        report(diagnostics, last->at,
+               "`struct %s` has %zu fields without `schema=`, but was released with %u",
+               type->entity->name, n_untagged, type->n_released);
+        report_note(diagnostics,
+                    "keep the released fields, and tag a new one with `schema=VERSION`");
+    }
+}
+
 static void collect_members(struct generator *generator, const struct client *client,
                             struct client_type *type)
 {
@@ -111,6 +159,7 @@ static void collect_members(struct generator *generator, const struct client *cl
         }
         has_revision |= member->kind == TYPE_INTEGER && strcmp(member->name, "revision") == 0;
     }
+    check_additions(generator, type);
     if (type->n_slots >= CLIENT_SLOTS) {
         report(&generator->diagnostics, type->at, "`struct %s` has too many fields for the client",
                entity->name);

@@ -23,6 +23,7 @@ struct client_type {
     struct entity *entity;
     struct member **members; /* In the order of their declarations, so that new ones come last. */
     size_t n_members;
+    unsigned n_released; /* fields=: how many of them have no `schema=`; 0: not given. */
     unsigned n_slots;
 
     /* For a kind of record. */

@@ -107,7 +107,9 @@ static void check_declarations(const struct named_judge *judge, struct typed_sta
         report_refusal(judge, s, number);
     } else if ((sqlite3_stmt_readonly(s->stmt) != 0) != reads) {
         report(diagnostics, s->at, "`%s` %s", s->query->name, reads ? "writes" : "doesn't write");
-        report_note(diagnostics, "choose a kind such as `%s`", reads ? ":exec" : ":many");
+        report_note(diagnostics, "choose a kind such as %s",
+                    reads ? "`:exec`, which returns the new id; RETURNING isn't supported"
+                          : "`:many`");
     } else {
         judge_param_types(s);
         judge_column_types(s);

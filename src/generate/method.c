@@ -8,7 +8,7 @@
 
 static const struct kind method_kinds[] = {
     {"GetMany", METHOD_GET_MANY, false, false, " references "},
-    {"GetOne", METHOD_GET_ONE, false, false, " "},
+    {"GetOne", METHOD_GET_ONE, false, false, " references "},
     {"GetNames", METHOD_GET_NAMES, true, false, " "},
     {"ID", METHOD_ID, false, false, " "},
     {"Exists", METHOD_EXISTS, false, false, " "},
@@ -169,7 +169,7 @@ static void use_reference(struct generator *generator, struct entity *entity, st
         struct reference *reference = &entity->references[i];
 
         if (strcmp(reference->member->references.text, name) == 0) {
-            reference->is_read |= kind == METHOD_GET_MANY;
+            reference->is_read |= kind == METHOD_GET_MANY || kind == METHOD_GET_ONE;
             reference->is_created |= kind == METHOD_CREATE;
             reference->is_updated |= kind == METHOD_UPDATE;
             return;

@@ -260,6 +260,24 @@ static void check_arguments(struct generator *generator, const struct entity *en
     }
 }
 
+/* An update of an object that was read without its map would delete the map. */
+static void check_references(struct generator *generator, const struct entity *entity)
+{
+    for (size_t i = 0; i < entity->n_methods * entity->n_references; i++) {
+        const struct method *method = &entity->methods[i / entity->n_references];
+        const struct reference *reference = &entity->references[i % entity->n_references];
+
+        if ((method->kind == METHOD_GET_ONE || method->kind == METHOD_GET_MANY) &&
+            reference->is_updated && !reference->is_read) {
+            report(&generator->diagnostics, method->at,
+                   "`%s` doesn't read `%s`, which Update replaces", method->spelling,
+                   reference->member->name);
+            report_note(&generator->diagnostics, "add references=%s",
+                        reference->member->references.text);
+        }
+    }
+}
+
 static void check_all_used(struct generator *generator, struct source *source)
 {
     for (size_t i = 0; i < source->n_entities; i++) {
@@ -300,6 +318,7 @@ void statement_resolve_all(struct generator *generator, struct source *source, s
     read_all(generator, source, COMMAND_METHOD);
     for (size_t i = 0; i < source->n_entities; i++) {
         check_arguments(generator, &source->entities[i]);
+        check_references(generator, &source->entities[i]);
     }
     /* After an error in a method, its statements would be reported as unused, too. */
     if (generator->diagnostics.n_items == n_errors) {

@@ -54,6 +54,17 @@ sed -i 's/^-- params: fingerprint text, now_s integer/-- params: fingerprint tex
 exits 1 generate
 said 'parameter .now_s. is text, but column .client_certificates.expires_at. has the type INTEGER'
 
+# A new member of a record must wait for a version of the schema, also where it has no column.
+add_field() {
+    copy
+    sed -i "/$1/a $2" "$work/src/entity/network_frontend.h"
+    exits 1 generate
+}
+add_field '^    bool backup;' 'const char *rack; //db: since=2.0'
+said 'has 8 fields without .schema=., but was released with 7'
+add_field '^    int64_t weight;' "const char *rack; //db: schema=$((previous + 1))"
+said '.rack. comes before the older field .state.'
+
 indexes=$(sed -n 's/^CREATE INDEX \([a-z_]*\) .*/\1/p' "$top/src/schema/schema.sql")
 [[ $(wc -l <<<"$indexes") -gt 10 ]] || die "the indexes weren't found"
 for index in $indexes; do

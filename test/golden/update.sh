@@ -55,3 +55,7 @@ done
 sed -i 's/schema=3/schema=4/' input.h
 exits 1 update
 said 'the current version is 3'
+sed -i 's/schema=4/schema=2/' input.h
+cp released/schema-2.sql schema.sql
+exits 1 update
+said 'note: write .schema=3.'

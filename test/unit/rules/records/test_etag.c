@@ -5,6 +5,9 @@
 
 #include <string.h>
 
+/* A new field of a backend or a port must not break the tables here. */
+#pragma GCC diagnostic ignored "-Wmissing-field-initializers"
+
 static struct string_pair health_config[] = {
     {"healthcheck", "false"},
     {"healthcheck.failure_count", "4"},

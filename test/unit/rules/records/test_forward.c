@@ -10,6 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A new field of a backend or a port must not break the tables here. */
+#pragma GCC diagnostic ignored "-Wmissing-field-initializers"
+
 static struct string_pair ovn_config[] = {
     {"ipv4.address", "10.10.10.1/24"},
     {"ipv6.address", "fd42:1:2:3::1/64"},

@@ -5,6 +5,9 @@
 
 #include <string.h>
 
+/* A new field of a backend or a port must not break the tables here. */
+#pragma GCC diagnostic ignored "-Wmissing-field-initializers"
+
 #define PORT_TARGET    "10.10.10.5"
 #define DEFAULT_TARGET "10.10.10.6"
 

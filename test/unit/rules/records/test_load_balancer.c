@@ -8,6 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A new field of a backend or a port must not break the tables here. */
+#pragma GCC diagnostic ignored "-Wmissing-field-initializers"
+
 /* The networks of the recorded world. */
 static struct string_pair uplink_config[] = {
     {"dns.nameservers", "192.0.2.1"},

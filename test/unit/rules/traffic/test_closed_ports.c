@@ -3,6 +3,9 @@
 
 #include "rules/traffic/closed_ports.h"
 
+/* A new field of a backend or a port must not break the tables here. */
+#pragma GCC diagnostic ignored "-Wmissing-field-initializers"
+
 #define HOST_A "2001:db8::a"
 #define HOST_B "2001:db8::b"
 
