@@ -162,7 +162,9 @@ def test_both_sides_of_a_split_go_on_and_a_collision_resets_only_one_client(site
             newest = open_all(sessions, addresses, [Idle], host=client)
         with through(new, client):
             site.lab.switch.run("nft", "insert rule bridge dropping c meta l4proto tcp accept")
-            wait_for("the copies", lambda: len(find_flows(new, newest)) == len(newest))
+            # The same exchange tells NEW of the split, so it may give way first.
+            wait_for("the copies", lambda: len(find_flows(new, newest)) == len(newest) or not all(
+                translates(new, each) for each in addresses))
             time.sleep(RESET_S)
 
     def scenario(stalls):
