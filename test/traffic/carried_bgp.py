@@ -68,6 +68,30 @@ def test_the_connections_of_a_source_pool_survive_evacuations_and_a_crash():
         site.with_stalls(scenario)
 
 
+def test_a_standby_resets_nothing_while_a_pool_address_is_local():
+    """The kernel makes a new IPv6 offer local for a moment, and the rules may list it only later."""
+    with running_lab() as lab:
+        site = RoutedSite(lab, 2, [Bird] * 2, default_failover=True)
+        old, new = site.nodes
+        backend = site.backends[0]
+        source = site.free_address("ipv6")
+        set_evacuated(new, True)
+        address = create(site, [backend], "ipv6", {"traffic.source_pool": source})
+        site.router.await_next_hops(source, old)
+        await_answer(site.client, address, 80)
+        set_evacuated(new, False)
+        with Sessions(site) as sessions:
+            while (session := sessions.open(address, Download)).source != source:
+                session.close()
+            wait_for("the standby", lambda: source in new.run(
+                "nft", "list set inet lbstate expected_ip6"))
+            new.ip(f"route add local {source} dev lo")
+            backend.ip(f"route add {source} via {new.on(lab.lan).ipv6}")
+            time.sleep(0.5)
+            backend.ip(f"route delete {source}")
+            sessions.check([session])
+
+
 def test_a_drain_waits_for_the_connections_that_a_standby_gets():
     """Each standby sweeps the address, and finds no flow of the draining backend."""
     def list_drained():
