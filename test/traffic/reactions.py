@@ -472,7 +472,16 @@ def test_a_lossy_node_that_keeps_its_vip_fails_the_status(site):
 
 
 def test_a_backend_that_bans_the_checks_moves_no_vip(site):
-    """ufw first bans the VIP. The probes that look for the cause get the node banned, too."""
+    """ufw first bans the VIP. The probes that look for the cause get the node banned, too.
+
+    With a client, the first ban comes while the neighbours may still be learning the VIP's node.
+    """
+    def is_node_banned():
+        with contextlib.suppress(OSError):
+            connect(site.clients[0], address, 80, timeout_s=0.3).close()
+        time.sleep(1)
+        return "Connection refused" in read_reasons()
+
     def read_reasons():
         health = site.nodes[2].records("health").get(address, {})
         return [target.get("reason") for target in health.get("targets", [])]
@@ -486,7 +495,7 @@ def test_a_backend_that_bans_the_checks_moves_no_vip(site):
         shell("ufw limit 8080/tcp; ufw allow 8080/udp")
         address = site.create([b1], config=CHECKED | {"healthcheck.interval": "2"})
         before = site.nodes[2].records("holder")[address]["member"]
-        wait_for("the node's ban", lambda: "Connection refused" in read_reasons())
+        wait_for("the node's ban", is_node_banned)
         time.sleep(MOVED_S)
         assert site.nodes[2].records("holder")[address]["member"] == before
         assert "Connection refused" in read_reasons()

@@ -141,6 +141,16 @@ static bool is_learning(const struct probe *probe)
     return has_source(probe) && probe_subject_source_age_ms(&probe->subject) < LEARNING_MS;
 }
 
+/* True: the answer to the failed probe may have gone to the previous holder. A refusal has come
+ * here, and repetitions with their controls would get the node banned by a limit of rates. Only a
+ * first result is repeated once, as the target may have started between probe and control. */
+static bool may_be_misdirected(const struct probe *probe, const struct probe_result *result)
+{
+    return is_learning(probe) &&
+           (result->errno_value != ECONNREFUSED ||
+            (probe->state.count.status == CHECK_UNKNOWN && !probe->is_repeated));
+}
+
 /* True: the target was down, so it may have recovered between the failed probe and its passed
  * control. The caller then repeats the probe once before it blames the listen address. */
 static bool may_have_recovered(const struct probe *probe)
@@ -197,8 +207,8 @@ static void count_result(struct probe *probe, const struct probe_result *result)
         count_void(probe, result);
         return;
     }
-    probe->is_repeated =
-        outcome == PROBE_NO_WAY_BACK && (is_learning(probe) || may_have_recovered(probe));
+    probe->is_repeated = outcome == PROBE_NO_WAY_BACK &&
+                         (may_be_misdirected(probe, result) || may_have_recovered(probe));
     if (probe->is_repeated) {
         wake_after(probe, REPEAT_MS, on_turn);
         return;
