@@ -29,7 +29,7 @@ NR > 1 {
     }
 }' | sort -u >"$work/messages"
 
-cat "$here"/wrong/*/expect.stderr "$here/golden.sh" >"$work/expected"
+cat "$here"/wrong/*/expect.stderr "$here/golden.sh" "$here/update.sh" >"$work/expected"
 # shellcheck disable=SC2016
 while IFS= read -r message; do
     case $message in

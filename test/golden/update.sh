@@ -31,7 +31,7 @@ for run in first second third; do
 done
 
 # The schema $1 must become $2.
-sed -i -E '/schema=3/ { /note;/! d }' input.h
+sed -i -E '/schema=[23]/ { /note;/! d }' input.h
 becomes() {
     printf '%b' "$1" >schema.sql
     exits 0 update
@@ -46,16 +46,24 @@ becomes 'CREATE TABLE old_kettles (a TEXT);\nCREATE TABLE kettles (a TEXT);' \
 
 # After an error nothing is written.
 rm update-3.sql
-for schema in 'CREATE TABLE pots (a TEXT);' 'CREATE TABLE kettles (a TEXT); ALTER TABLE kettles ADD b TEXT;'; do
-    echo "$schema" >schema.sql
+# refuses SCHEMA, with the message that comes on stdin.
+refuses() {
+    echo "$1" >schema.sql
     exits 1 update
-    said 'input.h:.*error: .note. can.t be added to .kettles.'
-    [[ ! -e update-3.sql && $(<schema.sql) == "$schema" ]] || fail "a file was written"
-done
+    said "input.h:.*$(cat)"
+    [[ ! -e update-3.sql && $(<schema.sql) == "$1" ]] || fail "a file was written"
+}
+refuses 'CREATE TABLE pots (a TEXT);' <<'END'
+error: `note` can't be added to `kettles`: no such table: kettles
+END
+refuses 'CREATE TABLE kettles (a TEXT); ALTER TABLE kettles ADD b TEXT;' <<'END'
+error: `note` can't be added to `kettles`: the schema changes that table after its CREATE TABLE
+END
 sed -i 's/schema=3/schema=4/' input.h
 exits 1 update
 said 'the current version is 3'
 sed -i 's/schema=4/schema=2/' input.h
-cp released/schema-2.sql schema.sql
-exits 1 update
+refuses "$(<released/schema-2.sql)" <<'END'
+error: version 2 is released, and can't get a column
+END
 said 'note: write .schema=3.'

@@ -7,3 +7,6 @@ DELETE FROM items WHERE id = 1;
 
 -- name: item.no_kinds :exec kinds=network
 {DELETE FROM $T;};
+
+-- name: item.outside :alone kinds=network
+{DELETE FROM $T;};
