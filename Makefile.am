@@ -103,8 +103,9 @@ TIDY_FILES = $$(find $(srcdir)/src -name '*.c' ! -name 'llhttp_*' ! -name '*.map
 TIDY_CHECKS =
 TIDY_CFLAGS =
 tidy_paths = $$(grep -hoE -e '-D[A-Z_]+=.?"' $(srcdir)/test/*/local.mk | sed 's/=.*/="path"/')
-tidy: $(BUILT_SOURCES)
+tidy: $(BUILT_SOURCES) inventory-headers
 	printf '%s\n' $(TIDY_FILES) | xargs -P "$$(nproc)" -I {} \
 		$(CLANG_TIDY) --quiet --config-file=$(srcdir)/.clang-tidy --checks='$(TIDY_CHECKS)' {} -- \
-		-std=gnu11 -fno-caret-diagnostics $(AM_CPPFLAGS) $(CPPFLAGS) $(TIDY_CFLAGS) $(tidy_paths)
+		-std=gnu11 -fno-caret-diagnostics $(AM_CPPFLAGS) $(CPPFLAGS) $(TIDY_CFLAGS) $(tidy_paths) \
+		-iquote contrib/inventory -iquote $(srcdir)/contrib/inventory
 .PHONY: tidy

@@ -27,3 +27,13 @@ inventorydir = $(pkgdatadir)/inventory
 dist_inventory_DATA = contrib/inventory/Makefile contrib/inventory/README.md \
 	contrib/inventory/main.c contrib/inventory/part.h contrib/inventory/part.sql \
 	contrib/inventory/schema.sql
+
+# Only clang-tidy needs the example's generated headers in this build.
+inventory_output = contrib/inventory/part.mapper.c contrib/inventory/part.mapper.h \
+	contrib/inventory/part.queries.c contrib/inventory/part.queries.h
+CLEANFILES += $(inventory_output)
+inventory-headers: src/generate/generate-database$(EXEEXT)
+	$(AM_V_GEN)$(MKDIR_P) contrib/inventory && $(EMULATOR) src/generate/generate-database$(EXEEXT) \
+		--schema $(srcdir)/contrib/inventory/schema.sql --output-dir contrib/inventory \
+		$(srcdir)/contrib/inventory/part.h $(srcdir)/contrib/inventory/part.sql
+.PHONY: inventory-headers

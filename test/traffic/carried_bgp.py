@@ -69,7 +69,7 @@ def test_the_connections_of_a_source_pool_survive_evacuations_and_a_crash():
 
 
 def test_a_standby_resets_nothing_while_a_pool_address_is_local():
-    """The kernel makes a new IPv6 offer local for a moment, and the rules may list it only later."""
+    """The kernel makes a new IPv6 offer local for a moment, and the rules may list it later."""
     with running_lab() as lab:
         site = RoutedSite(lab, 2, [Bird] * 2, default_failover=True)
         old, new = site.nodes

@@ -1,5 +1,5 @@
-"""Adds columns to a copy of this tree as doc/development/add-a-field.md says, builds it, and upgrades a
-cluster of the previous release to it: under writes, with the way back."""
+"""Adds columns to a copy of this tree as doc/development/add-a-field.md says, builds it, and
+upgrades a cluster of the previous release to it: under writes, with the way back."""
 import json
 import os
 import pathlib
@@ -19,7 +19,8 @@ PAGE = (TOP / "doc/development/add-a-field.md").read_text()
 VERSION = PREVIOUS_SCHEMA + 1
 LINE = re.search(r"int64_t priority; //db: .*", PAGE)[0]
 LINES = {
-    ("network_frontend.h", "network_load_balancer"): re.sub(r"schema=\d+", f"schema={VERSION}", LINE),
+    ("network_frontend.h", "network_load_balancer"):
+        re.sub(r"schema=\d+", f"schema={VERSION}", LINE),
     ("network_frontend.h", "network_load_balancer_backend"): f"bool spare; //db: schema={VERSION}",
     ("network_frontend.h", "network_load_balancer_port"): f"int64_t mark; //db: schema={VERSION}",
     ("network_frontend.h", "network_forward"):

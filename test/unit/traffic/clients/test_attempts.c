@@ -48,13 +48,13 @@ int sets_allow_missing(int code, struct error *error)
 
 static void take(void *data, const struct attempt *attempt)
 {
-    *(enum outcome_kind *)data = attempt->outcome.kind;
+    *(int *)data = (int)attempt->outcome.kind;
 }
 
-/* Returns OUTCOME_KINDS if the attempt, which is 4 s old, gets no outcome. */
-static enum outcome_kind read_outcome(bool is_served, uint64_t stall_ms, bool is_missed)
+/* Returns an enum outcome_kind, or -1 if the attempt, which is 4 s old, gets no outcome. */
+static int read_outcome(bool is_served, uint64_t stall_ms, bool is_missed)
 {
-    enum outcome_kind kind = OUTCOME_KINDS;
+    int kind = -1;
     struct error error;
 
     kernel.left_ms = ATTEMPTS_MEMORY_MS - 4000;
@@ -76,7 +76,7 @@ static void the_stages_give_the_outcome(void **state)
 static void a_served_attempt_never_looks_failed(void **state)
 {
     (void)state;
-    assert_int_equal(read_outcome(true, 1100, false), OUTCOME_KINDS);
+    assert_int_equal(read_outcome(true, 1100, false), -1);
     assert_int_equal(read_outcome(true, 0, true), OUTCOME_CONNECTED);
 }
 
