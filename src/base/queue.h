@@ -65,6 +65,16 @@ static inline void queue_remove(struct queue *link)
     queue_init(link);
 }
 
+/* Puts LINK into QUEUE if IS_WANTED, and otherwise takes it out. A queued LINK keeps its place. */
+static inline void queue_keep(struct queue *queue, struct queue *link, bool is_wanted)
+{
+    if (!is_wanted) {
+        queue_remove(link);
+    } else if (queue_empty(link)) {
+        queue_push(queue, link);
+    }
+}
+
 /* NULL: the queue is empty. */
 static inline struct queue *queue_pop(struct queue *queue)
 {

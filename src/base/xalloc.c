@@ -47,6 +47,16 @@ char *xstrdup(const char *text)
     return xalloc_check(strdup(text));
 }
 
+bool xtext_set(char **text, const char *value)
+{
+    if (*text == NULL || value == NULL ? *text == value : strcmp(*text, value) == 0) {
+        return false;
+    }
+    free(*text);
+    *text = value == NULL ? NULL : xstrdup(value);
+    return true;
+}
+
 void xalloc_check_buffer(const struct buffer *buffer)
 {
     if (buffer_failed(buffer)) {

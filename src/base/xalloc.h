@@ -23,6 +23,9 @@ void *xmalloc(size_t size) __attribute__((returns_nonnull));
 void *xcalloc(size_t count, size_t size) __attribute__((returns_nonnull));
 char *xstrdup(const char *text) __attribute__((returns_nonnull));
 
+/* Replaces *TEXT, which is for free(), by a copy of VALUE. Either may be NULL. True: it differs. */
+bool xtext_set(char **text, const char *value);
+
 /* Returns only if BUFFER hasn't failed. */
 void xalloc_check_buffer(const struct buffer *buffer);
 

@@ -5,6 +5,11 @@
 #include "base/stop_limit.h"
 #include "base/xalloc.h"
 #include "traffic/clients/answered_file.h"
+#include "traffic/copies/copies.h"
+#include "traffic/core/controller.h"
+#include "traffic/failover/vip_failover.h"
+#include "traffic/floating/floats.h"
+#include "traffic/health/reactions.h"
 #include "traffic/host/host_path.h"
 #include "traffic/host/host_readings.h"
 #include "traffic/host/boot_check.h"
@@ -15,6 +20,7 @@
 #include "traffic/flows/floods.h"
 #include "traffic/host/own_forwarding.h"
 #include "traffic/flows/reconnect_watch.h"
+#include "traffic/kernel/forwarding.h"
 #include "traffic/net/sysctl.h"
 #include "traffic/output/metrics.h"
 #include "traffic/host/near_targets.h"
@@ -42,6 +48,7 @@ struct run {
     uv_signal_t signals[N_SIGNALS];
     size_t n_signals; /* How many of SIGNALS are initialised. */
     bool is_ending;
+    struct host_path *host_path;
     struct vips vips;
     struct session session;
     struct shutdown shutdown;
@@ -82,13 +89,13 @@ static void advance_notifier(struct run *run)
     const uint64_t now_us = clock_monotonic_us();
 
     run->notifier.is_routing = vips->routes.has_notify;
-    if (run->n_doubts != vips->failovers.n_doubts) {
-        run->n_doubts = vips->failovers.n_doubts;
+    if (run->n_doubts != vips->failovers->n_doubts) {
+        run->n_doubts = vips->failovers->n_doubts;
         notifier_note_doubt(&run->notifier, now_us);
     }
     /* Without a shared link, only the leader tells a node that was away what it still has. */
     notifier_advance(&run->notifier,
-                     vips->states.counts[VIP_UNVERIFIED] > 0 ||
+                     vips->n_in_state[VIP_UNVERIFIED] > 0 ||
                          (vips->routes.has_notify && !link_is_confirmed(vips->link)),
                      now_us);
 }
@@ -97,7 +104,7 @@ static void on_prepare(uv_prepare_t *prepare)
 {
     struct run *run = prepare->data;
 
-    if (host_path_get_readings(run->vips.host_path)->has_early_filter) {
+    if (run->vips.host.readings->has_early_filter) {
         forwarding_expect_early_filter(run->vips.forwarding);
     }
     sync_peers_advance(&run->peers);
@@ -192,11 +199,32 @@ static int answer_questions(struct run *run, const char *socket, struct error *e
     return rpcs_open(&run->rpcs, &run->loop, socket, &sources, error);
 }
 
+static void on_updated(void *data, const struct vip *vip, const char *parent)
+{
+    if (parent != NULL) {
+        host_path_follow(data, vip, parent);
+    } else {
+        host_path_forget(vip);
+    }
+}
+
+static int open_vips(struct run *run, struct error *error)
+{
+    if (host_path_open(&run->loop, &run->vips, &run->host_path, error) != ERROR_NONE) {
+        return (int)error->code;
+    }
+    return controller_open(&run->vips, &run->loop,
+                           &(struct host_view){host_path_get_routes(run->host_path),
+                                               host_path_get_readings(run->host_path), on_updated,
+                                               run->host_path},
+                           error);
+}
+
 static int start(struct run *run, const struct traffic_options *options, int metrics_fd,
                  struct error *error)
 {
     const char *socket = options->socket;
-    int rv = vips_open(&run->vips, &run->loop, error);
+    int rv = open_vips(run, error);
 
     rv = rv != ERROR_NONE ? rv : share_flows(run, socket, error);
     rv = rv != ERROR_NONE ? rv : catch_signals(run, error);
@@ -238,10 +266,10 @@ static void start_notifier(struct run *run, const struct traffic_options *option
                                                             .limit_ms = NOTIFIER_LIMIT_MS,
                                                             .on_result = on_notify_result,
                                                             .data = vips->findings});
-    vips->has_notify = options->notify != NULL;
-    vips->on_fault = on_fault;
-    vips->states.on_has = on_has;
-    vips->states.data = &run->notifier;
+    vips->options.has_notify = options->notify != NULL;
+    vips->options.on_fault = on_fault;
+    vips->options.on_has = on_has;
+    vips->options.data = &run->notifier;
     HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
         notifier_note(&run->notifier, &vip->address, vip->state >= VIP_HOLDER);
     }
@@ -269,18 +297,18 @@ static void serve(struct run *run)
     filter_check_start(&run->filter_check, &run->loop, &run->vips);
     client_watch_start(&run->client_watch, &run->loop, &run->vips, &run->answered_ports, on_verdict,
                        &run->vips);
-    host_path_use_answered_ports(run->vips.host_path, &run->answered_ports);
+    host_path_use_answered_ports(run->host_path, &run->answered_ports);
     answered_file_start(&run->answered_file, &run->loop, &run->answered_ports, &run->vips.catalog);
-    single_target_file_start(&run->single_target_file, &run->loop, &run->vips.single_targets);
+    single_target_file_start(&run->single_target_file, &run->loop, run->vips.single_targets);
     boot_check_start(&run->boot_check, &run->loop, run->vips.findings);
     floods_start(&run->floods, &run->loop, run->flow_reader);
     reconnect_watch_start(&run->reconnect_watch, run->flow_reader);
-    tenant_watch_start(&run->tenant_watch, run->flow_reader, &run->vips, &run->vips.tenants);
+    tenant_watch_start(&run->tenant_watch, run->flow_reader, &run->vips, run->vips.tenants);
     capacity_watch_start(&run->capacity_watch, run->flow_reader, &run->vips, &run->counters);
     share_watch_start(&run->share_watch, &run->loop, &run->vips);
     run->self_test = self_test_open(&run->loop, &run->vips, run->trials, &run->client_evidence);
-    run->vips.on_report = self_test_hear;
-    run->vips.report_data = run->self_test;
+    run->vips.options.on_report = self_test_hear;
+    run->vips.options.report_data = run->self_test;
     router_test_start(&run->router_test, &run->loop, &run->vips, run->trials, &run->answered_ports);
     run->prepare.data = run;
     uv_prepare_start(&run->prepare, on_prepare);
@@ -312,7 +340,10 @@ static void finish(struct run *run)
     run->counters.add_open = NULL;
     conn_sync_close(run->conn_sync);
     session_close(&run->session);
-    vips_close(&run->vips);
+    controller_close(&run->vips);
+    if (run->host_path != NULL) {
+        host_path_close(run->host_path);
+    }
     for (size_t i = 0; i < run->n_signals; i++) {
         uv_close((uv_handle_t *)&run->signals[i], NULL);
     }
@@ -325,6 +356,7 @@ static void finish(struct run *run)
     capacity_watch_free(&run->capacity_watch);
     share_watch_free(&run->share_watch);
     counters_close(&run->counters);
+    controller_free(&run->vips);
     uv_loop_close(&run->loop);
     notifier_close(&run->notifier); /* Comes late, so that its wait for --notify delays no step. */
     shutdown_close(&run->shutdown);
@@ -337,7 +369,7 @@ static void on_no_memory(void *data)
     struct run *run = data;
 
     stop_limit_begin();
-    vips_part(&run->vips);
+    controller_part(&run->vips);
     if (run->flow_reader != NULL) {
         flow_reader_abort(run->flow_reader); /* A dump would delay the join. */
     }
@@ -366,13 +398,13 @@ int traffic_run(const struct traffic_options *options, int metrics_fd,
     xalloc_set_end(on_no_memory, &run);
     run.result = start(&run, options, metrics_fd, error);
     if (run.result == ERROR_NONE) {
-        run.vips.own_forwarding = options->forwarding;
-        run.vips.own_forwarding.is_ipv6_read_only = !sysctl_can_write_ipv6("forwarding");
+        run.vips.options.own_forwarding = options->forwarding;
+        run.vips.options.own_forwarding.is_ipv6_read_only = !sysctl_can_write_ipv6("forwarding");
         if (options->forwarding.has_ipv4) {
-            run.vips.own_forwarding.ipv6 =
+            run.vips.options.own_forwarding.ipv6 =
                 own_forwarding_choose_ipv6(options->forwarding.ipv6 == OWN_IPV6_HOST);
         }
-        run.vips.floats.local_checks.socket = options->checks_socket;
+        run.vips.floats->local_checks.socket = options->checks_socket;
         start_notifier(&run, options);
         serve(&run);
     }

@@ -5,7 +5,8 @@
 #include "traffic/balance/connection_events.h"
 #include "traffic/balance/shares.h"
 #include "traffic/balance/slots.h"
-#include "traffic/core/vip_update.h"
+#include "traffic/core/vip_rules.h"
+#include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/nat.h"
 
 static void begin_round(uv_timer_t *timer);
@@ -53,14 +54,15 @@ static void end_round(struct share_watch *watch, const struct shares_reading *re
     struct vips *vips = watch->vips;
     size_t n_slots = 0;
 
-    QUEUE_FOR_EACH(struct vip, vip, &vips->adapted, in_adapted) {
-        const bool is_read = reading != NULL && shares_need_readings(vip->shares);
+    QUEUE_FOR_EACH(struct vip_rules, rules, &vips->rules->adapted, in_adapted) {
+        const bool is_read = reading != NULL && shares_need_readings(rules->shares);
 
         if (is_read) {
-            shares_observe(vip->shares, reading);
+            shares_observe(rules->shares, reading);
         }
-        if ((is_read || shares_are_rising(vip->shares)) && vip_adapt_weights(vip, now_ms)) {
-            n_slots += count_slots(vip->plan);
+        if ((is_read || shares_are_rising(rules->shares)) &&
+            vip_rules_adapt_weights(rules->vip, now_ms)) {
+            n_slots += count_slots(rules->vip->plan);
         }
     }
     uv_timer_start(&watch->timer, begin_round,
@@ -88,13 +90,13 @@ static void on_counts(void *data, const struct counts *counts, const char *failu
 /* Limits the next reading to the addresses that need it. False: there are none. */
 static bool choose_scope(struct share_watch *watch)
 {
-    const struct queue *adapted = &watch->vips->adapted;
+    const struct queue *adapted = &watch->vips->rules->adapted;
     bool is_needed = false;
 
     watch->scope = (struct flows_scope){0};
-    QUEUE_FOR_EACH(const struct vip, vip, adapted, in_adapted) {
-        if (shares_need_readings(vip->shares)) {
-            flows_scope_add(&watch->scope, &vip->address);
+    QUEUE_FOR_EACH(const struct vip_rules, rules, adapted, in_adapted) {
+        if (shares_need_readings(rules->shares)) {
+            flows_scope_add(&watch->scope, &rules->vip->address);
             is_needed = true;
         }
     }
@@ -142,8 +144,8 @@ static void take_event(void *data, const struct nlmsghdr *message)
     if (connection_events_parse(message, &address, &port)) {
         const struct vip *vip = vips_find(watch->vips, &address);
 
-        watch->has_burst |=
-            vip != NULL && vip->shares != NULL && shares_note_event(vip->shares, port);
+        watch->has_burst |= vip != NULL && vip->rules->shares != NULL &&
+                            shares_note_event(vip->rules->shares, port);
     }
 }
 
@@ -166,12 +168,12 @@ static void begin_round(uv_timer_t *timer)
 {
     struct share_watch *watch = timer->data;
     const bool lacks_events =
-        watch->has_listened && !queue_empty(&watch->vips->adapted) &&
+        watch->has_listened && !queue_empty(&watch->vips->rules->adapted) &&
         (watch->listener == NULL || forwarding_lacks_log(watch->vips->forwarding));
 
     findings_set(watch->vips->findings, OWNER_SHARE_WATCH,
                  lacks_events ? CODE_NFLOG_MISSING_FOR_BALANCE : CODE_NONE, NULL);
-    if (queue_empty(&watch->vips->adapted)) {
+    if (queue_empty(&watch->vips->rules->adapted)) {
         watch->is_active = false;
         await_burst(watch, false);
     } else if (uv_now(timer->loop) >= watch->schedule.next_reading_ms && choose_scope(watch)) {
@@ -194,7 +196,7 @@ void share_watch_start(struct share_watch *watch, uv_loop_t *loop, struct vips *
 
 void share_watch_advance(struct share_watch *watch)
 {
-    if (!watch->is_active && !queue_empty(&watch->vips->adapted)) {
+    if (!watch->is_active && !queue_empty(&watch->vips->rules->adapted)) {
         watch->is_active = true;
         uv_timer_start(&watch->timer, begin_round, SHARE_PERIOD_MS, 0);
     }

@@ -24,7 +24,7 @@ struct share_watch {
 
 void share_watch_start(struct share_watch *watch, uv_loop_t *loop, struct vips *vips);
 
-/* Starts the rounds if a VIP needs adapted weights. Call it after vips_settle(). */
+/* Starts the rounds if a VIP needs adapted weights. Call it after controller_settle(). */
 void share_watch_advance(struct share_watch *watch);
 
 /* The loop must run between share_watch_stop() and share_watch_free(). */

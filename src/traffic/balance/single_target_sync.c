@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "traffic/balance/single_group.h"
-#include "traffic/core/vips.h"
+#include "traffic/core/vip_rules.h"
 
 #include <assert.h>
 #include <netinet/in.h>
@@ -42,17 +42,22 @@ struct vip_single_ports {
     struct chosen_port ports[];
 };
 
-void single_target_sync_init(struct single_target_sync *choices)
+struct single_target_sync *single_target_sync_new(void)
 {
-    *choices = (struct single_target_sync){0};
+    struct single_target_sync *choices = xcalloc(1, sizeof *choices);
+
     queue_init(&choices->all);
     queue_init(&choices->news);
+    return choices;
 }
 
-void single_target_sync_close(struct single_target_sync *choices)
+void single_target_sync_free(struct single_target_sync *choices)
 {
-    buffer_close(&choices->restored);
-    single_ties_close(&choices->ties);
+    if (choices != NULL) {
+        buffer_close(&choices->restored);
+        single_ties_close(&choices->ties);
+        free(choices);
+    }
 }
 
 static int compare_ports(const struct single_target *a, const struct single_target *b)
@@ -123,7 +128,7 @@ static void mark_partner(void *data, struct vip *partner)
 /* Call it when a port of VIP changes its state or its choice. */
 static void mark_tied(const struct vip *vip)
 {
-    single_ties_visit(&vip->vips->single_targets.ties, vip, mark_partner, NULL);
+    single_ties_visit(&vip->vips->single_targets->ties, vip, mark_partner, NULL);
 }
 
 static void free_ports(struct vip *vip)
@@ -141,7 +146,7 @@ static void free_ports(struct vip *vip)
     free(own->backends);
     free(own);
     vip->single_ports = NULL;
-    vip->vips->single_targets.must_save = true;
+    vip->vips->single_targets->must_save = true;
     mark_tied(vip);
 }
 
@@ -156,7 +161,7 @@ void single_target_sync_forget(struct vip *vip)
 static void tell_soon(struct vip_single_ports *own)
 {
     if (queue_empty(&own->in_news)) {
-        queue_push(&own->vip->vips->single_targets.news, &own->in_news);
+        queue_push(&own->vip->vips->single_targets->news, &own->in_news);
     }
 }
 
@@ -165,7 +170,7 @@ static struct single_port recall(const struct vip *vip, const struct service_por
 {
     const struct saved_single_target key = {
         vip->address, {.protocol = port->protocol, .listen_port = port->first}};
-    const struct buffer *restored = &vip->vips->single_targets.restored;
+    const struct buffer *restored = &vip->vips->single_targets->restored;
     const struct chosen_port *former = find_port(vip->single_ports, &key.choice);
     const struct saved_single_target *saved = NULL;
 
@@ -233,7 +238,7 @@ static void follow_record(struct vip *vip, const struct catalog_record *record)
         free_ports(vip);
     }
     queue_init(&own->in_news);
-    queue_push(&vip->vips->single_targets.all, &own->in_all);
+    queue_push(&vip->vips->single_targets->all, &own->in_all);
     vip->single_ports = own;
 }
 
@@ -250,7 +255,7 @@ static void log_choice(const struct vip *vip, const struct single_target *choice
 static void act(struct vip_single_ports *own, const struct single_port *single,
                 enum single_action action)
 {
-    struct single_target_sync *choices = &own->vip->vips->single_targets;
+    struct single_target_sync *choices = own->vip->vips->single_targets;
 
     assert(action != SINGLE_PROBE);
     if (action >= SINGLE_TELL) {
@@ -504,7 +509,7 @@ static void advance_ports(struct vip_single_ports *own)
 
     add_members(&list, own);
     if (may_choose(own)) {
-        single_ties_visit(&own->vip->vips->single_targets.ties, own->vip, add_partner, &list);
+        single_ties_visit(&own->vip->vips->single_targets->ties, own->vip, add_partner, &list);
     }
     xalloc_check_buffer(&list);
     all = (void *)list.data;
@@ -570,11 +575,11 @@ static void follow_address(struct vip_single_ports *own, const char *parent, enu
 
 void single_target_sync_prepare(struct vips *vips)
 {
-    single_ties_update(&vips->single_targets.ties, vips);
+    single_ties_update(&vips->single_targets->ties, vips);
 }
 
 void single_target_sync_update(struct vip *vip, const struct catalog_record *record,
-                               const char *parent, struct plan_inputs *inputs)
+                               const char *parent)
 {
     const bool is_new = vip->single_ports == NULL;
     struct vip_single_ports *own;
@@ -590,7 +595,7 @@ void single_target_sync_update(struct vip *vip, const struct catalog_record *rec
     for (size_t i = 0; record->health != NULL && i < record->health->n_choices; i++) {
         learn(own, &record->health->choices[i], SINGLE_SAVE);
     }
-    if (is_new && !vip->vips->has_committed) {
+    if (is_new && !vip->vips->rules->has_committed) {
         /* The daemon has just started. Learning the old choice is no change of target, so the port
          * must not refuse clients. */
         end_switch(own);
@@ -599,8 +604,15 @@ void single_target_sync_update(struct vip *vip, const struct catalog_record *rec
     for (size_t i = 0; i < own->n_ports; i++) {
         note_choices(own, &own->ports[i]);
     }
-    inputs->choices = own->choices;
-    inputs->node.switch_number = own->switch_number;
+}
+
+const struct port_choice *single_target_sync_get_choices(const struct vip *vip,
+                                                         uint32_t *ret_switch_number)
+{
+    const struct vip_single_ports *own = vip->single_ports;
+
+    *ret_switch_number = own == NULL ? 0 : own->switch_number;
+    return own == NULL ? NULL : own->choices;
 }
 
 /* Sends the choices of OWN to the other nodes. Returns the number of frames. */
@@ -615,7 +627,7 @@ static size_t tell(const struct vip_single_ports *own)
 
 void single_target_sync_settle(struct vips *vips)
 {
-    struct single_target_sync *choices = &vips->single_targets;
+    struct single_target_sync *choices = vips->single_targets;
     uint64_t now_us;
 
     /* Save the file anew, because it may have choices of deleted records. */

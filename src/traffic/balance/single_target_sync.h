@@ -1,5 +1,5 @@
 /* single_target_sync.h - runs single_port.h for each port with traffic.balance=single, and
- * exchanges the chosen targets with the other nodes. A part of vips.h; it runs on the loop.
+ * exchanges the chosen targets with the other nodes. Runs on the loop.
  *
  * A choice is passed on in three ways, as each can fail. Frames work without a quorum, the stored
  * health works if frames are filtered, and a file (single_target_file.h) needs no other node. */
@@ -9,19 +9,14 @@
 #include "base/buffer.h"
 #include "base/queue.h"
 #include "traffic/balance/single_ties.h"
-#include "traffic/catalog/catalog_record.h"
-#include "traffic/link/frame.h"
-#include "traffic/plan/plan.h"
-
-struct vip;
-struct vips;
+#include "traffic/core/vips.h"
 
 struct saved_single_target {
     struct ip address;
     struct single_target choice;
 };
 
-/* The state for the single ports of all VIPs. Embedded in struct vips. */
+/* The state for the single ports of all VIPs. */
 struct single_target_sync {
     bool must_save; /* The choices have changed. single_target_file.c saves them and clears it. */
 
@@ -36,8 +31,9 @@ struct single_target_sync {
     size_t n_sent; /* The frames sent since NEXT_BURST_US was set, to limit their rate. */
 };
 
-void single_target_sync_init(struct single_target_sync *choices);
-void single_target_sync_close(struct single_target_sync *choices);
+/* The caller frees the result after the last single_target_sync_forget(). CHOICES may be NULL. */
+struct single_target_sync *single_target_sync_new(void);
+void single_target_sync_free(struct single_target_sync *choices);
 
 /* Copies the N choices that the previous daemon saved. Call it before the catalog is loaded. */
 void single_target_sync_restore(struct single_target_sync *choices,
@@ -49,11 +45,15 @@ void single_target_sync_list(const struct single_target_sync *choices, struct bu
 /* Call it after a change of the catalog, before the marked VIPs are updated. */
 void single_target_sync_prepare(struct vips *vips);
 
-/* Updates the chosen targets of VIP's single ports, and points INPUTS at them. Tied VIPs may follow,
- * and are marked then. VIP must have the
- * health of RECORD. PARENT is the interface of the address' route, or NULL if none works. */
+/* Updates the chosen targets of VIP's single ports. Tied VIPs may follow, and are marked then. VIP
+ * must have the health of RECORD. PARENT is the interface of its route, or NULL if none works. */
 void single_target_sync_update(struct vip *vip, const struct catalog_record *record,
-                               const char *parent, struct plan_inputs *inputs);
+                               const char *parent);
+
+/* Returns the choices for VIP's plan, one for each port, and the number of the change of target that
+ * is ending flows. NULL and 0: VIP has no single port. Valid until the next update. */
+const struct port_choice *single_target_sync_get_choices(const struct vip *vip,
+                                                         uint32_t *ret_switch_number);
 
 void single_target_sync_forget(struct vip *vip);
 

@@ -1,6 +1,6 @@
 /* single_ties.h - which VIPs traffic.with ties together, for the groups of single ports
  * (single_group.h). Each update of such a VIP needs its partners, so they are kept until a tie changes.
- * A part of vips.h; it runs on the loop. */
+ * Runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_SINGLE_TIES_H
 #define LBSTATE_TRAFFIC_SINGLE_TIES_H
 

@@ -2,10 +2,12 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/xalloc.h"
 #include "rules/traffic/offer.h"
-#include "traffic/core/vips.h"
+#include "traffic/core/vip_rules.h"
 #include "traffic/health/open_ports.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -33,14 +35,53 @@ enum offer_state {
     OFFER_STATE_USUAL,
 };
 
+struct advertisements *advertisements_new(void)
+{
+    struct advertisements *all = xcalloc(1, sizeof *all);
+
+    all->started_us = clock_monotonic_us();
+    queue_init(&all->exceptions);
+    queue_init(&all->missing_backends);
+    queue_init(&all->grace_periods);
+    queue_init(&all->outages);
+    return all;
+}
+
+void advertisements_free(struct advertisements *all)
+{
+    if (all != NULL) {
+        aggregates_close(&all->aggregates);
+        free(all);
+    }
+}
+
+static struct advertisement *get(struct vip *vip)
+{
+    if (vip->advertisement == NULL) {
+        vip->advertisement = xcalloc(1, sizeof *vip->advertisement);
+        vip->advertisement->vip = vip;
+        queue_init(&vip->advertisement->in_exceptions);
+        queue_init(&vip->advertisement->in_grace_periods);
+        queue_init(&vip->advertisement->outage.link);
+        queue_init(&vip->advertisement->missing_backends.link);
+    }
+    return vip->advertisement;
+}
+
+void advertisement_adopt(struct vip *vip, enum offer_rank rank)
+{
+    vip->vips->advertisements->n_offered += get(vip)->rank == OFFER_NONE;
+    vip->advertisement->rank = rank;
+}
+
 static bool is_stale(const struct vips *vips)
 {
-    return vips->advertisements.records != RECORDS_CURRENT;
+    return vips->advertisements->records != RECORDS_CURRENT;
 }
 
 static bool is_withdrawn(const struct vip *vip)
 {
-    return vip->advertisement.withdrawal == WITHDRAWAL_DONE;
+    return vip->advertisement->withdrawal == WITHDRAWAL_DONE;
 }
 
 static bool is_willing(const struct vips *vips)
@@ -83,24 +124,24 @@ static const struct service_check *find_own_failure(const struct vip *vip,
 /* True: VIP's whole route has a NAT address, whose connections a change of rank would reset. */
 static bool shares_rank_with_nat(const struct vip *vip, const struct catalog_record *record)
 {
-    const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
+    const struct aggregate *aggregate = vip->advertisement->in_aggregate.aggregate;
 
     return record != NULL && record->is_whole &&
-           (vip->is_bgp_nat || (aggregate != NULL && aggregate->n_nat > 0));
+           (vip->rules->kinds[KIND_BGP_NAT] || (aggregate != NULL && aggregate->n_nat > 0));
 }
 
-static struct vip *get_vip_in_grace_period(const struct queue *link)
+static struct advertisement *get_in_grace_period(const struct queue *link)
 {
-    return queue_object(link, struct vip, advertisement.in_grace_periods);
+    return queue_object(link, struct advertisement, in_grace_periods);
 }
 
 /* Starts VIP's grace period when a port is down only on this node, and ends it otherwise. The rank
  * stays meanwhile: if the holder finds the port down too, no node is better. RECORD may be NULL. */
 static void update_grace_period(struct vip *vip, const struct catalog_record *record)
 {
-    struct advertisement *own = &vip->advertisement;
+    struct advertisement *own = vip->advertisement;
     struct vips *vips = vip->vips;
-    struct queue *all = &vips->advertisements.grace_periods;
+    struct queue *all = &vips->advertisements->grace_periods;
     const struct service_check *check =
         record != NULL && record->is_whole ? find_own_failure(vip, record) : NULL;
 
@@ -118,8 +159,7 @@ static void update_grace_period(struct vip *vip, const struct catalog_record *re
         own->grace_end_us =
             clock_monotonic_us() + MIN(interval_ms + REPORT_MS, GRACE_MAX_MS) * UINT64_C(1000);
         while (later->previous != all &&
-               get_vip_in_grace_period(later->previous)->advertisement.grace_end_us >
-                   own->grace_end_us) {
+               get_in_grace_period(later->previous)->grace_end_us > own->grace_end_us) {
             later = later->previous;
         }
         queue_push(later, &own->in_grace_periods);
@@ -129,7 +169,7 @@ static void update_grace_period(struct vip *vip, const struct catalog_record *re
 static bool lacks_port(const struct vip *vip, const struct catalog_record *record)
 {
     return find_own_failure(vip, record) != NULL &&
-           queue_empty(&vip->advertisement.in_grace_periods);
+           queue_empty(&vip->advertisement->in_grace_periods);
 }
 
 /* Returns how much later than this node another node may notice that VIP's backends are dead. */
@@ -151,7 +191,7 @@ static uint64_t get_outage_wait_ms(const struct vip *vip)
 /* Tracks whether VIP has no usable backend here. RECORD is NULL unless the node serves it. */
 static void update_outage(struct vip *vip, const struct catalog_record *record)
 {
-    struct outage *outage = &vip->advertisement.outage;
+    struct outage *outage = &vip->advertisement->outage;
 
     if (record == NULL || record->service->n_checks == 0 || !open_ports_are_none(vip->plan)) {
         queue_remove(&outage->link);
@@ -162,7 +202,7 @@ static void update_outage(struct vip *vip, const struct catalog_record *record)
     outage->revision = (uint64_t)record->revision;
     outage->wait_ms = get_outage_wait_ms(vip);
     if (queue_empty(&outage->link)) {
-        queue_push(&vip->vips->advertisements.outages, &outage->link);
+        queue_push(&vip->vips->advertisements->outages, &outage->link);
     }
 }
 
@@ -171,13 +211,11 @@ static void update_outage(struct vip *vip, const struct catalog_record *record)
  * backends were down for all nodes. */
 static void review_outages(struct vips *vips)
 {
-    struct advertisements *all = &vips->advertisements;
+    struct advertisements *all = vips->advertisements;
     bool has_any = !queue_empty(&all->outages);
     uint64_t before = all->serving_revision;
     uint64_t now_us = clock_monotonic_us();
 
-    vips->routes.hellos_changed |= vips->routes.needs_hellos != has_any;
-    vips->routes.needs_hellos = has_any;
     all->serving_revision =
         has_any
             ? segments_survey(link_get_segments(vips->link), vips->catalog.history).serving_revision
@@ -185,8 +223,8 @@ static void review_outages(struct vips *vips)
     if (before == 0 && all->serving_revision == 0) {
         return;
     }
-    QUEUE_FOR_EACH(struct vip, vip, &all->outages, advertisement.outage.link) {
-        struct outage *outage = &vip->advertisement.outage;
+    QUEUE_FOR_EACH(struct advertisement, own, &all->outages, outage.link) {
+        struct outage *outage = &own->outage;
         bool gives_way;
 
         if (all->serving_revision < MAX(outage->revision, 1)) {
@@ -197,17 +235,18 @@ static void review_outages(struct vips *vips)
         gives_way = outage->better_us != 0 && now_us >= outage->better_us + outage->wait_ms * 1000;
         if (gives_way != outage->gives_way) {
             outage->gives_way = gives_way;
-            vips_mark(vip);
+            vips_mark(own->vip);
         }
     }
 }
 
 bool advertisement_has_backends(const struct vips *vips)
 {
-    const struct advertisements *all = &vips->advertisements;
+    const struct advertisements *all = vips->advertisements;
 
     return vips->catalog.is_loaded && all->n_offered > 0 && queue_empty(&all->outages) &&
-           all->n_unserved == 0 && all->uplinks != NULL && !uplinks_lack_peering(all->uplinks);
+           all->n_unserved == 0 && vips->routes.uplinks != NULL &&
+           !uplinks_lack_peering(vips->routes.uplinks);
 }
 
 /* Returns how well this node serves VIP. Failed backends matter only if a whole port is down. A
@@ -217,7 +256,7 @@ static enum fitness judge(const struct vip *vip, const struct catalog_record *re
     const struct vips *vips = vip->vips;
 
     /* Only other nodes reach backends. End the offer, as even a standby would attract clients. */
-    if ((vip->reach.is_cut_from_all && is_stale(vips)) || vip->advertisement.outage.gives_way) {
+    if ((vip->reach.is_cut_from_all && is_stale(vips)) || vip->advertisement->outage.gives_way) {
         return FITNESS_DOWN;
     }
     if (findings_are_unfit_except(vip->findings, FINDING_BACKENDS) ||
@@ -237,28 +276,28 @@ static bool is_hidden(const struct vip *vip, const struct catalog_record *record
 {
     const struct vips *vips = vip->vips;
 
-    return record != NULL && !record->is_whole && vips->advertisements.uplinks != NULL &&
-           uplinks_have_frr(vips->advertisements.uplinks) &&
-           link_is_on_loopback(vips->link, &vip->address);
+    return record != NULL && !record->is_whole && vips->routes.uplinks != NULL &&
+           uplinks_have_frr(vips->routes.uplinks) && link_is_on_loopback(vips->link, &vip->address);
 }
 
 /* Sets IS_CUT_OFF if the node is stale and a link to VIP's backends is dead. The flag stays until a
  * leader confirms the node: the lower rank sends clients away, so the fault may no longer show. */
 static void update_cut_off(struct vip *vip)
 {
-    const struct advertisements *all = &vip->vips->advertisements;
+    const struct advertisements *all = vip->vips->advertisements;
 
     if (!is_stale(vip->vips)) {
-        vip->advertisement.is_cut_off = false;
-    } else if (!vip->advertisement.is_cut_off && all->n_dead_links > 0) {
-        vip->advertisement.is_cut_off =
+        vip->advertisement->is_cut_off = false;
+    } else if (!vip->advertisement->is_cut_off && all->n_dead_links > 0) {
+        vip->advertisement->is_cut_off =
             target_routes_cross_dead_link(vip->vips->target_routes, &vip->reach.service_routes);
     }
 }
 
 /* Decides how VIP is offered. An unfit holder still offers, because the other nodes may have the
  * same fault. RECORD is NULL unless the node serves it. */
-static enum offer_state choose_state(const struct vip *vip, const struct catalog_record *record)
+static enum offer_state choose_state(const struct vip *vip, const struct catalog_record *record,
+                                     bool is_ready)
 {
     bool has_lease = vip->vips->member_id != 0;
     bool wants = is_willing(vip->vips);
@@ -267,8 +306,7 @@ static enum offer_state choose_state(const struct vip *vip, const struct catalog
     if (record == NULL) {
         return OFFER_STATE_REFUSED;
     }
-    if (vip->advertisement.rank == OFFER_NONE &&
-        (!has_lease || vip->commit != 0 || vip->awaits_flows)) {
+    if (vip->advertisement->rank == OFFER_NONE && (!has_lease || !is_ready)) {
         return OFFER_STATE_PENDING;
     }
     if (!has_lease) {
@@ -281,7 +319,7 @@ static enum offer_state choose_state(const struct vip *vip, const struct catalog
     }
     /* A holder without health checks can't see its backends fail, so a dead link lowers it too. */
     if (fitness != FITNESS_FULL || (!wants && record->service->is_direct) ||
-        (vip->is_assigned && record->service->n_checks == 0 && vip->advertisement.is_cut_off)) {
+        (vip->is_assigned && record->service->n_checks == 0 && vip->advertisement->is_cut_off)) {
         return OFFER_STATE_LAST_RESORT;
     }
     return OFFER_STATE_USUAL;
@@ -292,14 +330,14 @@ static enum offer_state choose_state(const struct vip *vip, const struct catalog
 static void count_unserved(struct vip *vip, const struct catalog_record *record,
                            enum offer_state state)
 {
-    struct advertisements *all = &vip->vips->advertisements;
+    struct advertisements *all = vip->vips->advertisements;
 
-    all->n_unserved -= vip->advertisement.is_unserved;
-    vip->advertisement.is_unserved =
+    all->n_unserved -= vip->advertisement->is_unserved;
+    vip->advertisement->is_unserved =
         record != NULL && record->service != NULL && record->service->n_checks > 0 &&
         (state == OFFER_STATE_REFUSED || state == OFFER_STATE_WITHHELD ||
          (state == OFFER_STATE_LAST_RESORT && judge(vip, record) == FITNESS_NONE));
-    all->n_unserved += vip->advertisement.is_unserved;
+    all->n_unserved += vip->advertisement->is_unserved;
 }
 
 static enum offer_rank get_rank_in(enum offer_state state, const struct vip *vip,
@@ -307,7 +345,7 @@ static enum offer_rank get_rank_in(enum offer_state state, const struct vip *vip
 {
     return state == OFFER_STATE_USUAL         ? get_usual_rank(vip, record)
            : state == OFFER_STATE_LAST_RESORT ? OFFER_STANDBY
-           : state == OFFER_STATE_ADOPTED     ? vip->advertisement.rank
+           : state == OFFER_STATE_ADOPTED     ? vip->advertisement->rank
                                               : OFFER_NONE;
 }
 
@@ -319,15 +357,15 @@ static enum offer_rank give_way(struct vip *vip, const struct catalog_record *re
                             record != NULL && record->service != NULL && !is_withdrawn(vip) &&
                                 (!is_willing(vip->vips) || is_stale(vip->vips) ||
                                  rank != get_usual_rank(vip, record) || lacks_port(vip, record)));
-    return vip->advertisement.missing_backends.is_behind && !shares_rank_with_nat(vip, record)
+    return vip->advertisement->missing_backends.is_behind && !shares_rank_with_nat(vip, record)
                ? MIN(rank, OFFER_STANDBY)
                : rank;
 }
 
 static bool report_missing_backends(struct vip *vip)
 {
-    if (!vip->advertisement.missing_backends.is_behind ||
-        vip->advertisement.rank != OFFER_STANDBY) {
+    if (!vip->advertisement->missing_backends.is_behind ||
+        vip->advertisement->rank != OFFER_STANDBY) {
         return false;
     }
     findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_OFFER_STANDBY_FOR_BACKENDS, NULL);
@@ -338,9 +376,9 @@ static bool report_missing_backends(struct vip *vip)
  * resets none in a grace period, as another node is about to get the route and serve them. */
 bool advertisement_closes_missed(const struct vip *vip, const struct catalog_record *record)
 {
-    return vip->advertisement.missing_backends.is_behind &&
-           vip->advertisement.rank == OFFER_PREFERRED &&
-           queue_empty(&vip->advertisement.in_grace_periods) && shares_rank_with_nat(vip, record);
+    return vip->advertisement != NULL && vip->advertisement->missing_backends.is_behind &&
+           vip->advertisement->rank == OFFER_PREFERRED &&
+           queue_empty(&vip->advertisement->in_grace_periods) && shares_rank_with_nat(vip, record);
 }
 
 static bool report_resets(struct vip *vip, const struct catalog_record *record)
@@ -380,9 +418,9 @@ enum drain {
  * believes a drain's end that the holder reports. Direct return never gives DRAIN_ELSEWHERE. */
 static enum drain find_drain(const struct vip *vip, const struct catalog_record *record)
 {
-    const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
+    const struct aggregate *aggregate = vip->advertisement->in_aggregate.aggregate;
     const struct service *service = vip->health->service;
-    bool trusts_store = vip->advertisement.rank == OFFER_NONE;
+    bool trusts_store = vip->advertisement->rank == OFFER_NONE;
     bool is_draining = false;
 
     for (size_t i = 0; i < service->n_ports; i++) {
@@ -409,7 +447,7 @@ static enum drain find_drain(const struct vip *vip, const struct catalog_record 
  * and bring the offer back. RECORD may be NULL. */
 static void update_withdrawal(struct vip *vip, const struct catalog_record *record)
 {
-    struct advertisement *own = &vip->advertisement;
+    struct advertisement *own = vip->advertisement;
     bool is_idle = record != NULL && record->withdraws && open_ports_are_none(vip->plan);
     enum drain drain = is_idle && !is_withdrawn(vip) ? find_drain(vip, record) : DRAIN_NONE;
 
@@ -481,13 +519,13 @@ static bool report_subnet(struct vip *vip, const struct catalog_record *record)
  * the first clients that a router sends here. */
 static void note_holder(struct vip *vip, const struct catalog_record *record)
 {
-    struct advertisement *advertisement = &vip->advertisement;
+    struct advertisement *advertisement = vip->advertisement;
     uint64_t holder = record == NULL ? 0 : record->holder;
 
     if (advertisement->has_had_holder && holder != advertisement->holder && holder != 0 &&
         vip->is_held && !vip->is_assigned && !record->is_whole && !record->service->is_direct) {
         forwarding_note_loss(vip->vips->forwarding, &vip->address);
-        vip->vips->needs_commit = true;
+        node_rules_request_commit(vip->vips->rules);
     }
     advertisement->holder = holder;
     advertisement->has_had_holder =
@@ -499,8 +537,8 @@ static void mark_anchor(const struct aggregate *aggregate, const struct vip *upd
 {
     struct aggregate_member *anchor = aggregate_get_anchor(aggregate);
 
-    if (anchor != NULL && anchor != &updated->advertisement.in_aggregate) {
-        vips_mark(queue_object(anchor, struct vip, advertisement.in_aggregate));
+    if (anchor != NULL && anchor != &updated->advertisement->in_aggregate) {
+        vips_mark(queue_object(anchor, struct advertisement, in_aggregate)->vip);
     }
 }
 
@@ -509,15 +547,15 @@ static void mark_anchor(const struct aggregate *aggregate, const struct vip *upd
 static enum serving judge_serving(const struct vip *vip, const struct catalog_record *record,
                                   enum offer_state state)
 {
-    enum offer_rank rank = vip->advertisement.rank;
+    enum offer_rank rank = vip->advertisement->rank;
 
     if (state == OFFER_STATE_PENDING) {
         return SERVING_PENDING;
     }
     /* A withdrawn address lowers the route's rank only if its backends fail on this node alone. */
     if (is_withdrawn(vip)) {
-        return lacks_port(vip, record) || vip->advertisement.outage.gives_way ? SERVING_NONE
-                                                                              : SERVING_WITHDRAWN;
+        return lacks_port(vip, record) || vip->advertisement->outage.gives_way ? SERVING_NONE
+                                                                               : SERVING_WITHDRAWN;
     }
     if (rank == OFFER_NONE) {
         return SERVING_NONE;
@@ -525,8 +563,8 @@ static enum serving judge_serving(const struct vip *vip, const struct catalog_re
     /* RANK alone can't reveal a dead port if the usual rank is standby, hence lacks_port(). */
     return is_willing(vip->vips) && rank == get_usual_rank(vip, record) &&
                    !lacks_port(vip, record) &&
-                   vip->vips->advertisements.records != RECORDS_OUTDATED &&
-                   !vip->advertisement.is_cut_off
+                   vip->vips->advertisements->records != RECORDS_OUTDATED &&
+                   !vip->advertisement->is_cut_off
                ? SERVING_FULL
                : SERVING_WEAK;
 }
@@ -536,10 +574,10 @@ static enum serving judge_serving(const struct vip *vip, const struct catalog_re
 static void update_offer(struct vip *vip, const struct catalog_record *record,
                          const struct route *route, enum offer_state state)
 {
-    struct advertisements *all = &vip->vips->advertisements;
-    struct aggregate_member *member = &vip->advertisement.in_aggregate;
+    struct advertisements *all = vip->vips->advertisements;
+    struct aggregate_member *member = &vip->advertisement->in_aggregate;
     bool counts = record != NULL && record->is_whole && record->service != NULL && route != NULL;
-    struct exported_address wanted = {ip_host_subnet(&vip->address), vip->advertisement.rank};
+    struct exported_address wanted = {ip_host_subnet(&vip->address), vip->advertisement->rank};
 
     if (member->aggregate != NULL &&
         (!counts || memcmp(&member->aggregate->route, &route->subnet, sizeof route->subnet) != 0)) {
@@ -549,8 +587,8 @@ static void update_offer(struct vip *vip, const struct catalog_record *record,
         aggregates_join(&all->aggregates, member, &route->subnet,
                         judge_serving(vip, record, state));
         aggregate_describe(member, !record->service->is_direct,
-                           vip->advertisement.rank != OFFER_NONE &&
-                               vip->advertisement.withdrawal != WITHDRAWAL_AWAITS_OTHERS);
+                           vip->advertisement->rank != OFFER_NONE &&
+                               vip->advertisement->withdrawal != WITHDRAWAL_AWAITS_OTHERS);
     }
     mark_anchor(member->aggregate, vip);
     if (counts) {
@@ -558,32 +596,30 @@ static void update_offer(struct vip *vip, const struct catalog_record *record,
                                                                         : OFFER_NONE;
         wanted.subnet.prefix = route->subnet.prefix;
     }
-    return offers_set(all->offers, &wanted);
+    offers_set(all->offers, &wanted);
 }
 
-void advertisement_update(struct vip *vip, const struct catalog_record *record,
-                          const struct route *route, bool can_serve, bool has_interface)
+static void update(struct vip *vip, const struct advertisement_facts *facts)
 {
-    struct advertisement *advertisement = &vip->advertisement;
+    const struct catalog_record *record = facts->record;
+    const struct route *route = facts->route;
+    struct advertisement *advertisement = get(vip);
     struct vips *vips = vip->vips;
-    struct advertisements *all = &vips->advertisements;
-    const struct catalog_record *served = can_serve ? record : NULL;
+    struct advertisements *all = vips->advertisements;
+    const struct catalog_record *served = facts->can_serve ? record : NULL;
     enum offer_state state;
     enum offer_rank rank;
     bool is_exception;
 
-    if (record == NULL && !advertisement->is_bgp) {
-        return;
-    }
     update_withdrawal(vip, served);
     update_grace_period(vip, served);
     update_outage(vip, served);
     update_cut_off(vip);
-    state = choose_state(vip, served);
+    state = choose_state(vip, served, facts->is_ready);
     count_unserved(vip, record, state);
     rank = give_way(vip, record, get_rank_in(state, vip, record));
     is_exception = record != NULL && (!record->is_whole || record->service == NULL) &&
-                   has_interface && rank != get_usual_rank(vip, record);
+                   facts->has_interface && rank != get_usual_rank(vip, record);
     if (is_exception == queue_empty(&advertisement->in_exceptions)) {
         vips->has_news = true;
         queue_remove(&advertisement->in_exceptions);
@@ -593,7 +629,6 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
     }
     all->n_offered -= advertisement->rank != OFFER_NONE;
     all->n_offered += rank != OFFER_NONE;
-    advertisement->is_bgp = record != NULL;
     advertisement->rank = rank;
     if (is_hidden(vip, record)) {
         findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_OFFER_HIDDEN_BY_LO, NULL);
@@ -606,14 +641,31 @@ void advertisement_update(struct vip *vip, const struct catalog_record *record,
     update_offer(vip, record, route, state);
 }
 
-void advertisement_forget(struct vip *vip)
+void advertisement_update(struct vip *vip, const struct advertisement_facts *facts)
 {
-    aggregates_leave(&vip->vips->advertisements.aggregates, &vip->advertisement.in_aggregate);
-    queue_remove(&vip->advertisement.in_exceptions);
-    queue_remove(&vip->advertisement.in_grace_periods);
-    queue_remove(&vip->advertisement.outage.link);
+    if (facts->record != NULL || vip->advertisement != NULL) {
+        update(vip, facts);
+    }
+    if (facts->record == NULL) {
+        advertisement_remove(vip);
+    }
+}
+
+void advertisement_remove(struct vip *vip)
+{
+    struct advertisement *own = vip->advertisement;
+
+    if (own == NULL) {
+        return;
+    }
+    aggregates_leave(&vip->vips->advertisements->aggregates, &own->in_aggregate);
+    queue_remove(&own->in_exceptions);
+    queue_remove(&own->in_grace_periods);
+    queue_remove(&own->outage.link);
+    queue_remove(&own->missing_backends.link);
     count_unserved(vip, NULL, OFFER_STATE_REFUSED);
-    missing_backends_forget(vip);
+    free(own);
+    vip->advertisement = NULL;
 }
 
 /* Returns the number of links to backends on which nobody answers. Silence alone proves no fault,
@@ -628,7 +680,7 @@ static size_t count_dead_links(struct vips *vips, const struct link_survey *surv
 
 static bool judge_records(struct vips *vips)
 {
-    struct advertisements *all = &vips->advertisements;
+    struct advertisements *all = vips->advertisements;
     uint64_t now_us = clock_monotonic_us();
     enum records_state before = all->records;
     size_t n_dead_before = all->n_dead_links;
@@ -649,21 +701,20 @@ static bool judge_records(struct vips *vips)
 
 void advertisement_review_adopted(struct vips *vips)
 {
-    if (vips->advertisements.n_offered > 0 && judge_records(vips) &&
-        vips->advertisements.records == RECORDS_OUTDATED) {
-        offers_lower_routes(vips->advertisements.offers);
+    if (vips->advertisements->n_offered > 0 && judge_records(vips) &&
+        vips->advertisements->records == RECORDS_OUTDATED) {
+        offers_lower_routes(vips->advertisements->offers);
     }
 }
 
 bool advertisement_review(struct vips *vips)
 {
-    struct advertisements *all = &vips->advertisements;
+    struct advertisements *all = vips->advertisements;
     bool has_changed = aggregates_review(&all->aggregates, clock_monotonic_us());
 
     while (!queue_empty(&all->grace_periods) &&
-           get_vip_in_grace_period(all->grace_periods.next)->advertisement.grace_end_us <=
-               clock_monotonic_us()) {
-        vips_mark(get_vip_in_grace_period(queue_pop(&all->grace_periods)));
+           get_in_grace_period(all->grace_periods.next)->grace_end_us <= clock_monotonic_us()) {
+        vips_mark(get_in_grace_period(queue_pop(&all->grace_periods))->vip);
     }
     review_outages(vips);
     if (all->n_offered != all->n_logged) {
@@ -671,12 +722,12 @@ bool advertisement_review(struct vips *vips)
                   LOG_INTEGER("addresses", all->n_offered), LOG_INTEGER("before", all->n_logged));
         all->n_logged = all->n_offered;
     }
-    return (all->uplinks != NULL && judge_records(vips)) || has_changed;
+    return (vips->routes.uplinks != NULL && judge_records(vips)) || has_changed;
 }
 
 void advertisement_check_uplinks(struct vips *vips)
 {
-    const struct uplinks *uplinks = vips->advertisements.uplinks;
+    const struct uplinks *uplinks = vips->routes.uplinks;
     const char *lost = uplinks == NULL ? NULL : uplinks_find_lost(uplinks);
 
     if (uplinks != NULL && !uplinks_know_sessions(uplinks)) {
@@ -689,19 +740,20 @@ void advertisement_check_uplinks(struct vips *vips)
 
 enum offer_rank advertisement_get_rank(const struct vip *vip)
 {
-    const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
+    const struct advertisement *own = vip->advertisement;
 
-    return aggregate != NULL ? aggregate->rank : vip->advertisement.rank;
+    return own != NULL && own->in_aggregate.aggregate != NULL ? own->in_aggregate.aggregate->rank
+                                                              : advertisement_get_own_rank(vip);
 }
 
 void advertisement_follow_holder(struct vip *vip, const struct catalog_record *record)
 {
     struct health *health = vip->health;
 
-    if (vip->advertisement.n_reports != record->n_reports && health->version == record->version &&
+    if (get(vip)->n_reports != record->n_reports && health->version == record->version &&
         (health_find_dissent(health, record, CHECK_ONLINE) != NULL ||
          health_find_dissent(health, record, CHECK_OFFLINE) != NULL)) {
         health_recheck_all(health);
     }
-    vip->advertisement.n_reports = record->n_reports;
+    vip->advertisement->n_reports = record->n_reports;
 }

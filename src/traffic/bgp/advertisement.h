@@ -1,5 +1,5 @@
 /* advertisement.h - decides whether this node offers an address behind BGP to its routing daemon,
- * and at which rank (doc/development/traffic-protocol.md). A part of vips.h. */
+ * and at which rank (doc/development/traffic-protocol.md). Runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_ADVERTISEMENT_H
 #define LBSTATE_TRAFFIC_ADVERTISEMENT_H
 
@@ -7,11 +7,7 @@
 #include "traffic/bgp/aggregates.h"
 #include "traffic/bgp/missing_backends.h"
 #include "traffic/bgp/offers.h"
-#include "traffic/bgp/uplinks.h"
-#include "traffic/catalog/catalog.h"
-
-struct vip;
-struct vips;
+#include "traffic/core/vips.h"
 
 /* The progress of traffic.withdraw for an address that has no usable backend. */
 enum withdrawal {
@@ -36,9 +32,9 @@ struct outage {
     struct queue link;
 };
 
-/* The offer of one address. Embedded in struct vip. */
+/* The offer of one address. Only an address behind BGP has one. */
 struct advertisement {
-    bool is_bgp;          /* The address is behind BGP, so the node doesn't claim it on a link. */
+    struct vip *vip;
     enum offer_rank rank; /* The rank of the address alone, whether or not its route is offered. */
     struct missing_backends missing_backends;
 
@@ -57,11 +53,10 @@ struct advertisement {
     struct outage outage;
 };
 
-/* The offers of the whole node. Embedded in struct vips. */
+/* The offers of the whole node. */
 struct advertisements {
     struct offers *offers;
-    struct uplinks *uplinks; /* NULL: no network has BGP. */
-    uint64_t started_us;     /* When the daemon started. */
+    uint64_t started_us; /* When the daemon started. */
     size_t n_offered;
     struct aggregates aggregates;
     struct queue missing_backends; /* The VIPs whose missed targets the node reports to others. */
@@ -79,14 +74,49 @@ struct advertisements {
     uint64_t serving_revision;
 };
 
-/* Sets the rank of VIP from its findings, which must be up to date. RECORD is NULL unless its
- * network has BGP. ROUTE, its subnet, may be NULL. CAN_SERVE: this node has rules for VIP, and no
- * error keeps it from serving. HAS_INTERFACE: the interface for VIP's clients works. */
-void advertisement_update(struct vip *vip, const struct catalog_record *record,
-                          const struct route *route, bool can_serve, bool has_interface);
+struct advertisement_facts {
+    const struct catalog_record *record; /* NULL unless its network has BGP. */
+    const struct route *route;           /* Its subnet, or NULL. */
+    bool can_serve; /* This node has rules for the address, and no error keeps it from serving. */
+    bool is_ready;  /* The kernel has loaded them, and has the other nodes' flows. */
+    bool has_interface; /* The interface for the clients works. */
+};
 
-/* Removes VIP from all lists and counts. Call it before VIP is freed. */
-void advertisement_forget(struct vip *vip);
+/* The caller frees the result after the last advertisement_remove(). ALL may be NULL. */
+struct advertisements *advertisements_new(void);
+void advertisements_free(struct advertisements *all);
+
+/* Sets the rank of VIP from FACTS and from its findings, which must be up to date. */
+void advertisement_update(struct vip *vip, const struct advertisement_facts *facts);
+
+/* Frees the advertisement of VIP, if it has one. Ends no offer. */
+void advertisement_remove(struct vip *vip);
+
+/* Gives VIP the RANK at which the previous daemon has offered it. */
+void advertisement_adopt(struct vip *vip, enum offer_rank rank);
+
+/* Returns the rank of VIP alone, whether or not its route is offered. */
+static inline enum offer_rank advertisement_get_own_rank(const struct vip *vip)
+{
+    return vip->advertisement == NULL ? OFFER_NONE : vip->advertisement->rank;
+}
+
+/* True: this node draws the clients of VIP to itself, by ARP, NDP or a BGP offer. */
+static inline bool vip_attracts(const struct vip *vip)
+{
+    return vip_is_answered(vip) || advertisement_get_own_rank(vip) != OFFER_NONE;
+}
+
+static inline bool vips_attract(const struct vips *vips)
+{
+    return vips_count_answered(vips) > 0 || vips->advertisements->n_offered > 0;
+}
+
+/* True: the node must send hello frames on its uplinks, to learn whether others have backends. */
+static inline bool advertisements_need_hellos(const struct advertisements *all)
+{
+    return !queue_empty(&all->outages);
+}
 
 /* Schedules updates of the VIPs whose grace period has ended, reviews the whole routes, and decides
  * whether the records are stale. Call it after the VIPs' updates, and several times a second. True:

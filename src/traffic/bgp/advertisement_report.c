@@ -2,19 +2,18 @@
 #include "traffic/bgp/advertisement.h"
 
 #include "rules/traffic/offer.h"
-#include "traffic/core/vips.h"
+#include "traffic/core/vip_rules.h"
 
 /* Returns why no router can learn of any offer of FAMILY, or NULL. */
 static const char *get_fault(const struct vips *vips, int family, const char **ret_remedy)
 {
-    const char *failure = offers_get_failure(vips->advertisements.offers, family, ret_remedy);
+    const char *failure = offers_get_failure(vips->advertisements->offers, family, ret_remedy);
 
     if (failure != NULL) {
         return failure;
     }
     *ret_remedy = "Start BIRD or FRR, and check its session with the router; see doc/how-to/bgp.md";
-    return vips->advertisements.uplinks != NULL &&
-                   uplinks_lack_peering(vips->advertisements.uplinks)
+    return vips->routes.uplinks != NULL && uplinks_lack_peering(vips->routes.uplinks)
                ? "No routing daemon has a BGP session"
                : NULL;
 }
@@ -27,13 +26,13 @@ const char *advertisement_get_obstacle(const struct vip *vip, const char **ret_r
         return get_fault(vips, vip->address.family, ret_remedy);
     }
     *ret_remedy = "See `lbctl status`";
-    if (vip->refusal != NULL || vips->failure[0] != '\0') {
-        return vip->refusal != NULL ? vip->refusal : vips->failure;
+    if (vip->refusal != NULL || node_rules_have_failed(vips->rules)) {
+        return vip->refusal != NULL ? vip->refusal : vips->rules->failure;
     }
     if (vips->is_evacuated || vips->is_leaving) {
         return vips->is_evacuated ? "It is evacuated" : "It shuts down";
     }
-    if (vip->advertisement.withdrawal == WITHDRAWAL_DONE) {
+    if (vip->advertisement != NULL && vip->advertisement->withdrawal == WITHDRAWAL_DONE) {
         *ret_remedy = findings_get(vip->findings, FINDING_OFFER)->remedy;
         return findings_get(vip->findings, FINDING_OFFER)->cause;
     }
@@ -70,7 +69,7 @@ static void write_route(void *data, const struct route *route, const char *fault
 {
     struct route_writer *writer = data;
     const struct aggregate *aggregate =
-        aggregates_find(&writer->vips->advertisements.aggregates, &route->subnet);
+        aggregates_find(&writer->vips->advertisements->aggregates, &route->subnet);
     const char *remedy = "Repair the interface, or correct the network's routes or parent";
 
     if (writer->n++ >= ROUTES_MAX) {
@@ -86,7 +85,7 @@ static void write_route(void *data, const struct route *route, const char *fault
         json_write_member(writer->w, "rank", offer_rank_name(aggregate->rank));
     }
     if (fault == NULL) {
-        advertisement_write_sessions(writer->w, writer->vips->advertisements.uplinks,
+        advertisement_write_sessions(writer->w, writer->vips->routes.uplinks,
                                      route->subnet.address.family);
     }
     if (fault != NULL) {
@@ -98,10 +97,10 @@ static void write_route(void *data, const struct route *route, const char *fault
 
 void advertisement_write(const struct vips *vips, struct json_writer *w)
 {
-    const struct queue *exceptions = &vips->advertisements.exceptions;
+    const struct queue *exceptions = &vips->advertisements->exceptions;
     const struct queue *link = exceptions->next;
 
-    if (vips->advertisements.uplinks == NULL) {
+    if (vips->routes.uplinks == NULL) {
         return;
     }
     json_write_key(w, "offer_routes");
@@ -109,15 +108,15 @@ void advertisement_write(const struct vips *vips, struct json_writer *w)
     routes_visit_bgp(&vips->routes, write_route, &(struct route_writer){vips, w, 0});
     json_write_array_end(w);
     json_write_bool_member(w, "offers_only_held", vips->is_evacuated || vips->is_leaving);
-    json_write_bool_member(w, "offers_stale", vips->advertisements.records != RECORDS_CURRENT);
+    json_write_bool_member(w, "offers_stale", vips->advertisements->records != RECORDS_CURRENT);
     json_write_key(w, "offer_exceptions");
     json_write_array_begin(w);
     for (size_t n = 0; link != exceptions && n < OFFER_EXCEPTIONS_MAX; link = link->next, n++) {
-        const struct vip *vip = queue_object(link, struct vip, advertisement.in_exceptions);
+        const struct advertisement *own = queue_object(link, struct advertisement, in_exceptions);
 
         json_write_object_begin(w);
-        json_write_member(w, "address", IP_TEXT(&vip->address));
-        json_write_member(w, "rank", offer_rank_name(vip->advertisement.rank));
+        json_write_member(w, "address", IP_TEXT(&own->vip->address));
+        json_write_member(w, "rank", offer_rank_name(own->rank));
         json_write_object_end(w);
     }
     json_write_array_end(w);

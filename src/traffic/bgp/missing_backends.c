@@ -1,6 +1,7 @@
 #include "traffic/bgp/missing_backends.h"
 
-#include "traffic/core/vips.h"
+#include "traffic/bgp/advertisement.h"
+#include "traffic/core/vip_rules.h"
 
 #include <sys/param.h>
 
@@ -21,9 +22,9 @@
  * is long enough that one lost probe on that node doesn't change the ranks. */
 #define HOLD_US UINT64_C(6000000)
 
-static void count_target(struct vip *vip, const struct target *target)
+static void count_target(const struct vip *vip, const struct target *target)
 {
-    struct missing_backends *missing_backends = &vip->advertisement.missing_backends;
+    struct missing_backends *missing_backends = &vip->advertisement->missing_backends;
     const struct health *health = vip->health;
     const struct service_check *check = service_check_of(health->service, target);
     const struct check_settings *settings = &health->service->settings[check->settings];
@@ -40,7 +41,7 @@ static void count_target(struct vip *vip, const struct target *target)
     }
 }
 
-static void count_targets(struct vip *vip)
+static void count_targets(const struct vip *vip)
 {
     const struct service *service = vip->health->service;
 
@@ -55,9 +56,9 @@ static void count_targets(struct vip *vip)
     }
 }
 
-void missing_backends_update(struct vip *vip, bool is_weak)
+void missing_backends_update(const struct vip *vip, bool is_weak)
 {
-    struct missing_backends *missing_backends = &vip->advertisement.missing_backends;
+    struct missing_backends *missing_backends = &vip->advertisement->missing_backends;
     const struct health *health = vip->health;
 
     missing_backends->is_weak = is_weak;
@@ -74,20 +75,15 @@ void missing_backends_update(struct vip *vip, bool is_weak)
     }
     queue_remove(&missing_backends->link);
     if (is_weak || missing_backends->n_uncertain > 0) {
-        queue_push(&vip->vips->advertisements.missing_backends, &missing_backends->link);
+        queue_push(&vip->vips->advertisements->missing_backends, &missing_backends->link);
     }
-}
-
-void missing_backends_forget(struct vip *vip)
-{
-    queue_remove(&vip->advertisement.missing_backends.link);
 }
 
 /* Returns VIP's whole route, if it has one and VIP's rank is lowered. Otherwise returns NULL. */
 static const struct aggregate *get_weak_route(const struct vip *vip)
 {
-    return vip->advertisement.missing_backends.is_weak ? vip->advertisement.in_aggregate.aggregate
-                                                       : NULL;
+    return vip->advertisement->missing_backends.is_weak ? vip->advertisement->in_aggregate.aggregate
+                                                        : NULL;
 }
 
 static bool is_told_singly(const struct vip *vip)
@@ -124,16 +120,15 @@ static bool add_to_census(struct census *census, const struct vip *vip)
 
 void missing_backends_write(const struct vips *vips, struct json_writer *w)
 {
-    const struct advertisements *all = &vips->advertisements;
+    const struct advertisements *all = vips->advertisements;
     struct census census = {0};
 
-    if (vips->n_direct == 0 || all->n_offered == 0 || all->uplinks == NULL ||
-        uplinks_lack_peering(all->uplinks)) {
+    if (vips->rules->n_of_kind[KIND_DIRECT] == 0 || all->n_offered == 0 ||
+        vips->routes.uplinks == NULL || uplinks_lack_peering(vips->routes.uplinks)) {
         return;
     }
-    QUEUE_FOR_EACH(const struct vip, vip, &all->missing_backends,
-                   advertisement.missing_backends.link) {
-        if (!add_to_census(&census, vip)) {
+    QUEUE_FOR_EACH(const struct advertisement, own, &all->missing_backends, missing_backends.link) {
+        if (!add_to_census(&census, own->vip)) {
             return;
         }
     }
@@ -142,13 +137,12 @@ void missing_backends_write(const struct vips *vips, struct json_writer *w)
     for (size_t i = 0; i < census.n_routes; i++) {
         json_write_integer_member(w, IP_SUBNET_TEXT(&census.routes[i]->route), WEAK);
     }
-    QUEUE_FOR_EACH(const struct vip, vip, &all->missing_backends,
-                   advertisement.missing_backends.link) {
-        const struct missing_backends *missing_backends = &vip->advertisement.missing_backends;
+    QUEUE_FOR_EACH(const struct advertisement, own, &all->missing_backends, missing_backends.link) {
+        const struct missing_backends *missing_backends = &own->missing_backends;
 
-        if (is_told_singly(vip)) {
+        if (is_told_singly(own->vip)) {
             json_write_integer_member(
-                w, IP_TEXT(&vip->address),
+                w, IP_TEXT(&own->vip->address),
                 missing_backends->is_weak ? WEAK : (int64_t)missing_backends->n_uncertain);
         }
     }
@@ -160,8 +154,8 @@ void missing_backends_write(const struct vips *vips, struct json_writer *w)
  * failure later. While this node gives way, it also counts its recovering targets as missed. */
 static bool is_better(const json_t *told, const struct vip *vip)
 {
-    const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
-    const struct missing_backends *own = &vip->advertisement.missing_backends;
+    const struct aggregate *aggregate = vip->advertisement->in_aggregate.aggregate;
+    const struct missing_backends *own = &vip->advertisement->missing_backends;
     json_int_t n;
 
     if (!json_is_object(told)) {
@@ -180,15 +174,15 @@ static bool is_better(const json_t *told, const struct vip *vip)
  * IS_BEHIND, which would reset connections to recovering targets once the node is preferred. */
 static bool awaits_return(const struct vip *vip)
 {
-    const struct aggregate *aggregate = vip->advertisement.in_aggregate.aggregate;
+    const struct aggregate *aggregate = vip->advertisement->in_aggregate.aggregate;
 
     return aggregate != NULL && aggregate->n_nat > 0 &&
-           MIN(aggregate->rank, vip->advertisement.rank) != OFFER_PREFERRED;
+           MIN(aggregate->rank, vip->advertisement->rank) != OFFER_PREFERRED;
 }
 
 static void compare(struct vip *vip, const json_t *told, uint64_t now_us)
 {
-    struct missing_backends *own = &vip->advertisement.missing_backends;
+    struct missing_backends *own = &vip->advertisement->missing_backends;
     bool was_behind = own->is_behind;
 
     if (!awaits_return(vip) && is_better(told, vip)) {
@@ -206,11 +200,11 @@ static void compare(struct vip *vip, const json_t *told, uint64_t now_us)
 
 void missing_backends_compare(struct vips *vips, const json_t *told, uint64_t now_us)
 {
-    const struct queue *all = &vips->advertisements.missing_backends;
+    const struct queue *all = &vips->advertisements->missing_backends;
 
-    QUEUE_FOR_EACH(struct vip, vip, all, advertisement.missing_backends.link) {
-        if (vip->advertisement.missing_backends.n_offline > 0) {
-            compare(vip, told, now_us);
+    QUEUE_FOR_EACH(struct advertisement, own, all, missing_backends.link) {
+        if (own->missing_backends.n_offline > 0) {
+            compare(own->vip, told, now_us);
         }
     }
 }

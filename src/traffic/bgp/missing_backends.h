@@ -1,5 +1,5 @@
 /* missing_backends.h - finds out whether another node reaches more backends of an address with
- * direct return behind BGP. A part of vips.h.
+ * direct return behind BGP. A part of advertisement.h.
  *
  * The router may send an open connection to any preferred node, and it hangs at a node that can't
  * reach its backend. So the nodes compare how many targets they miss. A node that misses more than
@@ -15,7 +15,7 @@
 struct vip;
 struct vips;
 
-/* Embedded in struct vip. The owner zeroes it, and initializes LINK. */
+/* The owner zeroes it, and initializes LINK. */
 struct missing_backends {
     bool is_behind; /* Another node reaches more of the targets. Read-only. */
 
@@ -32,10 +32,7 @@ struct missing_backends {
 
 /* Counts the targets of VIP that this node misses. VIP's health must be up to date. IS_WEAK: the
  * node has another reason to lower VIP's rank, so other nodes must not give way to it. */
-void missing_backends_update(struct vip *vip, bool is_weak);
-
-/* Removes VIP from advertisements.missing_backends. Call it before VIP is freed. */
-void missing_backends_forget(struct vip *vip);
+void missing_backends_update(const struct vip *vip, bool is_weak);
 
 /* Writes the counts of missed targets as "shortfalls" into a JSON answer for another node. Writes
  * nothing if this node has no offer or BGP session, and so can't be the better one. */

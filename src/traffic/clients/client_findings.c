@@ -1,5 +1,6 @@
 #include "traffic/clients/client_findings.h"
 
+#include "traffic/floating/floats.h"
 #include "traffic/host/host_path.h"
 #include "traffic/net/route_lookup.h"
 
@@ -66,8 +67,7 @@ void client_findings_set(const struct vip *vip, const struct answered_port_key *
                                                    code == CODE_BACKEND_ANSWERS_ENDED);
     const uint16_t target_port =
         backend != NULL && backend->port != 0 ? backend->port : port->number;
-    const struct hop hop =
-        route_lookup_find(host_path_get_routes(vip->vips->host_path), &verdict->client);
+    const struct hop hop = route_lookup_find(vip->vips->host.routes, &verdict->client);
     char words[sizeof "TCP port 65535 at the backend  port 65535" + IP_TEXT_SIZE];
     const int size = snprintf(words, sizeof words, "%s port %u",
                               port->protocol == IPPROTO_TCP ? "TCP" : "UDP", port->number);

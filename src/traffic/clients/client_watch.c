@@ -2,11 +2,13 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "traffic/bgp/advertisement.h"
 #include "traffic/clients/attempts.h"
 #include "traffic/clients/client_findings.h"
 #include "traffic/clients/router_reports.h"
 #include "traffic/host/host_path.h"
 #include "traffic/host/obstacles.h"
+#include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/nfnetlink.h"
 
 #include <netinet/in.h>

@@ -1,5 +1,7 @@
 #include "traffic/clients/router_reports.h"
 
+#include "traffic/failover/vip_failover.h"
+
 #include <sys/param.h>
 
 static uint32_t get_seconds(uint64_t time_us)
@@ -24,8 +26,8 @@ static bool has_port(const struct router_report *report, uint64_t now_us)
 
 void router_reports_note_client(const struct vip *vip, const struct ip *client, uint64_t now_us)
 {
-    if (vip->gateway != NULL && !has_port(&vip->notes->router_report, now_us) &&
-        (ip_compare(client, &vip->gateway->address) == 0 ||
+    if (vip_get_gateway(vip) != NULL && !has_port(&vip->notes->router_report, now_us) &&
+        (ip_compare(client, &vip_get_gateway(vip)->address) == 0 ||
          link_find_place(vip->vips->link, client, "") == NULL)) {
         router_reports_renew(vip, 0, 0, now_us);
     }

@@ -6,7 +6,7 @@
 #include "traffic/balance/affinity_rules.h"
 #include "traffic/balance/affinity_table.h"
 #include "traffic/copies/affinity_records.h"
-#include "traffic/core/vips.h"
+#include "traffic/copies/copies.h"
 #include "traffic/direct/direct.h"
 #include "traffic/flows/flow_reader.h"
 
@@ -68,8 +68,8 @@ static uint32_t get_timeout_ms(const struct vip *vip)
 
 static bool is_published(const struct vip *vip)
 {
-    return get_timeout_ms(vip) != 0 && vip->copies.is_followed && vip->copies.is_published &&
-           vip->copies.state != COPIES_STANDBY;
+    return get_timeout_ms(vip) != 0 && vip->copies->is_followed && vip->copies->is_published &&
+           vip->copies->state != COPIES_STANDBY;
 }
 
 static void add_address(struct job *job, const struct ip *ip, uint64_t tenant,
@@ -86,10 +86,10 @@ static bool list_addresses(struct job *job)
     bool is_needed = false;
 
     HASH_TABLE_FOR_EACH(const struct vip, vip, &job->affinity->vips->table, entry) {
-        if (vip->copies.has_affinity && vip->plan != NULL) {
+        if (vip->copies->has_affinity && vip->plan != NULL) {
             add_address(job, &vip->address, vip->plan->service->tenant,
                         vip->is_held ? AFFINITY_HELD : AFFINITY_COMING);
-            is_needed |= is_published(vip) || vip->copies.has_published_entries;
+            is_needed |= is_published(vip) || vip->copies->has_published_entries;
         }
     }
     return is_needed;
@@ -145,7 +145,7 @@ static bool start_urgent(void *data)
     for (size_t i = 0; i < affinity->ceased.size / sizeof *ceased; i++) {
         const struct vip *vip = vips_find(affinity->vips, &ceased[i]);
 
-        if (vip == NULL || !vip->copies.has_affinity) {
+        if (vip == NULL || !vip->copies->has_affinity) {
             add_address(job, &ceased[i], 0, AFFINITY_GONE);
             job->changes = true;
         }
@@ -213,8 +213,8 @@ static void publish(struct affinity_copies *affinity, const struct job *job)
     for (size_t i = 0; i < job->addresses.size / sizeof *addresses; i++) {
         struct vip *vip = vips_find(affinity->vips, &addresses[i].ip);
 
-        if (vip != NULL && vip->copies.has_affinity) {
-            vip->copies.has_published_entries =
+        if (vip != NULL && vip->copies->has_affinity) {
+            vip->copies->has_published_entries =
                 affinity_records_end_missed(affinity->table, &vip->address, job->read_ms) > 0;
         }
     }
@@ -303,16 +303,16 @@ void affinity_copies_free(struct affinity_copies *affinity)
 
 void affinity_copies_follow(struct affinity_copies *affinity, struct vip *vip)
 {
-    vip->copies.has_affinity = true;
-    if (vip->copies.is_published) {
+    vip->copies->has_affinity = true;
+    if (vip->copies->is_published) {
         submit(&affinity->regular, PAUSE_MS);
     }
 }
 
 void affinity_copies_cease(struct affinity_copies *affinity, struct vip *vip)
 {
-    if (vip->copies.has_affinity) {
-        vip->copies.has_affinity = false;
+    if (vip->copies->has_affinity) {
+        vip->copies->has_affinity = false;
         buffer_append(&affinity->ceased, &vip->address, sizeof vip->address);
         xalloc_check_buffer(&affinity->ceased);
         want_job(affinity);

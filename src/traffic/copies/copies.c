@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/random.h"
 #include "base/xalloc.h"
+#include "traffic/bgp/advertisement.h"
 #include "traffic/copies/affinity_records.h"
 #include "traffic/copies/expected_flows.h"
 #include "traffic/copies/patience.h"
@@ -56,7 +57,7 @@ int copies_open(struct vips *vips, struct flow_reader *reader, struct loader *lo
         queue_init(&copies->moves[i]);
     }
     HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
-        vip->copies.is_adopted = !vip->advertisement.is_bgp;
+        vip->copies->is_adopted = !vip->is_bgp;
     }
     vips->copies = copies;
     *ret_copies = copies;
@@ -72,6 +73,16 @@ void copies_free(struct copies *copies)
     affinity_copies_free(copies->affinity);
     lasting_flows_free(copies->lasting);
     free(copies);
+}
+
+void copies_add(struct vip *vip)
+{
+    vip->copies = xcalloc(1, sizeof *vip->copies);
+}
+
+void copies_remove(struct vip *vip)
+{
+    free(vip->copies);
 }
 
 /* -- The exchange ------------------------------------------------------------ */
@@ -104,7 +115,7 @@ static void reset_vanished(struct copies *copies, struct peer_copies *peer)
         const struct ip address = flow_from_key(&records[i].key).address;
         const struct vip *vip = vips_find(copies->vips, &address);
 
-        if (vip != NULL && vip->copies.source == peer && vip->copies.is_published) {
+        if (vip != NULL && vip->copies->source == peer && vip->copies->is_published) {
             lasting_flows_reset(copies->lasting, &records[i], RESET_PROBE);
             lasting_flows_reset(copies->lasting, &records[i], RESET_TARGET_WITHOUT_SYN);
         }
@@ -157,7 +168,7 @@ void copies_take_answer(struct copies *copies, uint64_t id, const json_t *answer
 static struct exchange_state get_state(const struct copies *copies)
 {
     const struct vips *vips = copies->vips;
-    const bool knows_addresses = vips->catalog.is_loaded && vips->has_committed;
+    const bool knows_addresses = vips->catalog.is_loaded && vips->rules->has_committed;
     const bool is_settled = knows_addresses && queue_empty(&vips->marked) &&
                             queue_empty(&copies->moves[COPIES_RELEASING]);
 
@@ -295,8 +306,7 @@ void copies_write_lease(const struct vips *vips, struct json_writer *w)
     if (n > 0) {
         json_write_array_end(w);
     }
-    if (!queue_empty(&copies->moves[COPIES_TAKING]) || !queue_empty(&vips->uncommitted) ||
-        !queue_empty(&vips->committed)) {
+    if (!queue_empty(&copies->moves[COPIES_TAKING]) || node_rules_are_awaited(vips->rules)) {
         json_write_bool_member(w, "taking", true);
     }
 }
@@ -318,9 +328,9 @@ static void drop_outdated(const struct copies *copies, struct peer_copies *peer)
     HASH_TABLE_FOR_EACH_SAFE(struct flow_group, group, &peer->flows.groups, in_table) {
         const struct vip *vip = vips_find(copies->vips, &group->address);
 
-        if (vip == NULL || vip->copies.state == COPIES_SERVING ||
-            (vip->copies.source != NULL && vip->copies.source != peer &&
-             !peer_copies_are_missing(vip->copies.source))) {
+        if (vip == NULL || vip->copies->state == COPIES_SERVING ||
+            (vip->copies->source != NULL && vip->copies->source != peer &&
+             !peer_copies_are_missing(vip->copies->source))) {
             peer_copies_drop(peer, group);
         }
     }
@@ -346,7 +356,7 @@ void copies_leave(struct copies *copies)
 {
     copies->final_flush = lasting_flows_flush(copies->lasting);
     HASH_TABLE_FOR_EACH(const struct vip, vip, &copies->vips->table, entry) {
-        if (vip->copies.has_affinity && vip->copies.is_published) {
+        if (vip->copies->has_affinity && vip->copies->is_published) {
             copies->final_job = affinity_copies_flush(copies->affinity);
         }
     }

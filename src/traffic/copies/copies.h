@@ -4,25 +4,22 @@
  * nodes' in memory. It inserts the copies into its kernel before it serves their address, and those
  * that come later at once. All functions run on the loop.
  *
- * Core calls the functions that take a VIP. They do nothing unless vips.copies is set. */
+ * Each update of a VIP calls the functions that take a VIP. They do nothing unless vips.copies is set. */
 #ifndef LBSTATE_TRAFFIC_COPIES_H
 #define LBSTATE_TRAFFIC_COPIES_H
 
 #include "base/error.h"
 #include "base/json_writer.h"
 #include "base/traffic_rpc.h"
+#include "traffic/core/vips.h"
 #include "traffic/flows/flow_ending.h"
 
 #include <jansson.h>
 
 struct carried_counts;
-struct copies;
 struct flow_reader;
 struct loader;
 struct timeouts;
-struct vip;
-struct vip_facts;
-struct vips;
 
 /* Copies are *late* if they may lack flows that are this old. */
 #define COPIES_LATE_MS 5000
@@ -45,7 +42,7 @@ enum copies_state {
 
 #define N_COPIES_STATES (COPIES_LEFT + 1)
 
-/* Embedded in struct vip, and zeroed at first. All members are private. */
+/* The flows of one address. All members are private. */
 struct vip_copies {
     enum copies_state state;
     bool is_followed;
@@ -62,24 +59,37 @@ struct vip_copies {
     uint64_t renewal_us; /* When the rules are next told to expect flows (expected_flows.h). */
 };
 
-/* Sets VIPS->copies. Call it before the first vips_settle(). The first four arguments are borrowed.
+/* Sets VIPS->copies. Call it before the first controller_settle(). The first four arguments are borrowed.
  * The errors are those of lasting_flows_open(). */
 MUST_CHECK int copies_open(struct vips *vips, struct flow_reader *reader, struct loader *loader,
                            const struct timeouts *timeouts, struct copies **ret_copies,
                            struct error *error);
 
-/* Call it after vips_close(), when the loop has ended. COPIES may be NULL. */
+/* Call it after controller_close(), when the loop has ended. COPIES may be NULL. */
 void copies_free(struct copies *copies);
 
-/* Call it after each vips_settle(), and at least every FLOW_READER_TICK_MS. True: it has marked a
- * VIP, which needs another vips_settle(). */
+/* Call it after each controller_settle(), and at least every FLOW_READER_TICK_MS. True: it has marked a
+ * VIP, which needs another controller_settle(). */
 bool copies_advance(struct copies *copies);
 
-/* -- For core --------------------------------------------------------------- */
+/* -- For the update of a VIP ------------------------------------------------- */
 
-/* Call it in each update of a VIP that has rules. WANTS_HOLD: apart from the copies, the node would
- * translate its packets. True: the node must not do that yet; VIP is marked when it may. */
-bool copies_follow(struct vip *vip, const struct vip_facts *facts, bool wants_hold);
+struct copies_facts {
+    const struct catalog_record *record;
+    uint64_t successor; /* The machine that has replaced the holder, or 0. */
+    bool is_mine;       /* This node is the holder and hasn't yielded the address, or stands in. */
+    bool gives_way;     /* The record is staged, and leaves the address to another program. */
+    bool attracts;      /* The clients come here already. */
+    bool wants_hold;    /* Apart from the copies, the node would translate the packets. */
+};
+
+/* The first sets VIP->copies. The second frees it, after copies_forget(). */
+void copies_add(struct vip *vip);
+void copies_remove(struct vip *vip);
+
+/* Call it in each update of a VIP that has rules. True: the node must not translate its packets
+ * yet; VIP is marked when it may. */
+bool copies_follow(struct vip *vip, const struct copies_facts *facts);
 
 /* True: the kernel may still lack flows of VIP that this node is about to insert. */
 bool copies_are_taking(const struct vip *vip);

@@ -4,8 +4,10 @@
 #define LBSTATE_TRAFFIC_COPIES_PRIVATE_H
 
 #include "traffic/copies/affinity_copies.h"
+#include "traffic/copies/copies.h"
 #include "traffic/copies/peer_copies.h"
-#include "traffic/core/vips.h"
+#include "traffic/core/vip_rules.h"
+#include "traffic/failover/vip_failover.h"
 #include "traffic/flows/lasting_flows.h"
 
 struct copies {

@@ -45,7 +45,7 @@ void expected_flows_follow(struct vip *vip, const struct service *service)
 {
     const struct vips *vips = vip->vips;
     const uint64_t now_us = clock_monotonic_us();
-    struct vip_copies *own = &vip->copies;
+    struct vip_copies *own = vip->copies;
 
     if (!has_routed_pool(service) || !own->is_published || now_us < own->renewal_us ||
         own->source == NULL) {
@@ -54,7 +54,7 @@ void expected_flows_follow(struct vip *vip, const struct service *service)
     /* A holder that the store has just named may not have been asked yet. */
     if ((own->renewal_us == 0 || own->source->answered_us + RENEWAL_US > now_us) &&
         (own->state != COPIES_STANDBY || !has_clients(vips->copies, vip))) {
-        const bool are_loaded = !vips->needs_commit && vips->loaded_commit >= vips->last_commit;
+        const bool are_loaded = node_rules_are_loaded(vips->rules);
 
         own->renewal_us = now_us + (are_loaded ? RENEWAL_US : 0);
         tell_rules(vip, service, RULESET_EXPECT);
@@ -64,7 +64,7 @@ void expected_flows_follow(struct vip *vip, const struct service *service)
 void expected_flows_renew(struct copies *copies)
 {
     HASH_TABLE_FOR_EACH(struct vip, vip, &copies->vips->table, entry) {
-        if (vip->copies.source != NULL) {
+        if (vip->copies->source != NULL) {
             expected_flows_follow(vip, vip->plan->service);
         }
     }
@@ -74,7 +74,7 @@ void expected_flows_renew(struct copies *copies)
 void expected_flows_end(struct vip *vip, const struct service *service)
 {
     if (has_routed_pool(service)) {
-        vip->copies.renewal_us = 0;
+        vip->copies->renewal_us = 0;
         tell_rules(vip, service, RULESET_UNEXPECT);
     }
 }

@@ -6,7 +6,6 @@
 #include "base/xalloc.h"
 #include "traffic/copies/expected_flows.h"
 #include "traffic/copies/patience.h"
-#include "traffic/core/vip_facts.h"
 #include "traffic/net/sockets.h"
 
 #include <stdlib.h>
@@ -70,7 +69,7 @@ struct copies_move {
 
 static void enter(struct vip *vip, enum copies_state state)
 {
-    struct vip_copies *own = &vip->copies;
+    struct vip_copies *own = vip->copies;
 
     own->state = state;
     if (own->move != NULL) {
@@ -102,12 +101,12 @@ struct following moves_get_following(void *data, const struct ip *address)
     const struct vip *vip = vips_find(copies->vips, address);
     enum copies_state state;
 
-    if (vip == NULL || !vip->copies.is_followed || vip->plan == NULL) {
+    if (vip == NULL || !vip->copies->is_followed || vip->plan == NULL) {
         return (struct following){0};
     }
-    state = vip->copies.state;
+    state = vip->copies->state;
     return (struct following){.service = vip->plan->service,
-                              .is_published = vip->copies.is_published && state != COPIES_STANDBY,
+                              .is_published = vip->copies->is_published && state != COPIES_STANDBY,
                               .is_held = vip->is_held,
                               .is_leaving = state > COPIES_SERVING ||
                                             (state == COPIES_SERVING && copies->final_flush != 0)};
@@ -141,13 +140,13 @@ bool moves_admit_flow(void *data, const struct flow *flow)
  * last for days, and the other end would wait as long. */
 static void plan_probes(struct vip *vip)
 {
-    vip->copies.probe_us = clock_monotonic_us() + PROBE_MS * MS;
+    vip->copies->probe_us = clock_monotonic_us() + PROBE_MS * MS;
 }
 
 void moves_probe_flows(struct copies *copies, uint64_t now_us)
 {
     HASH_TABLE_FOR_EACH(struct vip, vip, &copies->vips->table, entry) {
-        struct vip_copies *own = &vip->copies;
+        struct vip_copies *own = vip->copies;
 
         if (own->probe_us != 0 && now_us >= own->probe_us && own->state == COPIES_SERVING) {
             own->probe_us = 0;
@@ -164,7 +163,7 @@ static void insert(struct vip *vip, const struct flow_record *record)
     const struct flow flow = flow_from_record(record);
 
     if (flow_key_is_affinity(&record->key)) {
-        struct copies_move *move = vip->copies.move;
+        struct copies_move *move = vip->copies->move;
         const uint64_t job = affinity_copies_insert(vip->vips->copies->affinity, record);
 
         if (move != NULL && (move->awaited != NULL || move->job == 0)) {
@@ -181,9 +180,9 @@ void moves_take_copy(struct copies *copies, const struct flow_record *record)
 {
     const struct ip address = flow_from_key(&record->key).address;
     struct vip *vip = record->has_ended ? NULL : vips_find(copies->vips, &address);
-    struct copies_move *move = vip == NULL ? NULL : vip->copies.move;
+    struct copies_move *move = vip == NULL ? NULL : vip->copies->move;
 
-    if (vip == NULL || !vip->copies.is_published || !copies_state_has_flows(vip->copies.state) ||
+    if (vip == NULL || !vip->copies->is_published || !copies_state_has_flows(vip->copies->state) ||
         (move != NULL && !move->has_started)) {
         return;
     }
@@ -222,7 +221,7 @@ static void insert_all(struct vip *vip)
             }
         }
     }
-    vip->copies.move->n_queued = lasting_flows_count_queued(copies->lasting);
+    vip->copies->move->n_queued = lasting_flows_count_queued(copies->lasting);
 }
 
 struct sized_vip {
@@ -288,10 +287,11 @@ static void restart_drains(const struct vip *vip)
 /* Asks the former holder of VIP for its last flows, if it lives. Returns it if the node should wait
  * for them. That is so at a planned move, in which the former holder gives the address up by
  * itself. Otherwise it does so only when this node announces the address. */
-static struct peer_copies *ask_former_holder(const struct vip *vip, const struct vip_facts *facts)
+static struct peer_copies *ask_former_holder(const struct vip *vip,
+                                             const struct copies_facts *facts)
 {
-    struct peer_copies *former = vip->copies.source;
-    const bool is_planned = facts->is_assigned && !vip->copies.was_assigned;
+    struct peer_copies *former = vip->copies->source;
+    const bool is_planned = vip->is_assigned && !vip->copies->was_assigned;
     const uint64_t now_us = clock_monotonic_us();
     bool is_silent;
 
@@ -300,9 +300,9 @@ static struct peer_copies *ask_former_holder(const struct vip *vip, const struct
     }
     peer_copies_hurry(former, false);
     /* Behind BGP there are no pings. */
-    is_silent = facts->is_bgp ? former->has_failed
-                              : now_us - link_get_heard_us(vip->vips->link, former->member_id) >
-                                    facts->record->failover_ms * MS * 3 / 4;
+    is_silent = vip->is_bgp ? former->has_failed
+                            : now_us - link_get_heard_us(vip->vips->link, former->member_id) >
+                                  facts->record->failover_ms * MS * 3 / 4;
     /* The pings may be rarer than that limit, and begin anew after a short loss of the carrier. */
     is_silent &=
         !is_planned || former->has_failed || now_us - former->answered_us > ANSWERING_MS * MS;
@@ -323,8 +323,8 @@ static bool restore_own_flows(struct vip *vip)
 {
     const struct flow_group *group = find_own_flows(vip->vips->copies, &vip->address);
 
-    if (group == NULL || vip->copies.state != COPIES_LEFT || !vip->copies.is_published ||
-        vip->copies.move->gives_way) {
+    if (group == NULL || vip->copies->state != COPIES_LEFT || !vip->copies->is_published ||
+        vip->copies->move->gives_way) {
         return false;
     }
     QUEUE_FOR_EACH(const struct flow_entry, entry, &group->flows, in_group) {
@@ -339,21 +339,21 @@ static bool restore_own_flows(struct vip *vip)
 
 /* Any flows of an earlier time as the holder are checked again. Each was either carried back, or is
  * reset then. */
-static void begin_taking(struct vip *vip, const struct vip_facts *facts)
+static void begin_taking(struct vip *vip, const struct copies_facts *facts)
 {
-    struct peer_copies *former = vip->copies.is_published ? ask_former_holder(vip, facts) : NULL;
+    struct peer_copies *former = vip->copies->is_published ? ask_former_holder(vip, facts) : NULL;
     const bool restores = restore_own_flows(vip);
 
     lasting_flows_recheck(vip->vips->copies->lasting, &vip->address);
-    if (vip->copies.probe_us != 0) {
+    if (vip->copies->probe_us != 0) {
         plan_probes(vip);
     }
     enter(vip, COPIES_SERVING);
-    if (former != NULL || restores || (vip->copies.is_published && count_copies(vip) > 0)) {
+    if (former != NULL || restores || (vip->copies->is_published && count_copies(vip) > 0)) {
         enter(vip, COPIES_TAKING);
         restart_drains(vip);
-        vip->copies.move->awaited = former;
-        vip->copies.move->until_us = clock_monotonic_us() + WAIT_MS * MS;
+        vip->copies->move->awaited = former;
+        vip->copies->move->until_us = clock_monotonic_us() + WAIT_MS * MS;
     } else {
         expected_flows_end(vip, facts->record->service);
     }
@@ -415,17 +415,16 @@ static bool advance_taking(struct copies *copies, uint64_t now_us)
 /* -- Giving an address up ---------------------------------------------------- */
 
 /* The flows of a staged address work until another machine has it, so they get RELEASED_MS to end. */
-static void begin_releasing(struct vip *vip, const struct vip_facts *facts)
+static void begin_releasing(struct vip *vip, const struct copies_facts *facts)
 {
     struct copies_move *move;
 
     enter(vip, COPIES_RELEASING);
-    move = vip->copies.move;
+    move = vip->copies->move;
     move->awaited = NULL;
-    move->gives_way = vip_facts_give_way(vip, facts);
+    move->gives_way = facts->gives_way;
     move->has_successor |= move->gives_way && vip->conflict_check.has_conflict;
-    move->commit = vip->vips->last_commit + 1;
-    vip->vips->needs_commit = true;
+    move->commit = node_rules_request_commit(vip->vips->rules);
 }
 
 /* True: conntrackd would pass the deletion of a flow on to the next holder. */
@@ -464,18 +463,18 @@ static enum ending choose_ending(const struct service *service, const struct flo
 
 static void follow_flows(struct vip *vip, bool is_followed)
 {
-    if (is_followed && !vip->copies.is_followed) {
+    if (is_followed && !vip->copies->is_followed) {
         lasting_flows_begin(vip->vips->copies->lasting);
-    } else if (!is_followed && vip->copies.is_followed) {
+    } else if (!is_followed && vip->copies->is_followed) {
         lasting_flows_cease(vip->vips->copies->lasting);
         affinity_copies_cease(vip->vips->copies->affinity, vip);
     }
-    vip->copies.is_followed = is_followed;
+    vip->copies->is_followed = is_followed;
 }
 
 static void follow_entries(struct vip *vip, const struct service *service)
 {
-    if (vip->copies.is_followed && service->affinity_timeout_s != 0) {
+    if (vip->copies->is_followed && service->affinity_timeout_s != 0) {
         affinity_copies_follow(vip->vips->copies->affinity, vip);
     }
 }
@@ -484,11 +483,12 @@ static void leave(struct vip *vip, uint64_t now_us)
 {
     struct copies *copies = vip->vips->copies;
     const struct flow_group *group = find_own_flows(copies, &vip->address);
-    const bool keeps_carried = group != NULL && !vip->copies.move->gives_way && has_conntrackd();
+    const bool keeps_carried = group != NULL && !vip->copies->move->gives_way && has_conntrackd();
 
     enter(vip, COPIES_LEFT);
-    vip->copies.move->until_us = now_us + (LEFT_MS + vip->vips->liveness.extra_failover_ms) * MS;
-    vip->copies.probe_us = 0;
+    vip->copies->move->until_us =
+        now_us + (LEFT_MS + vip->vips->failovers->liveness.extra_failover_ms) * MS;
+    vip->copies->probe_us = 0;
     follow_flows(vip, vip->is_held);
     if (group == NULL) {
         return;
@@ -496,9 +496,9 @@ static void leave(struct vip *vip, uint64_t now_us)
     hold_replies(vip, now_us);
     QUEUE_FOR_EACH(const struct flow_entry, entry, &group->flows, in_group) {
         const struct flow flow = flow_from_record(&entry->record);
-        const enum ending ending =
-            choose_ending(vip->plan->service, &flow,
-                          vip->copies.is_published && !vip->copies.move->gives_way, keeps_carried);
+        const enum ending ending = choose_ending(
+            vip->plan->service, &flow, vip->copies->is_published && !vip->copies->move->gives_way,
+            keeps_carried);
 
         if (ending != ENDING_KEEP) {
             lasting_flows_delete(copies->lasting, &entry->record);
@@ -537,7 +537,7 @@ static void end_leaving(struct vip *vip)
     struct copies *copies = vip->vips->copies;
     const struct flow_group *group = find_own_flows(copies, &vip->address);
 
-    if (group != NULL && vip->copies.is_published) {
+    if (group != NULL && vip->copies->is_published) {
         const bool keeps_carried = has_conntrackd();
 
         QUEUE_FOR_EACH(const struct lasting, lasting, &group->flows, entry.in_group) {
@@ -564,9 +564,9 @@ static void advance_releasing(struct copies *copies, uint64_t now_us)
     QUEUE_FOR_EACH_SAFE(struct copies_move, move, &copies->moves[COPIES_RELEASING], link) {
         struct vip *vip = move->vip;
 
-        if (move->flush == 0 && vips->loaded_commit >= move->commit) {
+        if (move->flush == 0 && vips->rules->loaded_commit >= move->commit) {
             move->flush = lasting_flows_flush(copies->lasting);
-            if (vip->copies.has_affinity && vip->copies.is_published) {
+            if (vip->copies->has_affinity && vip->copies->is_published) {
                 move->job = affinity_copies_flush(copies->affinity);
             }
         }
@@ -599,12 +599,12 @@ bool moves_advance(struct copies *copies, uint64_t now_us)
     return has_marked;
 }
 
-/* -- For core --------------------------------------------------------------- */
+/* -- For the update of a VIP ------------------------------------------------- */
 
 /* Sets the member whose flows of VIP this node should copy now. SOURCE may be NULL. */
 static void set_source(struct vip *vip, struct peer_copies *source, bool is_counted)
 {
-    struct vip_copies *own = &vip->copies;
+    struct vip_copies *own = vip->copies;
 
     is_counted &= source != NULL;
     if (is_counted) {
@@ -619,7 +619,7 @@ static void set_source(struct vip *vip, struct peer_copies *source, bool is_coun
 
 bool copies_are_taking(const struct vip *vip)
 {
-    return vip->copies.state == COPIES_TAKING;
+    return vip->copies->state == COPIES_TAKING;
 }
 
 void copies_forget(struct vip *vip)
@@ -632,13 +632,13 @@ void copies_forget(struct vip *vip)
     }
 }
 
-bool copies_follow(struct vip *vip, const struct vip_facts *facts, bool wants_hold)
+bool copies_follow(struct vip *vip, const struct copies_facts *facts)
 {
     const struct catalog_record *record = facts->record;
     struct copies *copies = vip->vips->copies;
-    struct vip_copies *own = &vip->copies;
+    struct vip_copies *own = vip->copies;
     /* Behind BGP each node holds the address, but only the store's holder has its source pool. */
-    const bool serves = wants_hold && (!facts->is_bgp || facts->is_assigned);
+    const bool serves = facts->wants_hold && (!vip->is_bgp || vip->is_assigned);
     const bool is_published = record->service->keeps_connections;
 
     if (copies == NULL || record->service->is_direct) {
@@ -656,19 +656,20 @@ bool copies_follow(struct vip *vip, const struct vip_facts *facts, bool wants_ho
         begin_releasing(vip, facts);
     }
     own->is_adopted = false;
-    if (serves || vip_facts_give_way(vip, facts)) {
+    if (serves || facts->gives_way) {
         set_source(vip, NULL, false);
     } else if (!facts->is_mine) {
-        const uint64_t id = vip->failover.successor != 0 ? vip->failover.successor : record->holder;
+        const uint64_t id = facts->successor != 0 ? facts->successor : record->holder;
 
-        set_source(vip, copies_get_peer(copies, id), is_published && facts->refusal == NULL);
-        own->was_assigned = facts->is_assigned;
+        set_source(vip, copies_get_peer(copies, id), is_published && vip->refusal == NULL);
+        own->was_assigned = vip->is_assigned;
         expected_flows_follow(vip, record->service);
     }
-    follow_flows(vip, wants_hold || (own->state != COPIES_STANDBY && own->state != COPIES_LEFT));
+    follow_flows(vip,
+                 facts->wants_hold || (own->state != COPIES_STANDBY && own->state != COPIES_LEFT));
     follow_entries(vip, record->service);
     /* A node that has the clients already, as after a restart of the daemon, doesn't wait. */
-    return own->state == COPIES_TAKING && !facts->is_bgp && !vip->is_held && !vip_attracts(vip);
+    return own->state == COPIES_TAKING && !vip->is_bgp && !vip->is_held && !facts->attracts;
 }
 
 static void await_rival(struct peer_copies *rival)
@@ -695,7 +696,7 @@ void copies_note_member(struct vips *vips, uint64_t id)
 
 void copies_note_rival(struct vip *vip, uint64_t peer_id)
 {
-    const struct vip_copies *own = &vip->copies;
+    const struct vip_copies *own = vip->copies;
     struct peer_copies *rival;
 
     if (own->state == COPIES_SERVING || own->is_adopted) {
@@ -713,7 +714,7 @@ void copies_note_rival(struct vip *vip, uint64_t peer_id)
  * node has copied. */
 void copies_note_claim(struct vip *vip, uint64_t peer_id)
 {
-    struct vip_copies *own = &vip->copies;
+    struct vip_copies *own = vip->copies;
 
     if (own->state != COPIES_RELEASING && own->state != COPIES_RELEASED) {
         copies_note_rival(vip, peer_id);
@@ -766,13 +767,13 @@ static bool are_fetched(const struct copies *copies)
 
 bool copies_can_carry(const struct vip *vip)
 {
-    return vip->copies.is_published && vip->copies.state == COPIES_SERVING &&
+    return vip->copies->is_published && vip->copies->state == COPIES_SERVING &&
            vip->plan->service->source != SOURCE_NODE;
 }
 
 void copies_prepare_end(const struct vip *vip, struct flow_ending *out)
 {
-    const struct flow_group *group = vip->copies.state != COPIES_STANDBY
+    const struct flow_group *group = vip->copies->state != COPIES_STANDBY
                                          ? find_own_flows(vip->vips->copies, &vip->address)
                                          : NULL;
     const bool keeps_carried = group != NULL && has_conntrackd();
@@ -781,7 +782,7 @@ void copies_prepare_end(const struct vip *vip, struct flow_ending *out)
     if (group == NULL) {
         return;
     }
-    is_copied = vip->copies.is_published && are_fetched(vip->vips->copies);
+    is_copied = vip->copies->is_published && are_fetched(vip->vips->copies);
     QUEUE_FOR_EACH(const struct lasting, lasting, &group->flows, entry.in_group) {
         const struct flow flow = flow_from_record(&lasting->entry.record);
         const enum ending ending =
@@ -792,7 +793,7 @@ void copies_prepare_end(const struct vip *vip, struct flow_ending *out)
         }
         if (ending == ENDING_RESET) {
             flow_ending_reset(out, &flow,
-                              vip->copies.is_published && can_move(vip->plan->service, &flow)
+                              vip->copies->is_published && can_move(vip->plan->service, &flow)
                                   ? choose_ends(lasting, keeps_carried)
                                   : RESET_BOTH);
         }

@@ -3,8 +3,14 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/traffic_rpc.h"
+#include "traffic/bgp/advertisement.h"
+#include "traffic/copies/copies.h"
+#include "traffic/core/vip_rules.h"
+#include "traffic/direct/flow_sync.h"
 #include "traffic/direct/mtu_relay.h"
 #include "traffic/direct/note.h"
+#include "traffic/host/host_path.h"
+#include "traffic/kernel/forwarding.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -137,13 +143,13 @@ static void on_page(void *data, const json_t *metadata)
 
     peers->n_asked--;
     copies_take_answer(peers->vips->copies, (uint64_t)peer->id, metadata);
-    shared_ports_read(host_path_get_ports(peers->vips->host_path),
+    shared_ports_read(host_path_get_ports(((struct host_path *)peers->vips->host.data)),
                       json_object_get(metadata, "ports"));
     answered_ports_read(peers->answered_ports, metadata, "answered", clock_monotonic_us());
     take_too_big(peer, metadata);
     missing_backends_compare(peers->vips, json_object_get(metadata, "shortfalls"),
                              clock_monotonic_us());
-    aggregates_hear(&peers->vips->advertisements.aggregates, metadata, clock_monotonic_us());
+    aggregates_hear(&peers->vips->advertisements->aggregates, metadata, clock_monotonic_us());
     if (!conn_sync_is_active(peers->conn_sync)) {
         peer->due_us = clock_monotonic_us() + (mtu_relay_is_needed(peers->vips) ? ASK_US
                                                : peers->asks_often              ? ASK_PORTS_US
@@ -341,7 +347,7 @@ static int64_t get_newest(const struct sync_peers *peers)
 
 static void begin_resync(struct sync_peers *peers, uint64_t now_us)
 {
-    peers->n_resyncs = peers->vips->n_flow_resyncs;
+    peers->n_resyncs = peers->vips->flow_sync->n_restarts;
     peers->resync_us = now_us;
     peers->has_lost_list = false;
     QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
@@ -388,28 +394,29 @@ void sync_peers_advance(struct sync_peers *peers)
     forwarding_clamp(vips->forwarding, lacks_errors(peers, now_us));
     if (!has_direct) {
         rest(peers);
-        if (vips->lacks_flows && vips->has_committed) {
-            vips_note_flows(vips);
+        if (vips->flow_sync->lacks_flows && vips->rules->has_committed) {
+            flow_sync_finish(vips);
         }
     }
     set_pace(peers, has_direct || mtu_relay_is_needed(vips) ||
-                        shared_ports_are_needed(host_path_get_ports(vips->host_path)));
+                        shared_ports_are_needed(
+                            host_path_get_ports(((struct host_path *)vips->host.data))));
     peers->may_ask = peers->asks_often || vips->table.n_entries > 0;
     if (!has_direct) {
         return;
     }
     conn_sync_set_newest(peers->conn_sync, get_newest(peers));
-    if (!peers->asks_flows || peers->n_resyncs != vips->n_flow_resyncs) {
+    if (!peers->asks_flows || peers->n_resyncs != vips->flow_sync->n_restarts) {
         peers->asks_flows = true;
         begin_resync(peers, now_us);
     }
-    if (vips->lacks_flows && has_heard_all(peers)) {
+    if (vips->flow_sync->lacks_flows && has_heard_all(peers)) {
         /* Pause polling until all received notes are in the kernel, which ends the resync. */
         if (conn_sync_count_waiting(peers->conn_sync) > 0) {
             peers->may_ask = false;
             return;
         }
-        vips_note_flows(vips);
+        flow_sync_finish(vips);
     }
     conn_sync_set_horizon(peers->conn_sync, get_horizon(peers));
 }
@@ -432,8 +439,8 @@ int sync_peers_open(struct sync_peers *peers, uv_loop_t *loop, const char *socke
         .vips = vips, .conn_sync = conn_sync, .answered_ports = answered_ports, .socket = socket};
     queue_init(&peers->all);
     uv_timer_init(loop, &peers->timer);
-    vips->syncs_flows = true;
-    vips_resync_flows(vips);
+    vips->flow_sync->is_running = true;
+    flow_sync_restart(vips->flow_sync);
     return caller_open(&peers->lister, &lister, error);
 }
 

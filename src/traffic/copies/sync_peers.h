@@ -40,7 +40,7 @@ MUST_CHECK int sync_peers_open(struct sync_peers *peers, uv_loop_t *loop, const 
                                struct vips *vips, struct conn_sync *conn_sync,
                                struct answered_ports *answered_ports, struct error *error);
 
-/* Call the first before each vips_settle(), and the second after copies_advance(). The second sends
+/* Call the first before each controller_settle(), and the second after copies_advance(). The second sends
  * the requests that are due. Both are cheap. */
 void sync_peers_advance(struct sync_peers *peers);
 void sync_peers_ask(struct sync_peers *peers);

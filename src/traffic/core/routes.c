@@ -202,14 +202,14 @@ static void check_route(void *data, const struct route *route)
 } /* NOLINT(clang-analyzer-unix.Malloc): the table owns CHECKED. */
 
 bool routes_check(struct routes *routes, const struct catalog *catalog, struct link *link,
-                  const struct uplinks *uplinks,
                   const struct protected_addresses *protected_addresses)
 {
-    struct check check = {.before = routes,
-                          .after.needs_hellos = routes->needs_hellos,
-                          .link = link,
-                          .uplinks = uplinks,
-                          .protected_addresses = protected_addresses};
+    struct check check = {
+        .before = routes,
+        .after = {.uplinks = routes->uplinks, .needs_hellos = routes->needs_hellos},
+        .link = link,
+        .uplinks = routes->uplinks,
+        .protected_addresses = protected_addresses};
 
     link_forget_routes(link);
     catalog_visit_routes(catalog, check_route, &check);
@@ -271,13 +271,12 @@ static const char *get_parent(const struct uplinks *uplinks, const struct route 
     return number == 0 ? route->parent : NULL;
 }
 
-void routes_find_bridges(const struct routes *routes, const struct link *link,
-                         const struct uplinks *uplinks, struct bridges *out)
+void routes_find_bridges(const struct routes *routes, const struct link *link, struct bridges *out)
 {
     const char *name;
 
     HASH_TABLE_FOR_EACH(const struct checked_route, i, &routes->checked, entry) {
-        for (size_t k = 0; (name = get_parent(uplinks, &i->route, k)) != NULL; k++) {
+        for (size_t k = 0; (name = get_parent(routes->uplinks, &i->route, k)) != NULL; k++) {
             bridges_add(out, link_find_interface(link, &i->route.subnet, name));
         }
     }
@@ -285,23 +284,23 @@ void routes_find_bridges(const struct routes *routes, const struct link *link,
 
 /* Interfaces without a carrier are included, so that their hooks exist when the carrier returns. */
 void routes_find_parents(const struct routes *routes, const struct link *link,
-                         const struct uplinks *uplinks, struct entrances *out)
+                         struct entrances *out)
 {
     const char *name;
 
     HASH_TABLE_FOR_EACH(const struct checked_route, i, &routes->checked, entry) {
-        for (size_t k = 0; (name = get_parent(uplinks, &i->route, k)) != NULL; k++) {
+        for (size_t k = 0; (name = get_parent(routes->uplinks, &i->route, k)) != NULL; k++) {
             entrances_add(out, link_locate(link, &i->route.subnet, name));
         }
     }
 }
 
 void routes_find_entrances(const struct routes *routes, const struct link *link,
-                           const struct uplinks *uplinks, struct entrances *out)
+                           struct entrances *out)
 {
     const struct interface *interface = NULL;
 
-    routes_find_parents(routes, link, uplinks, out);
+    routes_find_parents(routes, link, out);
     while ((interface = link_next_interface(link, interface)) != NULL) {
         if (entrances_may_be_uplink(interface)) {
             entrances_add(out, interface);

@@ -15,9 +15,11 @@
 
 /* A zeroed struct has no routes. */
 struct routes {
-    bool needs_hellos;   /* Send hello frames to the other daemons on all BGP uplinks. */
-    bool hellos_changed; /* NEEDS_HELLOS has changed since the last routes_check(). */
-    bool has_notify;     /* Read-only. A route has traffic.announce=notify. */
+    /* Set by the owner, before routes_check(). */
+    struct uplinks *uplinks; /* Borrowed. NULL: no route is behind BGP. */
+    bool needs_hellos;       /* Send hello frames to the other daemons on all BGP uplinks. */
+
+    bool has_notify; /* Read-only. A route has traffic.announce=notify. */
 
     /* Private. */
     struct hash_table checked;
@@ -27,9 +29,8 @@ struct routes {
 void routes_close(struct routes *routes);
 
 /* Checks the routes of CATALOG, and logs what has changed since the last check. True: the fault or
- * the interface of a route has changed. UPLINKS may be NULL if no route is behind BGP. */
+ * the interface of a route has changed. */
 bool routes_check(struct routes *routes, const struct catalog *catalog, struct link *link,
-                  const struct uplinks *uplinks,
                   const struct protected_addresses *protected_addresses);
 
 /* Checks the interface of ROUTE, which isn't behind BGP. The errors are those of link_check_route(). */
@@ -52,17 +53,16 @@ void routes_visit_bgp(const struct routes *routes,
 /* If there are routes and none of them works, returns the fault of one. Otherwise returns NULL. */
 const char *routes_failure(const struct routes *routes);
 
-/* Adds the bridges of the routes to OUT. Here and below, pass the UPLINKS of the last check. */
-void routes_find_bridges(const struct routes *routes, const struct link *link,
-                         const struct uplinks *uplinks, struct bridges *out);
+/* Adds the bridges of the routes to OUT. */
+void routes_find_bridges(const struct routes *routes, const struct link *link, struct bridges *out);
 
 /* Adds the interfaces of the routes to OUT. */
 void routes_find_parents(const struct routes *routes, const struct link *link,
-                         const struct uplinks *uplinks, struct entrances *out);
+                         struct entrances *out);
 
 /* Adds the interfaces on which clients may arrive to OUT. */
 void routes_find_entrances(const struct routes *routes, const struct link *link,
-                           const struct uplinks *uplinks, struct entrances *out);
+                           struct entrances *out);
 
 /* Writes the subnets of the working routes as a JSON array. */
 void routes_write(const struct routes *routes, struct json_writer *w);

@@ -2,13 +2,15 @@
 
 #include "rules/keys/mode.h"
 #include "traffic/balance/methods.h"
+#include "traffic/core/vip_rules.h"
+#include "traffic/failover/vip_failover.h"
 
 /* As vip_facts_find_owner(), without the addresses of this node. */
 static const char *find_other_owner(const struct vips *vips, const struct ip *address,
                                     const struct catalog_record *record)
 {
     const struct ip_subnet host = ip_host_subnet(address);
-    const struct uplinks *uplinks = vips->advertisements.uplinks;
+    const struct uplinks *uplinks = vips->routes.uplinks;
 
     if (protected_addresses_find_member(vips->protected_addresses, &host) != NULL) {
         return "It is the address of a member";
@@ -76,7 +78,7 @@ struct vip_facts vip_facts_gather(const struct vip *vip)
     } else if (routes_lack_network(&vips->routes, facts.route)) {
         fault_code = REFUSAL_NO_NETWORK;
     }
-    if (fault == NULL && facts.route->is_notify && !vips->has_notify) {
+    if (fault == NULL && facts.route->is_notify && !vips->options.has_notify) {
         fault = "Its network has " ANNOUNCE_KEY "=notify, but lbtrafficd runs without --notify";
     }
     facts.route = facts.route == NULL ? NULL : routes_resolve(&vips->routes, facts.route);
@@ -95,7 +97,7 @@ struct vip_facts vip_facts_gather(const struct vip *vip)
         ban = methods_find_refusal(facts.record->service);
     }
     facts.is_assigned =
-        vips->member_id == 0 ? vip->is_adopted : facts.record->holder == vips->member_id;
+        vips->member_id == 0 ? vip->failover->is_adopted : facts.record->holder == vips->member_id;
     facts.has_rules = facts.record->service != NULL && ban == NULL;
     facts.is_floating =
         facts.record->is_floating && facts.record->fault == NULL && ban == NULL && !facts.is_bgp;
@@ -110,8 +112,17 @@ struct vip_facts vip_facts_gather(const struct vip *vip)
             facts.refusal_code = REFUSAL_LOCAL;
         }
     } else {
-        facts.refusal = fault != NULL ? fault : vip->kernel_refusal;
+        facts.refusal = fault != NULL ? fault : vip->rules->refusal;
         facts.refusal_code = fault != NULL ? fault_code : REFUSAL_KERNEL;
     }
     return facts;
+}
+
+bool vip_facts_need_probes(const struct vip *vip, const struct vip_facts *facts)
+{
+    if (!facts->has_interface || facts->stage != STAGE_NONE) {
+        return facts->has_interface && facts->is_mine;
+    }
+    return facts->is_held &&
+           (vip_is_answered(vip) || facts->is_bgp || facts->record->service->n_checks == 0);
 }

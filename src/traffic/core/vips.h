@@ -1,42 +1,40 @@
-/* vips.h - decides what this node does for each listen address, and has the kernel, the link and
- * the prober do it. A *VIP* (virtual IP address) is a listen address with all that this node knows
- * of it. All functions run on the loop.
+/* vips.h - what the subjects of lbtrafficd share: this node, and its listen addresses. A *VIP*
+ * (virtual IP address) is a listen address with all that this node knows of it. Runs on the loop.
  *
- * An event only marks the VIPs that it concerns. vips_settle() then derives the wanted state of
- * each marked VIP, and changes what differs. So the order of events is irrelevant, and a reload of
- * all records disturbs nothing.
+ * A *subject*, such as the failover or BGP, keeps its state in structs of its own. This header has
+ * only pointers to them. An event changes a subject's state, and marks the VIPs that it concerns.
+ * controller.h then updates each marked VIP.
  *
- * An *observer* is a module that only watches, such as the self-test. An observer gets constant
- * pointers, changes only its findings and notes, and may send frames and probes.
- * test/shell/circles.py names the files that may change more. */
+ * The comment above a group of members says who writes them, and test/shell/circles.py enforces
+ * that. Diagnosis and output get constant pointers, and change only findings and notes. */
 #ifndef LBSTATE_TRAFFIC_VIPS_H
 #define LBSTATE_TRAFFIC_VIPS_H
 
-#include "rules/traffic/refusal.h"
-#include "traffic/bgp/advertisement.h"
 #include "traffic/catalog/catalog.h"
-#include "traffic/balance/single_target_sync.h"
-#include "traffic/failover/conflict_check.h"
-#include "traffic/copies/copies.h"
 #include "traffic/core/findings.h"
-#include "traffic/floating/floats.h"
-#include "traffic/floating/vip_subnets.h"
-#include "traffic/failover/gateway_reach.h"
-#include "traffic/failover/handover.h"
-#include "traffic/health/health.h"
-#include "traffic/host/host_path.h"
-#include "traffic/host/own_forwarding.h"
-#include "traffic/failover/liveness.h"
-#include "traffic/health/reach.h"
-#include "traffic/health/reactions.h"
 #include "traffic/core/routes.h"
-#include "traffic/health/second_try.h"
-#include "traffic/sources/source_pools.h"
-#include "traffic/core/state.h"
-#include "traffic/tenants/tenants.h"
-#include "traffic/failover/ties.h"
-#include "traffic/failover/vip_failover.h"
-#include "traffic/kernel/forwarding.h"
+#include "traffic/failover/conflict_check.h"
+#include "traffic/health/reach.h"
+#include "traffic/host/own_forwarding.h"
+
+/* vip_is_wanted() and vip_is_answered() rely on the order of the states. */
+enum vip_state {
+    VIP_IDLE,    /* There is no record or no holder yet, or the address is behind BGP. */
+    VIP_BACKUP,  /* The store names another holder. This node watches for that holder's silence. */
+    VIP_YIELDED, /* The store names this node, but another machine has the address. */
+
+    /* In the states below, the node should have the address, as its holder or as a stand-in. */
+    VIP_FAULT,   /* The node is the holder, and can't serve the address. */
+    VIP_STAGED,  /* The node is the holder, and leaves a staged address to another program. */
+    VIP_PROBING, /* The node waits for conflict detection, its rules, or a first health check. */
+
+    /* In the states below, the node also answers pings for the address. */
+    VIP_UNVERIFIED, /* The node checks for another holder, and doesn't answer ARP or NDP yet. */
+    VIP_HOLDER,
+    VIP_STAND_IN,
+};
+
+#define VIP_STATES (VIP_STAND_IN + 1)
 
 /* Says that the VIP has routed clients (clients/router_reports.h). */
 struct router_report {
@@ -55,195 +53,122 @@ struct vip_notes {
     bool was_heard;          /* A self-test of the VIP has got an answer, even if a wrong one. */
 };
 
-/* A node may have 10,000 VIPs, so the order of this struct's fields keeps its padding small. */
 struct vip {
+    /* Written by update/. */
     struct hash_entry entry;
     struct vips *vips;
     struct ip address;
-    enum vip_state state; /* Only vip_enter() changes the state. */
-    enum stage stage;     /* That of the record. */
-
-    bool is_adopted;      /* The previous daemon held it: act as holder until member_id is known. */
-    bool is_assigned;     /* The store names this node as the holder. */
-    bool was_cut_off;     /* A DSR VIP lacked its interface, so it may have missed new flows. */
-    bool awaits_flows;    /* Direct return waits for other nodes' flows (vips_resync_flows()). */
-    bool had_source_pool; /* Some version of the record has had a source pool. */
+    enum stage stage;      /* That of the record. */
+    bool is_bgp;           /* The address is behind BGP, so the node doesn't claim it on a link. */
+    bool is_direct;        /* The record has direct return. */
+    bool is_assigned;      /* The store names this node as the holder. */
+    char *refusal;         /* Why this node can't serve the address, or NULL. */
     struct health *health; /* NULL: the kernel has no balancing rules for the address. */
-    struct shares *shares; /* NULL: the service has no adapted weights. */
-    struct vip_failover failover;
-    struct handover handover;
-    struct vip_tie tie;
-    struct vip_copies copies;
-    struct conflict_check conflict_check;
-    char *kernel_refusal;
-    /* NULL unless the holder has the address on an interface. For a floating address, HEALTH is NULL. */
-    struct floating *floating;
-    struct vip_subnet *subnet; /* NULL: the address needs no route to its subnet now. */
-
-    /* The last plan given to the kernel. NULL: the address has no rules and isn't floating. */
-    const struct plan *plan;
-    /* The number of the commit that must be loaded before the node announces the held address.
-     * 0: none is awaited. UINT64_MAX: the next commit. */
-    uint64_t commit;
-    bool is_held;     /* This node should translate the packets for the address. */
-    bool is_balanced; /* The kernel was told to balance: while IS_HELD, or just after a move. */
-    uint64_t balances_until_us;
-
-    bool is_direct;                 /* The VIP is counted in vips.n_direct. */
-    bool counts_as_floating;        /* The VIP is counted in vips.n_floating. */
-    bool is_ipv4_nat;               /* The VIP is counted in vips.n_ipv4_nat. */
-    bool is_ipv6_nat;               /* The VIP is counted in vips.n_ipv6_nat. */
-    bool is_bgp_nat;                /* The VIP is counted in vips.n_bgp_nat. */
-    char parent[ROUTE_PARENT_SIZE]; /* The interface on which the previous daemon held the VIP. */
-    enum refusal_code refusal_code; /* Valid only if REFUSAL isn't NULL. */
-    char *refusal;                  /* Why this node can't serve the address, or NULL. */
-    struct advertisement advertisement;
-    struct liveness_address monitored;
     struct reach reach;
-    struct gateway *gateway;    /* The gateway of the VIP's link. NULL: no link works. */
-    bool was_wanted_with_route; /* vip_is_wanted(), as of when a default route last existed. */
-    /* The record's version at the last probe for DSR backends that wrongly answer the VIP's ARP. */
-    int64_t probed_version;
-    struct suspected_target *suspected_targets; /* Targets that second_try.c is probing. */
-    struct reaction *reaction; /* reactions.c owns it. NULL: no diversion or move is known. */
-    struct vip_source_pool *source_pool;   /* Its SNAT addresses; source_pools.c owns it. */
-    struct vip_single_ports *single_ports; /* traffic.balance=single's choices, or NULL. */
-    uint64_t n_diverted; /* The unanswered flows that were deleted, to try another target. */
-
-    /* Modules that only watch have a constant VIP, but may change its findings and notes. */
     struct findings *findings;
     struct vip_notes *notes;
+    struct report_entry *report;
 
+    /* Written by vip/. */
+    struct vip_rules *rules;
+    const struct plan *plan; /* The kernel's. NULL: the address has no rules and isn't floating. */
+    bool is_held;            /* This node should translate the packets for the address. */
+
+    /* Written by failover/, update/. */
+    struct conflict_check conflict_check;
+
+    /* Written by failover/. */
+    enum vip_state state;
+    struct vip_failover *failover;
+
+    /* Written by the subject that defines the struct. NULL: the address doesn't concern it. */
+    struct floating *floating;
+    struct advertisement *advertisement;
+    struct vip_source_pool *source_pool;
+    struct vip_single_ports *single_ports;
+    struct vip_copies *copies;
+    struct suspected_target *suspected_targets;
+    struct reaction *reaction;
+
+    /* Written by all, through vips_mark(). */
     struct queue in_marked;
-    struct queue in_commit;
-    struct queue in_yielded;
-    struct queue in_refused;
-    struct queue in_staged;
-    struct queue in_reports;
-    struct queue in_waiting;
-    struct queue in_after_move;
-    struct queue in_adapted;
+};
+
+/* What the subjects learn from the diagnosis of the host, and what they tell it. */
+struct host_view {
+    struct route_lookup *routes;          /* A cache, which is about a second old. */
+    const struct host_readings *readings; /* Of other programs' rules. */
+
+    /* Optional. Called after each update of VIP, and before VIP is freed. PARENT is the interface of
+     * its route. It is NULL unless VIP has a plan and a working interface. */
+    void (*on_updated)(void *data, const struct vip *vip, const char *parent);
+    void *data;
+};
+
+/* Zeroed by controller_open(). Its caller may then set each member. */
+struct vips_options {
+    bool has_notify; /* --notify is set; its program may add a default route. */
+    struct own_forwarding_terms own_forwarding; /* What --forwarding allows. */
+
+    /* Called after each change of state, except to VIP_UNVERIFIED. HAS is true if the new state is
+     * VIP_HOLDER or VIP_STAND_IN; it may be the same as in the last call. */
+    void (*on_has)(void *data, const struct ip *address, bool has);
+    /* Called also without a change. IS_FAULTY: the node can't serve ADDRESS or one that is tied to
+     * it, or fails a check of those that doesn't only lower its rank. */
+    void (*on_fault)(void *data, const struct ip *address, bool is_faulty);
+    void *data;
+
+    /* Called for another node's FRAME_FAILURE_REPORT or FRAME_ROUTER_REPORT. */
+    void (*on_report)(void *data, const struct vip *vip, const struct frame *frame);
+    void *report_data;
 };
 
 struct vips {
-    struct catalog catalog; /* The caller of vips_open() applies the watch's events to it. */
+    /* Written by update/, session/. */
+    struct catalog catalog;
+    uint64_t member_id; /* This node's member id; 0: not known yet. */
+    bool is_evacuated;
+    bool is_leaving;      /* The daemon is about to stop, and doesn't expect to be back. */
+    bool is_stopping;     /* The daemon is stopping, and expects to be back soon. */
+    bool rechecks_health; /* Each target's first probe overrides its stored health. */
 
-    /* Read-only. */
-    struct forwarding *forwarding;
+    /* Written by update/. */
+    struct hash_table table; /* Of struct vip, by ENTRY. */
+    struct vips_options options;
+    struct host_view host;
+    struct routes routes;
+    struct findings *findings; /* Those of the host. */
+    uv_loop_t *loop;
     struct link *link;
-    struct protected_addresses *protected_addresses;
+    struct forwarding *forwarding;
     struct prober *prober;
     struct target_routes *target_routes;
-    struct host_path *host_path;
+    struct protected_addresses *protected_addresses;
+    struct node_rules *rules;
+    struct report_lists *reports;
+    struct tenants *tenants;
+    struct flow_sync *flow_sync;
+    struct advertisements *advertisements;
+    struct source_pools *source_pools;
+    struct floats *floats;
+    struct vip_subnets *subnets;
+    struct vip_failovers *failovers;
+    struct single_target_sync *single_targets;
     struct second_try *second_try;
-    struct routes routes;
-    struct gateways gateways;
-    struct bridges bridges; /* The bridges that the kernel's rules were last given. */
-    struct vip_states states;
-    struct liveness liveness;
-    struct vip_failovers failovers;
-    struct handovers handovers;
-    struct reactions reactions;
-    struct floats floats;
-    struct vip_subnets subnets;
-    struct tenants tenants;
-    struct single_target_sync single_targets;
-    struct advertisements advertisements;
-    struct hash_table source_addresses; /* The addresses of all source pools (source_pools.c). */
-    uint64_t member_id;                 /* This node's member id; 0: not known yet. */
-    uint64_t last_commit;               /* The number of the last commit. */
-    uint64_t loaded_commit;           /* The last commit that the kernel has accepted or refused. */
-    bool has_committed;               /* The kernel has accepted or refused the first commit. */
-    char failure[ERROR_MESSAGE_SIZE]; /* Why the kernel refuses the whole table, or "". */
-    size_t n_assigned;
-    size_t n_logged;   /* The last result of vips_count_answered() that was logged. */
-    size_t n_refused;  /* Refused VIPs, except floating addresses that only fail their check. */
-    size_t n_direct;   /* VIPs whose records have direct return. */
-    size_t n_floating; /* VIPs whose records are floating addresses. */
-    size_t n_ipv4_nat; /* IPv4 VIPs whose records have NAT. */
-    size_t n_ipv6_nat;
-    size_t n_bgp_nat; /* VIPs whose records have NAT behind BGP. */
-    size_t n_faulty;  /* VIPs with a fault of their own, as for ON_FAULT. */
-    bool must_tell_faults;
-    size_t n_tied; /* VIPs that must stay on the same node as another address (traffic.with). */
+    struct reactions *reactions;
 
-    /* Set by the caller of vips_open(). */
-    bool is_stopping; /* The daemon is stopping, and expects to be back soon. */
-    bool has_notify;  /* --notify is set; its program may add a default route. */
-    struct own_forwarding_terms own_forwarding; /* What --forwarding allows. */
-    /* Called with states.data, unless it is NULL; also without a change. IS_FAULTY: the node can't
-     * serve ADDRESS or one that is tied to it, or fails a check of those that doesn't only lower its
-     * rank. */
-    void (*on_fault)(void *data, const struct ip *address, bool is_faulty);
+    /* Written by copies/. */
+    struct copies *copies; /* NULL: no NAT flows are carried. */
 
-    /* Read-only. */
-    bool is_evacuated;
-    bool is_leaving;
+    /* Written by failover/. */
+    size_t n_in_state[VIP_STATES]; /* The VIPs in each state but VIP_IDLE. */
 
-    struct copies *copies; /* Set by copies_open(). NULL: no NAT flows are carried. */
-
-    bool syncs_flows; /* sync_peers.h is running, and fetches the other nodes' DSR connections. */
-    bool lacks_flows;
-    unsigned n_flow_resyncs;
-
-    /* Optional, set by the caller of vips_open(). Called for another node's FRAME_FAILURE_REPORT or
-     * FRAME_ROUTER_REPORT. */
-    void (*on_report)(void *data, const struct vip *vip, const struct frame *frame);
-    void *report_data;
-
-    /* For gateway_reach.c to read whether routed clients are served. NULL until first used. */
-    struct mnl_socket *clients_socket;
-
-    struct queue adapted; /* The VIPs that have SHARES; balance/share_watch.c reads the queue. */
-
-    /* What reports.c sends to the leader. */
-    struct findings *findings; /* The findings of the host. */
-    bool has_news;             /* The next lease will differ from the last one. */
-    struct queue refused;      /* The VIPs that have a refusal. */
-    struct queue staged;       /* The VIPs whose records are staged. */
-    struct queue reports;      /* The VIPs whose health differs from the stored health. */
-    struct queue yielded;      /* The VIPs with the state VIP_YIELDED. */
-
-    /* Private. */
-    uv_loop_t *loop;
-    struct hash_table table; /* Of struct vip, by ENTRY. */
+    /* Written by all. */
     struct queue marked;
-    struct queue uncommitted; /* Held VIPs whose rules wait for the next commit. */
-    struct queue committed;  /* Held VIPs whose commit the kernel hasn't confirmed; oldest first. */
-    struct queue waiting;    /* VIPs with reach.is_waiting; each vips_confirm() updates them. */
-    struct queue after_move; /* VIPs that moved away, but are balanced 3 s more; oldest first. */
-    /* The number of the commit that ends the balancing of the VIP that left AFTER_MOVE last. 0: the
-     * kernel has that commit. UINT64_MAX: the next commit. */
-    uint64_t after_move_commit;
-    bool needs_commit;
-    bool rechecks_health;  /* Each target's first probe overrides its stored health. */
-    uint64_t hesitates_us; /* The first commit waits for health probes until then. 0: no wait. */
+    bool has_news; /* The next lease will differ from the last one. */
 };
 
-/* Opens VIPS, and answers at once for the addresses that the previous lbtrafficd held. Close VIPS
- * after an error, too. The errors are those of forwarding_open(), link_open(), floats_adopt(),
- * protected_addresses_open(), target_routes_open(), host_path_open() and second_try_open(). */
-MUST_CHECK int vips_open(struct vips *vips, uv_loop_t *loop, struct error *error);
-
-/* Call it at exit. Ends the floating addresses and BGP offers if the node is leaving, and otherwise
- * leaves them for a restart. xalloc_die() may call this function in the middle of any other.
- * vips_close() calls it, too; no other function may follow. */
-void vips_part(struct vips *vips);
-
-/* Leaves the rules in the kernel. The loop must run afterwards, to free all memory. */
-void vips_close(struct vips *vips);
-
-/* Updates all marked VIPs; cheap if there are none. The rules aren't changed before the catalog is
- * loaded. The errors are those of uplinks_open(); VIPS can then only be closed. */
-MUST_CHECK int vips_settle(struct vips *vips, struct error *error);
-
-/* True: the node still balances an address that it has given up, until the clients have moved. */
-static inline bool vips_balance_after_move(const struct vips *vips)
-{
-    return !queue_empty(&vips->after_move) || vips->after_move_commit != 0;
-}
-
-/* Returns the VIP of ADDRESS, or NULL if it has no record. Until vips_settle() has run, the result
+/* Returns the VIP of ADDRESS, or NULL if it has no record. Until controller_settle() has run, the result
  * may lag behind the catalog. */
 static inline struct vip *vips_find(const struct vips *vips, const struct ip *address)
 {
@@ -264,7 +189,7 @@ static inline const struct plan *vip_ref_plan(const struct vip *vip,
                : plan_make(&(struct plan_inputs){.service = record->service});
 }
 
-/* Marks VIP, so that the next vips_settle() updates it. */
+/* Marks VIP, so that the next controller_settle() updates it. */
 static inline void vips_mark(struct vip *vip)
 {
     if (queue_empty(&vip->in_marked)) {
@@ -272,16 +197,11 @@ static inline void vips_mark(struct vip *vip)
     }
 }
 
-/* True: VIP is a floating address, and so has no backends. */
-static inline bool vip_is_floating(const struct vip *vip)
+static inline void vips_mark_all(struct vips *vips)
 {
-    return vip->floating != NULL && !vip->floating->is_load_balancer;
-}
-
-/* Sends the next probe of a floating VIP's health check at once. An observer may call this. */
-static inline void vip_hurry_service(const struct vip *vip)
-{
-    own_service_hurry(&vip->floating->service);
+    HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
+        vips_mark(vip);
+    }
 }
 
 /* True: this node should have the address of VIP on its link. */
@@ -310,61 +230,18 @@ static inline bool vip_is_held_back(const struct vip *vip)
     return vip->stage == STAGE_TRUE || (vip->stage == STAGE_YIELD && !is_served);
 }
 
+/* True: neither a conflict nor traffic.staged keeps this node from using the address. */
+static inline bool vip_may_be_used(const struct vip *vip)
+{
+    return vip->conflict_check.usage == USAGE_SERVED && vip->stage != STAGE_TRUE;
+}
+
 static inline size_t vips_count_answered(const struct vips *vips)
 {
-    const size_t *counts = vips->states.counts;
+    const size_t *counts = vips->n_in_state;
 
     return counts[VIP_UNVERIFIED] + counts[VIP_HOLDER] + counts[VIP_STAND_IN];
 }
-
-/* True: this node draws the clients of VIP to itself, by ARP, NDP or a BGP offer. */
-static inline bool vip_attracts(const struct vip *vip)
-{
-    return vip_is_answered(vip) || vip->advertisement.rank != OFFER_NONE;
-}
-
-static inline bool vips_attract(const struct vips *vips)
-{
-    return vips_count_answered(vips) > 0 || vips->advertisements.n_offered > 0;
-}
-
-/* True: this node is able to serve a VIP whose holder has gone silent. This node may be evacuated;
- * vips_is_willing() also requires that it isn't. */
-static inline bool vips_can_stand_in(const struct vips *vips)
-{
-    return vips->member_id != 0 && vips->has_committed && vips->failure[0] == '\0' &&
-           !vips->is_stopping && !vips->is_leaving;
-}
-
-static inline bool vips_is_willing(const struct vips *vips)
-{
-    return vips_can_stand_in(vips) && !vips->is_evacuated;
-}
-
-/* Call it when this node may lack DSR connections that other nodes know. Their segments would be
- * reset here, so the node announces no further DSR address until vips_note_flows() is called. */
-static inline void vips_resync_flows(struct vips *vips)
-{
-    vips->lacks_flows = vips->syncs_flows;
-    vips->n_flow_resyncs++;
-}
-
-void vips_note_flows(struct vips *vips);
-
-/* Call it before loading records that no leader has confirmed, as their stored health may be
- * outdated. Until vips_confirm(), each target's first probe then overrides the stored health. The
- * previous daemon's rules stay until those probes have results, but for at most 3.5 s. */
-void vips_recheck_health(struct vips *vips);
-
-void vips_set_member(struct vips *vips, uint64_t member_id);
-void vips_set_evacuated(struct vips *vips, bool is_evacuated);
-
-/* Call it when the daemon is about to stop, and doesn't expect to be back. */
-void vips_leave(struct vips *vips);
-
-/* Call it when the leader has confirmed that the holders in the catalog are valid until UNTIL_US
- * (monotonic). Call vips_settle() before and after. */
-void vips_confirm(struct vips *vips, uint64_t until_us);
 
 /* True: the network of VIP has traffic.announce=notify. */
 static inline bool vip_needs_notify(const struct vip *vip)
@@ -378,7 +255,8 @@ static inline bool vip_needs_notify(const struct vip *vip)
 /* True: lbtrafficd switches the forwarding of FAMILY on where it is off. */
 static inline bool vips_forward_themselves(const struct vips *vips, int family)
 {
-    return family == 4 ? vips->own_forwarding.has_ipv4 : vips->own_forwarding.ipv6 != OWN_IPV6_NONE;
+    return family == 4 ? vips->options.own_forwarding.has_ipv4
+                       : vips->options.own_forwarding.ipv6 != OWN_IPV6_NONE;
 }
 
 /* True: the RECORD of VIP can't be served unless the host's own settings forward its family. */

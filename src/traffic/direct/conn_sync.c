@@ -2,11 +2,17 @@
 
 #include "base/log.h"
 #include "base/traffic_rpc.h"
+#include "traffic/bgp/advertisement.h"
+#include "traffic/core/vip_rules.h"
 #include "traffic/direct/direct.h"
+#include "traffic/direct/flow_sync.h"
+#include "traffic/host/host_path.h"
+#include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/direct/removed_targets.h"
 #include "traffic/direct/mtu_relay.h"
 #include "traffic/direct/round.h"
+#include "traffic/tenants/tenants.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -246,17 +252,19 @@ static void finish_questions(struct conn_sync *conn_sync, struct queue *question
             json_write_key(question->writer, "removed");
             removed_targets_write(&conn_sync->removed_targets, question->writer);
         }
-        if (conn_sync->vips != NULL &&
-            shared_ports_are_needed(host_path_get_ports(conn_sync->vips->host_path))) {
+        if (conn_sync->vips != NULL && shared_ports_are_needed(host_path_get_ports(
+                                           ((struct host_path *)conn_sync->vips->host.data)))) {
             json_write_key(question->writer, "ports");
-            shared_ports_write(host_path_get_ports(conn_sync->vips->host_path), question->writer);
+            shared_ports_write(
+                host_path_get_ports(((struct host_path *)conn_sync->vips->host.data)),
+                question->writer);
         }
         if (conn_sync->vips != NULL && mtu_relay_is_needed(conn_sync->vips)) {
             write_too_big(conn_sync, question->writer);
         }
         if (conn_sync->vips != NULL) {
             missing_backends_write(conn_sync->vips, question->writer);
-            aggregates_write(&conn_sync->vips->advertisements.aggregates, question->writer);
+            aggregates_write(&conn_sync->vips->advertisements->aggregates, question->writer);
         }
         question->done(question->data);
     }
@@ -327,7 +335,7 @@ static void judge_tenants(const struct conn_sync *conn_sync)
             usage_counts_add(&counts, audited->plan->service->tenant, audited->n_open);
         }
     }
-    tenants_judge(&conn_sync->vips->tenants, BOUND_DIRECT, &counts, AUDIT_TIGHT, n_open);
+    tenants_judge(conn_sync->vips->tenants, BOUND_DIRECT, &counts, AUDIT_TIGHT, n_open);
     usage_counts_close(&counts);
 }
 
@@ -439,7 +447,7 @@ static void rest(struct conn_sync *conn_sync)
     judge_tenants(conn_sync);
     conn_sync->read_revision = conn_sync->last_revision;
     conn_sync->last_revision =
-        conn_sync->vips->has_committed ? conn_sync->vips->catalog.revision : 0;
+        conn_sync->vips->rules->has_committed ? conn_sync->vips->catalog.revision : 0;
     conn_sync->is_current = false;
     QUEUE_FOR_EACH(struct conn_sync_question, i, &conn_sync->questions, link) {
         write_answer(conn_sync, i);
@@ -472,9 +480,9 @@ static void advance(struct conn_sync *conn_sync)
         conn_sync->last_revision = conn_sync->vips->catalog.revision;
     }
     round->is_complete = conn_sync->round_revision >= conn_sync->newest_revision &&
-                         round->n_services == conn_sync->vips->n_direct;
+                         round->n_services == conn_sync->vips->rules->n_of_kind[KIND_DIRECT];
     conn_sync->round_horizon = conn_sync->horizon;
-    conn_sync->is_current = !conn_sync->vips->lacks_flows;
+    conn_sync->is_current = !conn_sync->vips->flow_sync->lacks_flows;
     round->restores = conn_sync->is_restoring;
     round->ends_restoring = conn_sync->is_restoring && conn_sync->is_current;
     conn_sync->is_restoring &= !round->ends_restoring;

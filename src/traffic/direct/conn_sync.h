@@ -34,11 +34,11 @@ struct conn_sync_visitor {
     struct queue link; /* Private. */
 };
 
-/* Call it before the first vips_settle(). Borrows VIPS. ERROR_NO_MEMORY, or as round_init(). */
+/* Call it before the first controller_settle(). Borrows VIPS. ERROR_NO_MEMORY, or as round_init(). */
 MUST_CHECK int conn_sync_open(uv_loop_t *loop, struct vips *vips, struct conn_sync **ret_conn_sync,
                               struct error *error);
 
-/* Call it before vips_close(). CONN_SYNC may be NULL. Each pending conn_sync_ask() still calls its
+/* Call it before controller_close(). CONN_SYNC may be NULL. Each pending conn_sync_ask() still calls its
  * DONE before the loop ends. */
 void conn_sync_close(struct conn_sync *conn_sync);
 

@@ -7,15 +7,19 @@
 #ifndef LBSTATE_TRAFFIC_DSR_BACKENDS_H
 #define LBSTATE_TRAFFIC_DSR_BACKENDS_H
 
-#include "traffic/core/vips.h"
+#include "traffic/health/health.h"
+#include "traffic/health/target_routes.h"
+#include "traffic/link/link.h"
 
-/* True: VIP has direct return, and MAC belongs to one of its backends. VIP may be NULL. The kernel
- * starts resolving unknown MAC addresses of backends, so a later call may know more. */
-bool dsr_backends_have_mac(const struct vip *vip, const struct mac *mac);
+/* True: SERVICE has direct return, and MAC belongs to one of its backends. The kernel starts
+ * resolving unknown MAC addresses of backends, so a later call may know more. */
+bool dsr_backends_have_mac(const struct service *service, struct target_routes *routes,
+                           const struct mac *mac);
 
-/* Takes VIP's targets out of service that answer ARP for VIP or are on no link of this node, and
- * puts the others back. Call it after updating the conflict check and the health of VIP. PLACES is
- * from target_places_find(). */
-void dsr_backends_update(struct vip *vip, const struct target_place *places);
+/* Takes the targets of HEALTH out of service that are on no link of this node, or answer ARP for its
+ * address, and puts the others back. PLACES is from target_places_find(). HAS_ACD: LINK knows who
+ * answers. Returns a backend that does, or an address of family 0. */
+struct ip dsr_backends_update(struct health *health, const struct target_place *places,
+                              bool has_acd, struct link *link, struct target_routes *routes);
 
 #endif

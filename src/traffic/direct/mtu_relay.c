@@ -1,5 +1,6 @@
 #include "traffic/direct/mtu_relay.h"
 
+#include "traffic/core/vip_rules.h"
 #include "traffic/direct/too_big.h"
 #include "traffic/kernel/nfnetlink.h"
 
@@ -56,7 +57,7 @@ static bool is_translated(const struct vips *vips, const struct too_big *too_big
     const struct ip address = too_big_get_address(too_big);
     const struct vip *vip = vips_find(vips, &address);
 
-    return vip != NULL && vip->is_bgp_nat && vip->is_held;
+    return vip != NULL && vip->rules->kinds[KIND_BGP_NAT] && vip->is_held;
 }
 
 int mtu_relay_read(const struct vips *vips, const json_t *told, struct error *error)

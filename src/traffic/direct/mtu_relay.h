@@ -3,6 +3,7 @@
 #ifndef LBSTATE_TRAFFIC_MTU_RELAY_H
 #define LBSTATE_TRAFFIC_MTU_RELAY_H
 
+#include "traffic/core/vip_rules.h"
 #include "traffic/core/vips.h"
 
 #include <jansson.h>
@@ -12,7 +13,7 @@ struct mnl_socket;
 /* True: some address has NAT behind BGP, so a router may spread its clients over several nodes. */
 static inline bool mtu_relay_is_needed(const struct vips *vips)
 {
-    return vips->n_bgp_nat > 0;
+    return vips->rules->n_of_kind[KIND_BGP_NAT] > 0;
 }
 
 /* Writes the recent ICMP errors as a JSON array, which is well-formed even after a failure. Opens

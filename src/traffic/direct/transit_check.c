@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
+#include "traffic/core/vip_rules.h"
 #include "traffic/direct/transit.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/net/route_lookup.h"
@@ -143,7 +144,8 @@ static void on_timer(uv_timer_t *timer)
 {
     struct transit_check *check = timer->data;
     struct reading reading = {.check = check, .now_us = clock_monotonic_us()};
-    bool has_failed = check->vips->n_direct > 0 && read_losses(check, &reading) != ERROR_NONE;
+    bool has_failed = check->vips->rules->n_of_kind[KIND_DIRECT] > 0 &&
+                      read_losses(check, &reading) != ERROR_NONE;
 
     if (has_failed && !check->has_failed) {
         log_event(LOG_LEVEL_WARNING, "traffic",

@@ -110,3 +110,12 @@ void conflict_check_update(struct conflict_check *conflict_check, struct link *l
     conflict_check->has_acd = route != NULL;
     set_findings(&report, findings);
 }
+
+void conflict_check_probe_version(struct conflict_check *conflict_check, struct link *link,
+                                  const struct ip *address, int64_t version)
+{
+    if (version != 0 && version != conflict_check->probed_version) {
+        link_probe_soon(link, address);
+    }
+    conflict_check->probed_version = version;
+}

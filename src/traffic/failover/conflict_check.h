@@ -33,6 +33,7 @@ struct conflict_check {
     uint64_t holder_since_us;
     uint64_t blocked_us;     /* When USAGE was last found to be USAGE_BLOCKED. */
     uint64_t waits_until_us; /* For TERMS, after another program has displaced the holder. */
+    int64_t probed_version;
 };
 
 /* Stores RECORD's holder, and the time at which that last changed. RECORD may be NULL. */
@@ -47,5 +48,10 @@ void conflict_check_hear(struct conflict_check *conflict_check, const struct fra
 void conflict_check_update(struct conflict_check *conflict_check, struct link *link,
                            const struct ip *address, const struct route *route,
                            struct findings *findings);
+
+/* Has an ARP probe sent soon for each new VERSION of a record with direct return, which finds the
+ * backends that wrongly answer for ADDRESS. 0: the node doesn't look for those. */
+void conflict_check_probe_version(struct conflict_check *conflict_check, struct link *link,
+                                  const struct ip *address, int64_t version);
 
 #endif

@@ -5,18 +5,16 @@
 #include "rules/traffic/failover.h"
 #include "traffic/clients/router_reports.h"
 #include "traffic/clients/served.h"
-#include "traffic/core/vips.h"
 #include "traffic/kernel/sets.h"
 #include "traffic/net/route_lookup.h"
 
 #include <netinet/in.h>
 #include <string.h>
 
-struct default_route gateway_reach_find_route(void *data, const struct interface *interface,
-                                              int family)
+static struct default_route find_route(void *data, const struct interface *interface, int family)
 {
-    const struct vips *vips = data;
-    struct route_lookup *routes = host_path_get_routes(vips->host_path);
+    const struct vips *vips = ((const struct gateway_reach *)data)->vips;
+    struct route_lookup *routes = vips->host.routes;
     struct hop hop = route_lookup_find_default(routes, family);
     struct default_route route = {.exists = hop.kind != HOP_NONE};
 
@@ -41,7 +39,7 @@ struct default_route gateway_reach_find_route(void *data, const struct interface
 }
 
 struct client_search {
-    const struct vips *vips;
+    const struct hash_table *users;
     const struct gateway *gateway;
     unsigned age_ms;
     bool is_found;
@@ -54,27 +52,26 @@ static void note_port(void *data, const struct raw_element *element)
     struct client_search *search = data;
     size_t size = element->family == 4 ? 4 : 16;
     struct ip address = {.family = element->family};
-    const struct vip *vip;
+    const struct gateway_user *user;
 
     if (element->key_size == size + 8 && element->key[size] == IPPROTO_TCP &&
         element->left_ms + search->age_ms >= SERVED_MEMORY_MS) {
         memcpy(address.bytes, element->key, size);
-        vip = vips_find(search->vips, &address);
-        search->is_found |= vip != NULL && vip->gateway == search->gateway;
+        user = hash_table_object(hash_table_find(search->users, &address, sizeof address),
+                                 struct gateway_user, entry);
+        search->is_found |= user != NULL && user->gateway == search->gateway;
     }
 }
 
-bool gateway_reach_has_served(void *data, const struct gateway *gateway, unsigned age_ms)
+static bool has_served(void *data, const struct gateway *gateway, unsigned age_ms)
 {
-    struct vips *vips = data;
-    struct client_search search = {vips, gateway, age_ms, false};
+    struct gateway_reach *reach = data;
+    struct client_search search = {&reach->users, gateway, age_ms, false};
     struct error error;
-    int rv =
-        vips->clients_socket != NULL ? ERROR_NONE : nfnetlink_open(&vips->clients_socket, &error);
+    int rv = reach->socket != NULL ? ERROR_NONE : nfnetlink_open(&reach->socket, &error);
 
     for (int is_direct = 0; is_direct < 2 && rv == ERROR_NONE && !search.is_found; is_direct++) {
-        rv = sets_read_raw(vips->clients_socket, is_direct, "served_routed", note_port, &search,
-                           &error);
+        rv = sets_read_raw(reach->socket, is_direct, "served_routed", note_port, &search, &error);
     }
     if (rv != ERROR_NONE) {
         log_event(LOG_LEVEL_DEBUG, "traffic", "Can't find out whether clients are served",
@@ -83,34 +80,56 @@ bool gateway_reach_has_served(void *data, const struct gateway *gateway, unsigne
     return search.is_found;
 }
 
-void gateway_reach_close(struct vips *vips)
+void gateway_reach_init(struct gateway_reach *reach, const struct vips *vips)
 {
-    gateways_close(&vips->gateways);
-    nfnetlink_close(vips->clients_socket);
+    *reach = (struct gateway_reach){
+        .gateways = {.data = reach, .find_route = find_route, .has_served = has_served},
+        .vips = vips};
+}
+
+void gateway_reach_close(struct gateway_reach *reach)
+{
+    gateways_close(&reach->gateways);
+    hash_table_close(&reach->users);
+    nfnetlink_close(reach->socket);
+}
+
+void gateway_reach_add(struct gateway_user *user, struct gateway_reach *reach,
+                       const struct vip *vip)
+{
+    *user = (struct gateway_user){.reach = reach, .vip = vip};
+    hash_table_add(&reach->users, &user->entry, &vip->address, sizeof vip->address);
+}
+
+void gateway_reach_remove(struct gateway_user *user)
+{
+    gateways_use(&user->reach->gateways, user->gateway, 0, user->vip->address.family);
+    hash_table_remove(&user->reach->users, &user->entry);
 }
 
 /* True: the fault of VIP's gateway may harm nobody. A missing default route may be intended if the
  * node never had a gateway, or if the --notify program adds the route only with the address. */
-static bool may_be_harmless(const struct vip *vip)
+static bool may_be_harmless(const struct gateway_user *user)
 {
-    const struct gateway *gateway = vip->gateway;
+    const struct gateway *gateway = user->gateway;
 
     if (gateway->state == GATEWAY_UNROUTED) {
-        return !gateway->has_worked || (vip->vips->has_notify && !vip->was_wanted_with_route);
+        return !gateway->has_worked ||
+               (user->vip->vips->options.has_notify && !user->was_wanted_with_route);
     }
     return gateway->is_backup || gateway->has_clients;
 }
 
 /* True: clients probably fail because VIP's gateway does. A gateway that has never answered may be
  * unused. It gives true only with NAT, if its predecessor or another node's gateway answered. */
-static bool loses_clients(const struct vip *vip)
+static bool loses_clients(const struct gateway_user *user)
 {
-    const struct gateway *gateway = vip->gateway;
+    const struct gateway *gateway = user->gateway;
 
-    if (!router_reports_expect_clients(vip, clock_monotonic_us())) {
+    if (!router_reports_expect_clients(user->vip, clock_monotonic_us())) {
         return false;
     }
-    if (vip->is_direct) {
+    if (user->vip->is_direct) {
         return gateway->has_answered;
     }
     return gateway->has_worked ||
@@ -119,17 +138,18 @@ static bool loses_clients(const struct vip *vip)
 
 /* Returns the severity of the fault of VIP's gateway. The holder becomes unfit later than the other
  * nodes, so that the address doesn't move to a node that is about to report the same fault. */
-static enum finding_severity judge(const struct vip *vip, const struct catalog_record *record)
+static enum finding_severity judge(const struct gateway_user *user,
+                                   const struct catalog_record *record)
 {
-    enum gateway_peers needed = vip_is_wanted(vip) ? PEERS_BETTER_FOR_LONG : PEERS_BETTER;
+    enum gateway_peers needed = vip_is_wanted(user->vip) ? PEERS_BETTER_FOR_LONG : PEERS_BETTER;
 
-    if (may_be_harmless(vip)) {
+    if (may_be_harmless(user)) {
         return FINDING_WARNING;
     }
-    if (record->has_gateway_failover && vip->gateway->peers >= needed) {
+    if (record->has_gateway_failover && user->gateway->peers >= needed) {
         return FINDING_UNFIT;
     }
-    return loses_clients(vip) ? FINDING_UNSERVED : FINDING_WARNING;
+    return loses_clients(user) ? FINDING_UNSERVED : FINDING_WARNING;
 }
 
 /* True: GATEWAY gets a finding, as it is silent or the default route is missing. With direct
@@ -151,35 +171,30 @@ static const char *advise_on_key(const struct gateway *gateway, const struct cat
                                               "=false on the network";
 }
 
-void gateway_reach_update(struct vip *vip, const struct catalog_record *record,
+void gateway_reach_update(struct gateway_user *user, const struct catalog_record *record,
                           const struct route *route, const struct interface *interface)
 {
-    struct vips *vips = vip->vips;
+    const struct vip *vip = user->vip;
     struct finding_text finding;
 
-    vip->gateway = gateways_use(&vips->gateways, vip->gateway,
-                                interface == NULL ? 0 : interface->index, vip->address.family);
-    if (vip->gateway == NULL || vip->gateway->state != GATEWAY_UNROUTED) {
-        vip->was_wanted_with_route = vip_is_wanted(vip);
+    user->gateway = gateways_use(&user->reach->gateways, user->gateway,
+                                 interface == NULL ? 0 : interface->index, vip->address.family);
+    if (user->gateway == NULL || user->gateway->state != GATEWAY_UNROUTED) {
+        user->was_wanted_with_route = vip_is_wanted(vip);
     }
-    if (interface == NULL || vip->gateway == NULL || !has_fault(vip->gateway, vip->is_direct)) {
+    if (interface == NULL || user->gateway == NULL || !has_fault(user->gateway, vip->is_direct)) {
         findings_clear(vip->findings, OWNER_GATEWAY_REACH);
         return;
     }
-    finding_describe(vip->gateway->state == GATEWAY_SILENT ? CODE_GATEWAY_SILENT
-                                                           : CODE_GATEWAY_ROUTE_MISSING,
-                     FIELDS(.gateway = &vip->gateway->address, .interface = interface->name,
+    finding_describe(user->gateway->state == GATEWAY_SILENT ? CODE_GATEWAY_SILENT
+                                                            : CODE_GATEWAY_ROUTE_MISSING,
+                     FIELDS(.gateway = &user->gateway->address, .interface = interface->name,
                             .family = vip->address.family,
-                            .further_advice = advise_on_key(vip->gateway, record)),
+                            .further_advice = advise_on_key(user->gateway, record)),
                      &finding);
-    finding.severity = judge(vip, record);
+    finding.severity = judge(user, record);
     findings_set_route(vip->findings, &route->subnet);
     findings_put(vip->findings, OWNER_GATEWAY_REACH, &finding);
-}
-
-void gateway_reach_forget(struct vip *vip)
-{
-    vip->gateway = gateways_use(&vip->vips->gateways, vip->gateway, 0, vip->address.family);
 }
 
 bool gateway_reach_is_worse(const struct vip *vip)
@@ -189,9 +204,11 @@ bool gateway_reach_is_worse(const struct vip *vip)
     return finding != NULL && finding->severity == FINDING_UNFIT;
 }
 
-void gateway_reach_check_host(struct vips *vips)
+void gateway_reach_check_host(const struct gateway_reach *reach)
 {
-    for (const struct gateway *i = vips->gateways.all; i != NULL; i = i->next) {
+    const struct vips *vips = reach->vips;
+
+    for (const struct gateway *i = reach->gateways.all; i != NULL; i = i->next) {
         const struct interface *interface = link_get_interface(vips->link, i->interface);
 
         if (i->state == GATEWAY_SILENT && i->n_users == 0 && interface != NULL) {

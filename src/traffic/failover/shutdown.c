@@ -4,7 +4,9 @@
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "rules/traffic/failover.h"
+#include "traffic/copies/copies.h"
 #include "traffic/failover/syn_pause.h"
+#include "traffic/failover/vip_failover.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -52,8 +54,8 @@ static void list_addresses(struct shutdown *shutdown, const struct vips *vips)
             continue;
         }
         catalog_find(&vips->catalog, &vip->address, &route);
-        interface =
-            link_find_place(vips->link, &vip->address, route == NULL ? vip->parent : route->parent);
+        interface = link_find_place(vips->link, &vip->address,
+                                    route == NULL ? vip->failover->parent : route->parent);
         if (interface != NULL) {
             assert(shutdown->n_addresses < n_answered);
             shutdown->n_carried += copies_can_carry(vip);

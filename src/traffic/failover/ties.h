@@ -1,14 +1,9 @@
 /* ties.h - finds the groups of addresses that the key traffic.with ties together. A stand-in needs
- * the groups only while a holder is silent, so they are found anew each time. A part of vips.h. */
+ * the groups only while a holder is silent, so they are found anew each time. Runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_TIES_H
 #define LBSTATE_TRAFFIC_TIES_H
 
-#include "base/hash_table.h"
-#include "rules/ip.h"
 #include "traffic/failover/handover.h"
-
-struct vip;
-struct vips;
 
 /* Facts about one address. For a group, each is true if it holds for any of the addresses. */
 struct tie_facts {
@@ -21,7 +16,7 @@ struct tie_facts {
     bool pulls;
     /* The same, but this node knows nobody else on that link. The holder's link or its own may be dead. */
     bool pulls_in_doubt;
-    bool is_faulty; /* As for vips.on_fault. */
+    bool is_faulty; /* As for on_fault in struct vips_options. */
     /* Another stand-in keeps the address, or its holder is falling silent. So the address wouldn't
      * follow if the rest of its group were handed over to this node. */
     bool would_stay;
@@ -37,31 +32,55 @@ struct tie_facts {
     bool awaits_move;    /* This node has yielded the address, and expects the leader to move it. */
 };
 
-/* Embedded in struct vip, and zeroed at first. All members are private. */
+/* All ties of the node. */
+struct tie_groups {
+    size_t n_tied; /* Read-only. The VIPs whose records have traffic.with. */
+
+    /* Private. */
+    const struct vips_options *options;
+    struct queue all;
+    size_t n_faulty; /* The VIPs with a fault of their own. */
+    bool must_tell_faults;
+};
+
+/* The tie of one VIP. */
 struct vip_tie {
-    struct ip with; /* The address in traffic.with. Its family is 0 if there is none. */
+    struct ip with; /* Read-only. The address in traffic.with. Its family is 0 if there is none. */
+
+    /* Private. */
     bool is_faulty;
+    const struct vip *vip;
+    struct tie_groups *groups;
+    struct queue link;
     struct tie_facts facts;
     struct vip_tie *parent;
     struct hash_entry by_with; /* Used only during ties_gather(). */
 };
 
-/* Ties VIP to WITH, the address in its record's traffic.with, or unties it for NULL. */
-void ties_set(struct vip *vip, const struct ip *with);
+typedef struct tie_facts tie_describer(const struct vip *vip);
 
-/* Says whether VIP itself has a fault. Call it in each update, after ties_set(). */
-void ties_set_fault(struct vip *vip, bool is_faulty);
+/* OPTIONS, GROUPS and VIP are borrowed. */
+void tie_groups_init(struct tie_groups *groups, const struct vips_options *options);
+void ties_add(struct vip_tie *tie, struct tie_groups *groups, const struct vip *vip);
+void ties_remove(struct vip_tie *tie);
 
-/* Call it when the record of VIP is gone, after its last update. */
-void ties_forget(struct vip *vip);
+/* Ties the VIP to WITH, the address in its record's traffic.with, or unties it for NULL. */
+void ties_set(struct vip_tie *tie, const struct ip *with);
 
-/* Calls vips.on_fault for each VIP, if a fault of some group may have changed. */
-void ties_tell_faults(struct vips *vips);
+/* Says whether the VIP itself has a fault. Call it in each update, after ties_set(). */
+void ties_set_fault(struct vip_tie *tie, bool is_faulty);
 
-/* Groups all VIPs by their ties, and merges for each group what DESCRIBE says of its VIPs. */
-void ties_gather(struct vips *vips, struct tie_facts (*describe)(const struct vip *vip));
+/* Tells on_fault that the VIP has none. Call it when its record is gone, after its last update. */
+void ties_clear_fault(const struct vip_tie *tie);
 
-/* Returns the facts of VIP's group. Valid after ties_gather(), until a VIP changes. */
-struct tie_facts ties_get(struct vip *vip);
+/* Calls on_fault for each VIP, if a fault of some group may have changed. */
+void ties_tell_faults(struct tie_groups *groups);
+
+/* Groups the VIPs by their ties, and merges for each group what DESCRIBE says of its VIPs. Does
+ * nothing if no VIP is tied. */
+void ties_gather(struct tie_groups *groups, tie_describer *describe);
+
+/* Returns the facts of TIE's group. Valid after ties_gather(DESCRIBE), until a VIP changes. */
+struct tie_facts ties_get(struct vip_tie *tie, tie_describer *describe);
 
 #endif

@@ -1,11 +1,13 @@
 #include "traffic/failover/vip_failover.h"
 
 #include "base/clock.h"
+#include "base/xalloc.h"
 #include "rules/traffic/failover.h"
-#include "traffic/core/vips.h"
+#include "traffic/floating/floats.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 /* A confirmed holder waits this long for the leader to assign a yielded address to its stand-in. */
@@ -18,6 +20,51 @@
 /* After this silence, a holder's addresses are expected to move to a stand-in. It is shorter than
  * the delay of a first hand-over request, so a holder's failing link shows before it can ask. */
 #define FALLING_SILENT_MS (FAILOVER_HANDOVER_GAP_MS - 2 * PINGS_INTERVAL_MS)
+
+struct vip_failovers *vip_failovers_new(struct vips *vips)
+{
+    struct vip_failovers *all = xcalloc(1, sizeof *all);
+
+    handovers_init(&all->handovers);
+    tie_groups_init(&all->ties, &vips->options);
+    gateway_reach_init(&all->gateway_reach, vips);
+    queue_init(&all->yielded);
+    return all;
+}
+
+void vip_failovers_free(struct vip_failovers *all)
+{
+    if (all != NULL) {
+        liveness_close(&all->liveness);
+        gateway_reach_close(&all->gateway_reach);
+        free(all);
+    }
+}
+
+void vip_failover_add(struct vip *vip)
+{
+    struct vip_failovers *all = vip->vips->failovers;
+    struct vip_failover *s = xcalloc(1, sizeof *s);
+
+    s->vip = vip;
+    queue_init(&s->in_yielded);
+    handover_init(&s->handover, &all->handovers, vip);
+    ties_add(&s->tie, &all->ties, vip);
+    gateway_reach_add(&s->gateway_user, &all->gateway_reach, vip);
+    vip->failover = s;
+}
+
+void vip_failover_remove(struct vip *vip)
+{
+    struct vip_failover *s = vip->failover;
+
+    queue_remove(&s->in_yielded);
+    handover_forget(&s->handover);
+    ties_remove(&s->tie);
+    gateway_reach_remove(&s->gateway_user);
+    liveness_remove(&vip->vips->failovers->liveness, &s->monitored);
+    free(s);
+}
 
 enum takeover vip_failover_judge(const struct silence *silence, unsigned failover_ms, bool is_unfit)
 {
@@ -36,11 +83,17 @@ enum takeover vip_failover_judge(const struct silence *silence, unsigned failove
                                                                        : TAKEOVER_NONE;
 }
 
-/* Puts VIP in STATE, and resets its failover state, except for HOLDER and WAS_PULLED_IN_VAIN. */
+/* Forgets who has taken the address, and how. */
+static void forget_takeover(struct vip_failover *s)
+{
+    s->successor = 0;
+    s->group_need = s->offer = NEED_NONE;
+    s->is_urgent = s->is_pulled = s->is_handed_over = s->has_spoken = false;
+}
+
 static void restart(struct vip *vip, enum vip_state state, struct vip_cause cause)
 {
-    vip->failover = (struct vip_failover){.holder = vip->failover.holder,
-                                          .was_pulled_in_vain = vip->failover.was_pulled_in_vain};
+    forget_takeover(vip->failover);
     vip_enter(vip, state, cause);
 }
 
@@ -58,13 +111,15 @@ static void take_from(struct vip *vip, uint64_t peer_id, const char *reason)
 
 static void note_successor(struct vip *vip, uint64_t successor)
 {
-    if (vip->handover.state == HANDOVER_ASKED) {
-        handover_forget(vip); /* The request came from the machine that had the address before. */
+    struct vip_failover *s = vip->failover;
+
+    /* A request came from the machine that had the address before. */
+    if (s->handover.state == HANDOVER_ASKED) {
+        handover_forget(&s->handover);
     }
-    vip->failover = (struct vip_failover){.was_pulled_in_vain = vip->failover.was_pulled_in_vain,
-                                          .holder = vip->failover.holder,
-                                          .successor = successor,
-                                          .has_spoken = true};
+    forget_takeover(s);
+    s->successor = successor;
+    s->has_spoken = true;
 }
 
 static void yield(struct vip *vip, const struct frame *frame, const char *reason)
@@ -79,13 +134,13 @@ static void stop_standing_in(struct vip *vip, const char *reason)
 {
     restart(vip, VIP_BACKUP,
             (struct vip_cause){reason, "No longer standing in for an address", "holder",
-                               vip->failover.holder});
+                               vip->failover->holder});
 }
 
 void vip_failover_follow(struct vip *vip, const struct catalog_record *record, bool is_assigned,
                          bool can_serve)
 {
-    struct vip_failover *s = &vip->failover;
+    struct vip_failover *s = vip->failover;
     uint64_t holder = record == NULL ? 0 : record->holder;
     bool stands_in = vip_stands_in(vip) && !is_assigned && holder != 0;
 
@@ -96,13 +151,14 @@ void vip_failover_follow(struct vip *vip, const struct catalog_record *record, b
             stop_standing_in(vip, "The leader has given it to another member");
         }
         stands_in = false;
-        *s = (struct vip_failover){0};
+        forget_takeover(s);
+        s->was_pulled_in_vain = false;
     }
     s->holder = holder;
     /* If the last run's rules serve an address that has another holder, this node was probably
      * standing in. It goes on doing so. A live holder wins the address back in a contest. */
-    if (vip->is_adopted && vip->vips->member_id != 0) {
-        vip->is_adopted = false;
+    if (s->is_adopted && vip->vips->member_id != 0) {
+        s->is_adopted = false;
         stands_in = vip_is_answered(vip) && !is_assigned && holder != 0;
     }
     /* Forget the successor once the store names it as the holder, unless it is a clone with this
@@ -129,7 +185,7 @@ void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
                         const struct route *route)
 {
     struct vips *vips = vip->vips;
-    struct vip_failover *s = &vip->failover;
+    struct vip_failover *s = vip->failover;
     bool has_spoken = s->has_spoken;
     const struct interface *interface;
     struct liveness_facts facts;
@@ -138,7 +194,7 @@ void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
     if (route == NULL || (vip->is_assigned ? vip->state != VIP_YIELDED
                                            : vip->state == VIP_IDLE || vips->member_id == 0)) {
         s->offer = NEED_NONE;
-        liveness_remove(&vips->liveness, &vip->monitored);
+        liveness_remove(&vips->failovers->liveness, &vip->failover->monitored);
         return;
     }
     interface = link_find_place(vips->link, &vip->address, route->parent);
@@ -157,7 +213,7 @@ void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
         .is_refused = vip->refusal != NULL,
     };
     facts.route.subnet.address = vip->address;
-    liveness_set(&vips->liveness, &vip->monitored, &facts, has_spoken);
+    liveness_set(&vips->failovers->liveness, &vip->failover->monitored, &facts, has_spoken);
 }
 
 static const char *explain_defeat(const struct frame *frame)
@@ -188,17 +244,17 @@ void vip_failover_on_yielded(struct vip *vip, const struct frame *frame)
  * all addresses that were yielded to the machine, because only one of them is pinged. */
 static void identify_successor(struct vips *vips, const struct frame *frame, uint64_t unknown_id)
 {
-    QUEUE_FOR_EACH(struct vip, vip, &vips->yielded, in_yielded) {
-        if (vip->failover.successor == unknown_id) {
-            note_successor(vip, liveness_id_of(frame));
-            vips_mark(vip);
+    QUEUE_FOR_EACH(struct vip_failover, s, &vips->failovers->yielded, in_yielded) {
+        if (s->successor == unknown_id) {
+            note_successor(s->vip, liveness_id_of(frame));
+            vips_mark(s->vip);
         }
     }
 }
 
 bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
 {
-    const struct vip_failover *s = &vip->failover;
+    const struct vip_failover *s = vip->failover;
     uint64_t id = liveness_id_of(frame);
     bool is_stand_in =
         frame->is_private && frame->kind == FRAME_CLAIM &&
@@ -226,7 +282,7 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
      * node can notice that, so it pings for each in turn. */
     if (vip->state == VIP_YIELDED && id == s->successor && frame->is_private &&
         !link_is_confirmed(vip->vips->link)) {
-        liveness_ping_next(&vip->vips->liveness, &vip->monitored);
+        liveness_ping_next(&vip->vips->failovers->liveness, &vip->failover->monitored);
     }
     if (!liveness_is_member(id) || id == vip->vips->member_id ||
         id == (s->successor != 0 ? s->successor : s->holder)) {
@@ -265,13 +321,14 @@ static bool fails(const struct vip *vip)
 
 /* A load balancer that was pulled is handed over only with its whole tied group. Alone, it would be
  * pulled back to this node at once. */
-enum handover_need vip_failover_get_need(const struct vip *vip)
+static enum handover_need get_need(const struct vip *vip)
 {
-    enum handover_need need = vip_is_answered(vip) && !vip->is_assigned && vip->vips->n_tied > 0
-                                  ? vip->failover.group_need
-                                  : NEED_NONE;
+    enum handover_need need =
+        vip_is_answered(vip) && !vip->is_assigned && vip->vips->failovers->ties.n_tied > 0
+            ? vip->failover->group_need
+            : NEED_NONE;
 
-    if (vip->failover.is_pulled && !vip_is_floating(vip)) {
+    if (vip->failover->is_pulled && !vip_is_floating(vip)) {
         return need;
     }
     if (fails(vip)) {
@@ -280,9 +337,24 @@ enum handover_need vip_failover_get_need(const struct vip *vip)
     return vip_is_answered(vip) && gateway_reach_is_worse(vip) ? MAX(need, NEED_GATEWAY) : need;
 }
 
+/* The gateway is judged first, because a lost gateway is one of the reasons for a hand-over. */
+void vip_failover_judge_fitness(struct vip *vip, const struct catalog_record *record,
+                                const struct route *route)
+{
+    const struct interface *interface =
+        route == NULL ? NULL : link_find_place(vip->vips->link, &vip->address, route->parent);
+    enum handover_need need;
+
+    gateway_reach_update(&vip->failover->gateway_user, record, route, interface);
+    need = get_need(vip);
+    handover_want(&vip->failover->handover,
+                  interface == NULL || need == NEED_NONE ? 0 : interface->index,
+                  need == NEED_GATEWAY);
+}
+
 static bool is_asked_and_passes(const struct vip *vip)
 {
-    return vip->handover.state == HANDOVER_ASKED && passes(vip);
+    return vip->failover->handover.state == HANDOVER_ASKED && passes(vip);
 }
 
 /* True: VIP should stay with its successor, which answers while this node has a fault for VIP. */
@@ -292,8 +364,8 @@ static bool is_better_off(const struct vip *vip)
                      (!vip_is_floating(vip) && (vip->reach.is_cut || vip->reach.has_failed));
     struct silence silence;
 
-    return (has_fault || gateway_reach_is_worse(vip)) && vip->monitored.group != NULL &&
-           get_silence(vip->vips, vip->monitored.group, &silence) &&
+    return (has_fault || gateway_reach_is_worse(vip)) && vip->failover->monitored.group != NULL &&
+           get_silence(vip->vips, vip->failover->monitored.group, &silence) &&
            silence.daemon_ms < FAILOVER_SILENT_MS;
 }
 
@@ -306,22 +378,22 @@ static bool awaits_move(const struct vip *vip)
 
 static struct tie_facts describe(const struct vip *vip)
 {
-    const struct liveness_group *group = vip->monitored.group;
+    const struct liveness_group *group = vip->failover->monitored.group;
     struct tie_facts facts = {
-        .is_tied = vip->tie.with.family != 0,
+        .is_tied = vip->failover->tie.with.family != 0,
         .is_refused = vip->refusal != NULL,
         .is_unfit = findings_are_unfit_except(vip->findings, FINDING_ROUTER) ||
                     findings_are_unfit_except(vip->vips->findings, FINDING_ROUTER),
-        .is_taken = vip_stands_in(vip) && !vip->failover.is_pulled,
+        .is_taken = vip_stands_in(vip) && !vip->failover->is_pulled,
         .lacks_gateway = gateway_reach_is_worse(vip),
-        .offer = vip->failover.offer,
+        .offer = vip->failover->offer,
         .fails = fails(vip),
         .loses_clients = vip_is_answered(vip) && gateway_reach_is_worse(vip),
         .awaits_move = awaits_move(vip),
     };
     struct silence silence;
 
-    if (vip->vips->n_tied == 0 || group == NULL) {
+    if (vip->vips->failovers->ties.n_tied == 0 || group == NULL) {
         return facts;
     }
     if (vip_is_wanted(vip)) {
@@ -331,13 +403,13 @@ static struct tie_facts describe(const struct vip *vip)
             facts.pulls = !silence.line.is_isolated;
             facts.pulls_in_doubt = silence.line.is_isolated && !silence.line.is_deserted;
         }
-    } else if (vip->failover.successor != 0) {
+    } else if (vip->failover->successor != 0) {
         /* Another stand-in has the address. This node never pulls from a stand-in, so it gets the
          * address only if that stand-in asks for a hand-over. */
         facts.would_stay = !is_asked_and_passes(vip);
         facts.is_apart =
             get_silence(vip->vips, group, &silence) && silence.daemon_ms < FAILOVER_SILENT_MS;
-        facts.has_lower = facts.is_apart && vip->failover.successor < vip->vips->member_id;
+        facts.has_lower = facts.is_apart && vip->failover->successor < vip->vips->member_id;
     } else if (get_silence(vip->vips, group, &silence)) {
         facts.would_stay = silence.daemon_ms >= FALLING_SILENT_MS;
         facts.is_with_holder = !facts.would_stay;
@@ -356,29 +428,29 @@ static void take(struct vip *vip, const struct silence *silence, enum takeover t
              is_machine ? "That machine has been silent for %" PRIu64 " ms"
                         : "Its lbtrafficd hasn't answered for %" PRIu64 " ms",
              is_machine ? MIN(silence->voice_ms, silence->kernel_ms) : silence->daemon_ms);
-    take_from(vip, vip->monitored.group->key.member_id, reason);
-    vip->failover.is_urgent = silence->is_private && silence->line.n_before == 0 &&
-                              (is_machine || silence->voice_ms >= FAILOVER_SILENT_MS);
+    take_from(vip, vip->failover->monitored.group->key.member_id, reason);
+    vip->failover->is_urgent = silence->is_private && silence->line.n_before == 0 &&
+                               (is_machine || silence->voice_ms >= FAILOVER_SILENT_MS);
 }
 
 void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
 {
     struct vips *vips = vip->vips;
-    struct vip_failover *s = &vip->failover;
+    struct vip_failover *s = vip->failover;
 
     /* Ignore the request unless this node could stand in, with records as new as the sender's. */
-    if (vip->monitored.group == NULL || vip_is_wanted(vip) || !vips_is_willing(vips) ||
+    if (vip->failover->monitored.group == NULL || vip_is_wanted(vip) || !vips_is_willing(vips) ||
         frame->speaker.revision > (uint64_t)vips->catalog.revision) {
         return;
     }
     /* Ignore a request from a machine that has lost the address without noticing. */
-    if (liveness_id_of(frame) != vip->monitored.group->key.member_id) {
+    if (liveness_id_of(frame) != vip->failover->monitored.group->key.member_id) {
         return;
     }
-    handover_note_request(vip, frame);
+    handover_note_request(&s->handover, frame);
     if (passes(vip)) {
         s->offer = frame->needs_gateway ? NEED_GATEWAY : NEED_ANY;
-        vips->failovers.has_offers = true;
+        vips->failovers->has_offers = true;
     }
 }
 
@@ -392,13 +464,13 @@ static bool takes_over(const struct vip *vip, struct tie_facts facts)
     }
     /* Take a floating address whose service fails on the holder in any case; its tied addresses are
      * pulled later. Take any other only if this node is fit, and the whole group can follow. */
-    return (vip_is_floating(vip) && vip->failover.successor == 0 && facts.offer == NEED_ANY) ||
+    return (vip_is_floating(vip) && vip->failover->successor == 0 && facts.offer == NEED_ANY) ||
            (!facts.is_unfit && !facts.would_stay);
 }
 
 static const char *explain_grant(const struct vip *vip, struct tie_facts facts)
 {
-    if (facts.is_tied && vip->failover.successor != 0) {
+    if (facts.is_tied && vip->failover->successor != 0) {
         return "That stand-in gives up the group of tied addresses";
     }
     if (facts.offer == NEED_GATEWAY) {
@@ -414,9 +486,9 @@ static const char *explain_grant(const struct vip *vip, struct tie_facts facts)
 /* Takes VIP, as its holder has asked. If several nodes do so, a contest decides who keeps it. */
 static void grant(struct vip *vip, struct tie_facts facts)
 {
-    take_from(vip, vip->monitored.group->key.member_id, explain_grant(vip, facts));
-    vip->failover.is_urgent = true;
-    vip->failover.is_handed_over = !vip->is_assigned;
+    take_from(vip, vip->failover->monitored.group->key.member_id, explain_grant(vip, facts));
+    vip->failover->is_urgent = true;
+    vip->failover->is_handed_over = !vip->is_assigned;
     vip->conflict_check.usage = USAGE_SERVED;
 }
 
@@ -424,21 +496,21 @@ static void grant(struct vip *vip, struct tie_facts facts)
  * addresses at once lets one node win every contest, so that the addresses stay together. */
 void vip_failover_grant(struct vips *vips)
 {
-    if (!vips->failovers.has_offers) {
+    if (!vips->failovers->has_offers) {
         return;
     }
-    vips->failovers.has_offers = false;
-    if (vips->n_tied > 0) {
-        ties_gather(vips, describe);
-    }
-    for (const struct liveness_group *i = vips->liveness.groups; i != NULL; i = i->next) {
-        QUEUE_FOR_EACH(struct vip, vip, &i->addresses, monitored.in_group) {
-            struct tie_facts facts = vips->n_tied > 0 ? ties_get(vip) : describe(vip);
+    vips->failovers->has_offers = false;
+    ties_gather(&vips->failovers->ties, describe);
+    for (const struct liveness_group *i = vips->failovers->liveness.groups; i != NULL;
+         i = i->next) {
+        QUEUE_FOR_EACH(struct vip_failover, s, &i->addresses, monitored.in_group) {
+            struct vip *vip = s->vip;
+            struct tie_facts facts = ties_get(&s->tie, describe);
 
             if (!vip_is_wanted(vip) && takes_over(vip, facts)) {
                 grant(vip, facts);
             }
-            vip->failover.offer = NEED_NONE;
+            vip->failover->offer = NEED_NONE;
         }
     }
 }
@@ -474,8 +546,9 @@ static void consider(struct vips *vips, const struct liveness_group *group,
     bool is_outdated = line->is_behind && !link_is_confirmed(vips->link);
     bool may_take = !line->is_split && !is_outdated;
 
-    QUEUE_FOR_EACH(struct vip, vip, &group->addresses, monitored.in_group) {
-        struct tie_facts facts = vips->n_tied > 0 ? ties_get(vip) : describe(vip);
+    QUEUE_FOR_EACH(struct vip_failover, s, &group->addresses, monitored.in_group) {
+        struct vip *vip = s->vip;
+        struct tie_facts facts = ties_get(&s->tie, describe);
 
         if (vip_stands_in(vip)) {
             if (line->is_split) {
@@ -513,8 +586,8 @@ static enum handover_need find_group_need(const struct vips *vips, struct tie_fa
 static bool misses_pull(const struct vip *vip, struct tie_facts facts,
                         const struct silence *silence)
 {
-    return facts.is_with_holder && !facts.pulls && !vip->failover.is_handed_over &&
-           !vip->failover.is_pulled && silence->is_private &&
+    return facts.is_with_holder && !facts.pulls && !vip->failover->is_handed_over &&
+           !vip->failover->is_pulled && silence->is_private &&
            silence->daemon_ms < FALLING_SILENT_MS;
 }
 
@@ -526,9 +599,9 @@ static void follow_ties(const struct liveness_group *group, const struct silence
     bool may_pull = group->key.member_id == group->key.holder_id && silence->is_private &&
                     !silence->speaker.is_confirmed && !silence->line.is_split;
 
-    QUEUE_FOR_EACH(struct vip, vip, &group->addresses, monitored.in_group) {
-        struct vip_failover *s = &vip->failover;
-        struct tie_facts facts = ties_get(vip);
+    QUEUE_FOR_EACH(struct vip_failover, s, &group->addresses, monitored.in_group) {
+        struct vip *vip = s->vip;
+        struct tie_facts facts = ties_get(&s->tie, describe);
         enum handover_need need = NEED_NONE;
 
         if (vip_stands_in(vip)) {
@@ -557,21 +630,20 @@ static void follow_ties(const struct liveness_group *group, const struct silence
  * that is cut off. So it is while its gateway is silent. */
 static void consider_unlinked(struct vips *vips, const struct liveness_group *group)
 {
-    struct vip_failovers *all = &vips->failovers;
+    struct vip_failovers *all = vips->failovers;
     const uint64_t now_us = clock_monotonic_us();
 
     if (all->n_members != 2 || all->leaderless_us == 0 || group->n_taken == group->n_addresses) {
         return;
     }
-    if (vips->n_tied > 0) {
-        ties_gather(vips, describe);
-    }
-    QUEUE_FOR_EACH(struct vip, vip, &group->addresses, monitored.in_group) {
-        const struct tie_facts facts = vips->n_tied > 0 ? ties_get(vip) : describe(vip);
+    ties_gather(&vips->failovers->ties, describe);
+    QUEUE_FOR_EACH(struct vip_failover, s, &group->addresses, monitored.in_group) {
+        struct vip *vip = s->vip;
+        const struct tie_facts facts = ties_get(&s->tie, describe);
         const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
         const uint64_t wait_ms = MAX(FAILOVER_UNLINKED_MS, record->failover_ms);
 
-        if (vip->gateway != NULL && vip->gateway->state == GATEWAY_SILENT) {
+        if (vip_get_gateway(vip) != NULL && vip_get_gateway(vip)->state == GATEWAY_SILENT) {
             all->leaderless_us = now_us;
         }
         if (now_us - all->leaderless_us >= wait_ms * 1000 && !vip_is_wanted(vip) &&
@@ -583,18 +655,21 @@ static void consider_unlinked(struct vips *vips, const struct liveness_group *gr
 
 void vip_failover_note_lease(struct vips *vips, bool is_refused)
 {
-    uint64_t *since_us = &vips->failovers.leaderless_us;
+    uint64_t *since_us = &vips->failovers->leaderless_us;
 
     *since_us = !is_refused ? 0 : *since_us != 0 ? *since_us : clock_monotonic_us();
 }
 
 void vip_failover_note_serving(struct vips *vips, uint64_t id)
 {
-    for (const struct liveness_group *i = vips->liveness.groups; i != NULL; i = i->next) {
+    for (const struct liveness_group *i = vips->failovers->liveness.groups; i != NULL;
+         i = i->next) {
         if (!i->key.is_unlinked || i->key.holder_id != id || i->n_taken == 0) {
             continue;
         }
-        QUEUE_FOR_EACH(struct vip, vip, &i->addresses, monitored.in_group) {
+        QUEUE_FOR_EACH(struct vip_failover, s, &i->addresses, monitored.in_group) {
+            struct vip *vip = s->vip;
+
             if (vip_stands_in(vip)) {
                 stop_standing_in(vip, "The holder reports to the leader again");
                 vips_mark(vip);
@@ -608,8 +683,8 @@ void vip_failover_note_gap(struct vips *vips)
     const struct link_survey survey =
         segments_survey(link_get_segments(vips->link), vips->catalog.history);
 
-    vips->failovers.n_doubts +=
-        vips->routes.has_notify || survey.n_on_one_link + 1 < vips->failovers.n_members;
+    vips->failovers->n_doubts +=
+        vips->routes.has_notify || survey.n_on_one_link + 1 < vips->failovers->n_members;
 }
 
 static void report_lacking_kernel(struct vips *vips, const struct liveness_group *group)
@@ -638,24 +713,24 @@ void vip_failover_take(struct vips *vips)
     bool has_work = false;
     struct silence silence;
 
-    if (!vips->failovers.has_silence) {
+    if (!vips->failovers->has_silence) {
         return;
     }
-    vips->failovers.has_silence = false;
-    for (struct liveness_group *i = vips->liveness.groups; i != NULL; i = i->next) {
+    vips->failovers->has_silence = false;
+    for (struct liveness_group *i = vips->failovers->liveness.groups; i != NULL; i = i->next) {
         if (i->key.is_unlinked) {
             consider_unlinked(vips, i);
         } else if (get_silence(vips, i, &silence)) {
-            liveness_regroup(&vips->liveness, i, &silence);
+            liveness_regroup(&vips->failovers->liveness, i, &silence);
             lacking = silence.lacks_kernel ? i : lacking;
             has_work |= i->n_taken > 0 || needs_look(i, &silence);
         }
     }
     report_lacking_kernel(vips, lacking);
-    if (has_work && vips->n_tied > 0) {
-        ties_gather(vips, describe);
+    if (has_work) {
+        ties_gather(&vips->failovers->ties, describe);
     }
-    for (const struct liveness_group *i = vips->liveness.groups; i != NULL && has_work;
+    for (const struct liveness_group *i = vips->failovers->liveness.groups; i != NULL && has_work;
          i = i->next) {
         if (!get_silence(vips, i, &silence)) {
             continue;
@@ -663,7 +738,7 @@ void vip_failover_take(struct vips *vips)
         if (needs_look(i, &silence)) {
             consider(vips, i, &silence);
         }
-        if (vips->n_tied > 0) {
+        if (vips->failovers->ties.n_tied > 0) {
             follow_ties(i, &silence);
         }
     }
@@ -674,7 +749,7 @@ void vip_failover_take(struct vips *vips)
 bool vip_failover_hands_over(const struct vip *vip)
 {
     const struct vips *vips = vip->vips;
-    const struct liveness_group *group = vip->monitored.group;
+    const struct liveness_group *group = vip->failover->monitored.group;
     struct silence silence;
 
     return link_is_confirmed(vips->link) && group != NULL &&
@@ -688,8 +763,9 @@ static bool has_unwilling_successor(const struct vip *vip)
 {
     struct silence silence;
 
-    return vip->monitored.group != NULL && get_silence(vip->vips, vip->monitored.group, &silence) &&
-           silence.is_private && silence.speaker.is_confirmed && !silence.speaker.is_willing &&
+    return vip->failover->monitored.group != NULL &&
+           get_silence(vip->vips, vip->failover->monitored.group, &silence) && silence.is_private &&
+           silence.speaker.is_confirmed && !silence.speaker.is_willing &&
            !silence.speaker.is_stopping;
 }
 
@@ -697,10 +773,10 @@ static bool has_unwilling_successor(const struct vip *vip)
  * a whole, so a move that one of its addresses awaits comes for all. Call ties_gather() first. */
 static bool takes_back(struct vip *vip, uint64_t waited_us)
 {
-    bool may_move = vip->vips->n_tied > 0 ? ties_get(vip).awaits_move : awaits_move(vip);
+    bool may_move = ties_get(&vip->failover->tie, describe).awaits_move;
     bool waits_in_vain = !may_move || has_unwilling_successor(vip);
 
-    if (!liveness_is_member(vip->failover.successor)) {
+    if (!liveness_is_member(vip->failover->successor)) {
         return waits_in_vain || waited_us >= IDENTIFY_US;
     }
     return (waits_in_vain || waited_us >= HAND_OVER_US) && !is_better_off(vip);
@@ -710,19 +786,19 @@ static bool takes_back(struct vip *vip, uint64_t waited_us)
  * leases, each with a few hundred addresses, so the wait restarts whenever their number changes. */
 void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirmed)
 {
-    struct vip_failovers *all = &vips->failovers;
-    size_t n_yielded = vips->states.counts[VIP_YIELDED];
+    struct vip_failovers *all = vips->failovers;
+    size_t n_yielded = vips->n_in_state[VIP_YIELDED];
 
     if (!was_confirmed || n_yielded != all->n_yielded) {
         all->waits_since_us = until_us;
     }
     all->n_yielded = n_yielded;
-    if (n_yielded > 0 && vips->n_tied > 0) {
-        ties_gather(vips, describe);
+    if (n_yielded > 0) {
+        ties_gather(&vips->failovers->ties, describe);
     }
-    QUEUE_FOR_EACH_SAFE(struct vip, vip, &vips->yielded, in_yielded) {
-        if (takes_back(vip, until_us - all->waits_since_us)) {
-            take_from(vip, vip->failover.successor, "The store confirms this node");
+    QUEUE_FOR_EACH_SAFE(struct vip_failover, s, &all->yielded, in_yielded) {
+        if (takes_back(s->vip, until_us - all->waits_since_us)) {
+            take_from(s->vip, s->successor, "The store confirms this node");
         }
     }
 }

@@ -4,8 +4,8 @@
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "rules/traffic/failover.h"
-#include "traffic/core/vips.h"
 #include "traffic/floating/mute.h"
+#include "traffic/kernel/forwarding.h"
 #include "traffic/net/addresses.h"
 
 #include <stdio.h>
@@ -63,11 +63,13 @@ static void warn(struct floats *floats, const struct error *error)
     }
 }
 
-void floats_init(struct floats *floats)
+struct floats *floats_new(void)
 {
-    *floats = (struct floats){0};
+    struct floats *floats = xcalloc(1, sizeof *floats);
+
     queue_init(&floats->all);
     local_checks_init(&floats->local_checks);
+    return floats;
 }
 
 static void on_service_changed(void *data)
@@ -84,7 +86,7 @@ static struct floating *get(struct vip *vip)
     vip->floating->vip = vip;
     vip->floating->service = (struct own_service){
         .floating = vip->address, .data = vip, .on_changed = on_service_changed};
-    queue_push(&vip->vips->floats.all, &vip->floating->link);
+    queue_push(&vip->vips->floats->all, &vip->floating->link);
     forwarding_expect_floating(vip->vips->forwarding);
     return vip->floating;
 }
@@ -92,7 +94,7 @@ static struct floating *get(struct vip *vip)
 void floats_forget(struct vip *vip)
 {
     if (vip->floating != NULL) {
-        vip->vips->floats.has_changed |= vip->floating->interface != 0;
+        vip->vips->floats->has_changed |= vip->floating->interface != 0;
         if (vip->floating->interface != 0) {
             stop_vouching(vip->vips, &vip->address);
         }
@@ -128,7 +130,7 @@ static void look(struct floating *floating)
     struct error error;
 
     if (own_service_look(&floating->service, floating->is_added, &error) != ERROR_NONE) {
-        warn(&floating->vip->vips->floats, &error);
+        warn(floating->vip->vips->floats, &error);
     }
 }
 
@@ -207,9 +209,9 @@ void floats_follow(struct vip *vip, const struct catalog_record *record, const s
     } else {
         const struct ip own = link_find_own_address(vip->vips->link, &vip->address, route->parent);
 
-        own_service_follow(&floating->service, vip->vips->prober,
-                           host_path_get_readings(vip->vips->host_path), record, &own);
-        own_service_follow_local(&floating->service, &vip->vips->floats.local_checks, record);
+        own_service_follow(&floating->service, vip->vips->prober, vip->vips->host.readings, record,
+                           &own);
+        own_service_follow_local(&floating->service, &vip->vips->floats->local_checks, record);
         look(floating);
     }
     if (floating->retry_us == 0) {
@@ -283,7 +285,7 @@ static void set_interface(struct floating *floating, int interface)
     if (interface != floating->interface) {
         floating->interface = interface;
         floating->is_added = false;
-        floating->vip->vips->floats.has_changed = true;
+        floating->vip->vips->floats->has_changed = true;
     }
 }
 
@@ -331,7 +333,7 @@ static void add(struct floating *floating)
 void floats_on_gained(struct vip *vip)
 {
     if (vip->floating != NULL && !vip->floating->is_added) {
-        vip->vips->floats.has_changed = true;
+        vip->vips->floats->has_changed = true;
     }
 }
 
@@ -384,7 +386,7 @@ static int keep(struct floating *floating, enum upkeep upkeep, struct error *err
  * has just listed is touched, because an administrator may have replaced an address. */
 static int review(struct vips *vips, enum upkeep upkeep, struct error *error)
 {
-    struct floats *floats = &vips->floats;
+    struct floats *floats = vips->floats;
     struct buffer all = {0};
     int rv = addresses_list(&all, error);
     const struct placed_address *found = (const void *)all.data;
@@ -415,7 +417,7 @@ static int review(struct vips *vips, enum upkeep upkeep, struct error *error)
 /* Adds the missing addresses, but none that another node may have: both kernels would answer. */
 static void add_missing(struct vips *vips)
 {
-    QUEUE_FOR_EACH(struct floating, i, &vips->floats.all, link) {
+    QUEUE_FOR_EACH(struct floating, i, &vips->floats->all, link) {
         if (i->interface != 0 && !i->is_added &&
             !link_is_unverified(vips->link, &i->vip->address)) {
             add(i);
@@ -462,7 +464,7 @@ static void read_local_checks(struct floats *floats, uint64_t now_us)
 
 void floats_settle(struct vips *vips)
 {
-    struct floats *floats = &vips->floats;
+    struct floats *floats = vips->floats;
     uint64_t now_us = clock_monotonic_us();
     bool is_due = now_us >= floats->turn_us;
     enum upkeep upkeep = now_us >= floats->renewal_us ? UPKEEP_RENEWAL : UPKEEP_TURN;
@@ -489,7 +491,7 @@ void floats_settle(struct vips *vips)
 /* Gives the addresses that stay a short lifetime, so that they expire if no daemon starts again. */
 void floats_part(struct vips *vips)
 {
-    struct floats *floats = &vips->floats;
+    struct floats *floats = vips->floats;
     struct error error;
 
     if (!has_any(floats)) {

@@ -1,4 +1,4 @@
-/* floats.h - the floating addresses of this node. A part of vips.h.
+/* floats.h - the floating addresses of this node. Runs on the loop.
  *
  * The link treats a floating address as any listen address, but its holder has it on an interface
  * instead of translating it. The kernel would go on answering for it after the daemon's death. So
@@ -10,11 +10,8 @@
 #ifndef LBSTATE_TRAFFIC_FLOATS_H
 #define LBSTATE_TRAFFIC_FLOATS_H
 
-#include "traffic/core/findings.h"
+#include "traffic/core/vips.h"
 #include "traffic/floating/own_service.h"
-
-struct vip;
-struct vips;
 
 /* The state that only a VIP with a floating address has. */
 struct floating {
@@ -38,9 +35,9 @@ struct floating {
     struct finding_text fault; /* The service's fault. CODE_NONE: it has none. */
 };
 
-/* All floating addresses of the node. Embedded in struct vips. */
+/* All floating addresses of the node. */
 struct floats {
-    struct local_checks local_checks; /* The caller of vips_open() may set its socket. */
+    struct local_checks local_checks; /* The caller of controller_open() may set its socket. */
 
     /* Private. */
     struct queue all;
@@ -50,7 +47,20 @@ struct floats {
     uint64_t next_warning_us;
 };
 
-void floats_init(struct floats *floats);
+/* The caller frees the result with free(), after floats_part() and the last floats_forget(). */
+struct floats *floats_new(void);
+
+/* True: VIP is a floating address, and so has no backends. */
+static inline bool vip_is_floating(const struct vip *vip)
+{
+    return vip->floating != NULL && !vip->floating->is_load_balancer;
+}
+
+/* Sends the next probe of a floating VIP's health check at once. The diagnosis may call this. */
+static inline void vip_hurry_service(const struct vip *vip)
+{
+    own_service_hurry(&vip->floating->service);
+}
 
 /* Adopts the floating addresses that an earlier run has left on the interfaces. ADOPT returns the
  * VIP of each address. The errors are those of addresses_list(). */

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
-#include "traffic/core/vips.h"
+#include "traffic/net/subnet_routes.h"
 
 #include <stdlib.h>
 
@@ -11,44 +11,53 @@
 
 /* The route that one VIP needs. */
 struct vip_subnet {
+    struct hash_entry entry;
     struct queue link;
+    struct ip address;
     struct subnet_route route;
 };
 
-void vip_subnets_init(struct vip_subnets *subnets)
+struct vip_subnets {
+    struct link *link;
+    struct hash_table table; /* Of struct vip_subnet, by ADDRESS. */
+    struct queue wanted;     /* The same, the oldest first. */
+    struct buffer placed;    /* Of struct subnet_route: what the kernel has. */
+    bool has_changed;        /* WANTED has changed. */
+    uint64_t renewal_us;     /* When the routes are next renewed, and put back if they are gone. */
+    bool has_failed;         /* The last attempt has failed, which is logged. */
+};
+
+struct vip_subnets *vip_subnets_new(void)
 {
-    *subnets = (struct vip_subnets){0};
+    struct vip_subnets *subnets = xcalloc(1, sizeof *subnets);
+
     queue_init(&subnets->wanted);
+    return subnets;
 }
 
-int vip_subnets_adopt(struct vip_subnets *subnets, struct error *error)
+int vip_subnets_adopt(struct vip_subnets *subnets, struct link *link, struct error *error)
 {
+    subnets->link = link;
     return subnet_routes_list(&subnets->placed, error);
 }
 
-/* False: VIP needs no route. */
-static bool choose_route(const struct vip *vip, unsigned length, const struct route *route,
-                         struct subnet_route *ret_route)
+/* False: ADDRESS needs no route. */
+static bool choose_route(struct link *link, const struct ip *address, unsigned length,
+                         const struct route *route, struct subnet_route *ret_route)
 {
-    struct link *link = vip->vips->link;
-    struct ip_subnet subnet = {vip->address, length};
+    struct ip_subnet subnet = {*address, length};
     const struct interface *interface;
-    struct ip source;
 
-    if (length == 0 || length == 8 * ip_size(&vip->address) || route == NULL ||
-        !vip_is_answered(vip)) {
+    if (length == 0 || length == 8 * ip_size(address) || route == NULL) {
         return false;
     }
     subnet.address = ip_subnet_first(&subnet);
-    interface = link_find_place(link, &vip->address, route->parent);
+    interface = link_find_place(link, address, route->parent);
     if (interface == NULL || link_locate(link, &subnet, "") != NULL) {
         return false;
     }
-    source = interfaces_find_within(link_get_interfaces(link), &subnet);
-    if (source.family == 0 && vip->floating != NULL) {
-        source = vip->address;
-    }
-    *ret_route = (struct subnet_route){subnet, interface->index, source};
+    *ret_route = (struct subnet_route){subnet, interface->index,
+                                       interfaces_find_within(link_get_interfaces(link), &subnet)};
     return true;
 }
 
@@ -63,22 +72,29 @@ static bool is_same_route(const struct subnet_route *a, const struct subnet_rout
            ip_compare(&a->source, &b->source) == 0;
 }
 
-void vip_subnets_follow(struct vip *vip, unsigned length, const struct route *route)
+void vip_subnets_follow(struct vip_subnets *subnets, const struct ip *address, unsigned length,
+                        const struct route *route, bool is_on_interface)
 {
-    struct vip_subnets *subnets = &vip->vips->subnets;
+    struct vip_subnet *own = hash_table_object(
+        hash_table_find(&subnets->table, address, sizeof *address), struct vip_subnet, entry);
     struct subnet_route wanted;
 
-    if (choose_route(vip, length, route, &wanted)) {
-        if (vip->subnet == NULL) {
-            vip->subnet = xcalloc(1, sizeof *vip->subnet);
-            queue_push(&subnets->wanted, &vip->subnet->link);
+    if (choose_route(subnets->link, address, length, route, &wanted)) {
+        if (wanted.source.family == 0 && is_on_interface) {
+            wanted.source = *address;
         }
-        subnets->has_changed |= !is_same_route(&vip->subnet->route, &wanted);
-        vip->subnet->route = wanted;
-    } else if (vip->subnet != NULL) {
-        queue_remove(&vip->subnet->link);
-        free(vip->subnet);
-        vip->subnet = NULL;
+        if (own == NULL) {
+            own = xcalloc(1, sizeof *own);
+            own->address = *address;
+            hash_table_add(&subnets->table, &own->entry, &own->address, sizeof *address);
+            queue_push(&subnets->wanted, &own->link);
+        }
+        subnets->has_changed |= !is_same_route(&own->route, &wanted);
+        own->route = wanted;
+    } else if (own != NULL) {
+        hash_table_remove(&subnets->table, &own->entry);
+        queue_remove(&own->link);
+        free(own);
         subnets->has_changed = true;
     }
 }
@@ -171,9 +187,7 @@ void vip_subnets_settle(struct vip_subnets *subnets)
     subnets->has_changed = false;
     subnets->renewal_us = clock_monotonic_us() + RENEWAL_US;
     merge_wanted(subnets, &routes);
-    if (buffer_failed(&routes)) {
-        xalloc_die();
-    }
+    xalloc_check_buffer(&routes);
     place_or_warn(subnets, &routes);
 }
 
@@ -183,4 +197,12 @@ void vip_subnets_part(struct vip_subnets *subnets, bool is_leaving)
         place_or_warn(subnets, &(struct buffer){0});
     }
     buffer_close(&subnets->placed);
+}
+
+void vip_subnets_free(struct vip_subnets *subnets)
+{
+    if (subnets != NULL) {
+        hash_table_close(&subnets->table);
+        free(subnets);
+    }
 }

@@ -323,8 +323,7 @@ static void judge_other(struct reach *reach, const struct reach_facts *facts,
 static void note_loss(struct reach *reach, const struct reach_facts *facts)
 {
     reach->unfit_us = 0;
-    reach->has_failed |=
-        facts->handover == HANDOVER_REQUESTED && reach->lacks_port && !reach->is_cut;
+    reach->has_failed |= facts->has_requested_handover && reach->lacks_port && !reach->is_cut;
     if (reach->has_failed && reach->n_losses++ > 0) {
         reach->barred_us =
             facts->now_us + (BARRED_US << 2 * MIN(reach->n_losses - 2, BARRED_STEPS_MAX));
@@ -342,13 +341,13 @@ static bool needs_standby_probe(const struct reach *reach, const struct reach_fa
 {
     return !facts->is_held &&
            (summary->down.n_active > 0 || reach->has_failed ||
-            (facts->handover == HANDOVER_ASKED && facts->health->service->n_checks > 0));
+            (facts->is_asked_to_take_over && facts->health->service->n_checks > 0));
 }
 
 static enum standby_occasion find_occasion(const struct reach *reach,
                                            const struct reach_facts *facts)
 {
-    if (facts->handover == HANDOVER_ASKED) {
+    if (facts->is_asked_to_take_over) {
         return reach->was_asked ? STANDBY_STILL_ASKED : STANDBY_ASKED;
     }
     return reach->were_ports_up && facts->is_confirmed ? STANDBY_REPORTED : STANDBY_STORED;
@@ -380,7 +379,7 @@ static void update_standby_probe(struct reach *reach, const struct reach_facts *
                               reach->service_routes.on_changed, reach->service_routes.data);
     }
     reach->were_ports_up = summary->down.n_active == 0;
-    reach->was_asked = facts->handover == HANDOVER_ASKED;
+    reach->was_asked = facts->is_asked_to_take_over;
     if (is_outdated) {
         standby_probe_free(before);
     }

@@ -5,7 +5,6 @@
 #define LBSTATE_TRAFFIC_REACH_H
 
 #include "traffic/core/findings.h"
-#include "traffic/failover/handover.h"
 #include "traffic/health/health.h"
 #include "traffic/health/standby_probe.h"
 #include "traffic/health/target_routes.h"
@@ -50,7 +49,8 @@ struct reach_facts {
     bool is_held;
     bool is_confirmed; /* The store confirms that RECORD is up to date. */
     bool stands_in;    /* This node serves the address in place of its holder. Implies IS_HELD. */
-    enum handover_state handover;
+    bool has_requested_handover;
+    bool is_asked_to_take_over;
     uint64_t now_us; /* On the monotonic clock. */
 
     struct target_routes *target_routes;

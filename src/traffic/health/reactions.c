@@ -2,7 +2,9 @@
 
 #include "base/clock.h"
 #include "base/xalloc.h"
-#include "traffic/core/vips.h"
+#include "traffic/copies/copies.h"
+#include "traffic/direct/flow_sync.h"
+#include "traffic/failover/vip_failover.h"
 #include "traffic/health/reaction_rules.h"
 
 #include <stdlib.h>
@@ -34,6 +36,20 @@ struct reaction {
     bool is_confirmed; /* As in struct move_facts. */
 };
 
+struct reactions {
+    struct queue all; /* Only the addresses with a diversion or a move have an item. */
+    size_t n;
+    uint64_t review_us;
+};
+
+struct reactions *reactions_new(void)
+{
+    struct reactions *reactions = xcalloc(1, sizeof *reactions);
+
+    queue_init(&reactions->all);
+    return reactions;
+}
+
 static const struct catalog_record *find_record(const struct vip *vip)
 {
     return catalog_find(&vip->vips->catalog, &vip->address, NULL);
@@ -50,8 +66,8 @@ static struct reaction *get_reaction(struct vip *vip)
     if (vip->reaction == NULL) {
         vip->reaction = xcalloc(1, sizeof *vip->reaction);
         vip->reaction->vip = vip;
-        queue_push(&vip->vips->reactions.all, &vip->reaction->link);
-        vip->vips->reactions.n++;
+        queue_push(&vip->vips->reactions->all, &vip->reaction->link);
+        vip->vips->reactions->n++;
     }
     return vip->reaction;
 }
@@ -62,7 +78,7 @@ void reactions_forget(struct vip *vip)
         return;
     }
     queue_remove(&vip->reaction->link);
-    vip->vips->reactions.n--;
+    vip->vips->reactions->n--;
     free(vip->reaction);
     vip->reaction = NULL;
     if (vip->health != NULL) {
@@ -206,7 +222,7 @@ static const char *find_reason_to_stay(const struct vip *vip)
         return "a port has traffic.balance=single";
     }
     if (service->is_direct) {
-        return vip->vips->syncs_flows && vip_is_answered(vip) ? NULL : uncopied;
+        return vip->vips->flow_sync->is_running && vip_is_answered(vip) ? NULL : uncopied;
     }
     if (service->source != SOURCE_LISTEN) {
         return service->source == SOURCE_NODE ? "it has traffic.source=node"
@@ -282,7 +298,7 @@ static void send_report(struct vip *vip, uint64_t now_us)
         return;
     }
     vip->reaction->report_us =
-        now_us + MAX(REPORT_GAP_US, vip->vips->reactions.n * REPORT_GAP_PER_ADDRESS_US);
+        now_us + MAX(REPORT_GAP_US, vip->vips->reactions->n * REPORT_GAP_PER_ADDRESS_US);
     interface = link_find_place(vip->vips->link, &vip->address, route->parent);
     if (interface != NULL && interface->is_ethernet) {
         link_send_report(vip->vips->link, interface,
@@ -301,7 +317,7 @@ static void send_report(struct vip *vip, uint64_t now_us)
 static void advance_move(struct vip *vip, bool hears_daemon, uint64_t now_us)
 {
     struct reaction *reaction = vip->reaction;
-    const struct tie_facts group = vip->vips->n_tied > 0 ? ties_get(vip) : describe(vip);
+    const struct tie_facts group = ties_get(&vip->failover->tie, describe);
     const struct move_facts facts = {
         .own_id = vip->vips->member_id,
         .holder_id = find_record(vip)->holder,
@@ -390,16 +406,14 @@ void reactions_settle(struct vips *vips)
     const uint64_t now_us = clock_monotonic_us();
     bool hears_daemon;
 
-    if (vips->reactions.n == 0 || now_us < vips->reactions.review_us || vips->member_id == 0) {
+    if (vips->reactions->n == 0 || now_us < vips->reactions->review_us || vips->member_id == 0) {
         return;
     }
-    vips->reactions.review_us = now_us + REVIEW_US;
+    vips->reactions->review_us = now_us + REVIEW_US;
     hears_daemon =
         segments_survey(link_get_segments(vips->link), vips->catalog.history).n_daemons > 0;
-    if (vips->n_tied > 0) {
-        ties_gather(vips, describe);
-    }
-    QUEUE_FOR_EACH_SAFE(struct reaction, reaction, &vips->reactions.all, link) {
+    ties_gather(&vips->failovers->ties, describe);
+    QUEUE_FOR_EACH_SAFE(struct reaction, reaction, &vips->reactions->all, link) {
         struct vip *vip = reaction->vip;
         /* A node that no longer has the address doesn't probe, and has no clients to divert. */
         const bool diverts = health_end_diversions(

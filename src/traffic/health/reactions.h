@@ -1,26 +1,16 @@
 /* reactions.h - acts when the real clients of a load balancer fail although its health checks pass
  * (doc/reference/real-clients.md). It diverts a backend that stands out. If all backends fail alike,
- * it has the leader move the address once. reaction_rules.h decides. A part of vips.h. */
+ * it has the leader move the address once. reaction_rules.h decides. Runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_REACTIONS_H
 #define LBSTATE_TRAFFIC_REACTIONS_H
 
-#include "base/queue.h"
+#include "traffic/core/vips.h"
 
-#include <stdint.h>
-
-struct catalog_record;
-struct frame;
 struct port_history;
 struct verdict;
-struct vip;
-struct vips;
 
-/* Embedded in struct vips, whose owner initializes ALL. All members are private. */
-struct reactions {
-    struct queue all; /* Only the addresses with a diversion or a move have an item. */
-    size_t n;
-    uint64_t review_us;
-};
+/* The caller frees the result with free(), after the last reactions_forget(). */
+struct reactions *reactions_new(void);
 
 /* Call it once a second with each VERDICT on the HISTORY of a listen PORT. May mark VIP.
  * Returns true if the verdict is the first to divert its backend. The next plan may still refuse. */

@@ -3,6 +3,8 @@
 #include "base/free_on_close.h"
 #include "base/log.h"
 #include "base/xalloc.h"
+#include "traffic/bgp/advertisement.h"
+#include "traffic/core/vip_rules.h"
 #include "traffic/probes/probe_once.h"
 #include "traffic/probes/quick_probe.h"
 #include "traffic/host/obstacles.h"
@@ -492,7 +494,7 @@ static void read_waiting_targets(struct second_try *second_try)
         waiting_targets_read(second_try->socket, false, on_waiting_target, second_try, &error);
     bool has_failed;
 
-    if (code == ERROR_NONE && second_try->vips->n_direct > 0) {
+    if (code == ERROR_NONE && second_try->vips->rules->n_of_kind[KIND_DIRECT] > 0) {
         code =
             waiting_targets_read(second_try->socket, true, on_waiting_target, second_try, &error);
     }

@@ -1,6 +1,6 @@
 /* second_try.h - sends *quick probes* to targets whose clients wait for a SYN-ACK. A target that
  * fails them gets a *verdict*, which sets its condition until a probe passes. plan/diversion.h says
- * what follows from the condition. A part of vips.h; it runs on the loop.
+ * what follows from the condition. Runs on the loop.
  *
  * If the clients got their source from a source pool, the target is also probed from that address.
  * If only that address fails, it goes out of use (source_probes.h), and the target keeps its
@@ -29,7 +29,7 @@ MUST_CHECK int second_try_open(struct vips *vips, struct second_try **ret_second
 void second_try_close(struct second_try *second_try);
 
 /* Copies the verdicts into VIP's health, which must not be NULL; an edit of the record keeps them.
- * Drops them if the target is offline or the probes have stopped. Call it after each VIP update. */
+ * Drops them if the target is offline or the probes have stopped. Call it before each plan. */
 void second_try_follow(struct vip *vip);
 
 /* Ends the quick probes of VIP. Call it before the health of VIP is freed for good. */

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "traffic/bgp/advertisement.h"
 #include "traffic/clients/attempts.h"
 #include "traffic/clients/trace.h"
 #include "traffic/kernel/nfnetlink.h"
@@ -169,7 +170,7 @@ static void on_timer(uv_timer_t *timer)
 {
     struct filter_check *check = timer->data;
     const struct vips *vips = check->vips;
-    struct reading reading = {.uplinks = vips->advertisements.uplinks};
+    struct reading reading = {.uplinks = vips->routes.uplinks};
     bool has_failed = (reading.uplinks != NULL || vips_attract(vips)) &&
                       read_asymmetric(check, &reading) != ERROR_NONE;
     uint64_t now_us = clock_monotonic_us();

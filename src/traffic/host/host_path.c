@@ -1,3 +1,6 @@
+#include "traffic/bgp/advertisement.h"
+#include "traffic/core/vip_rules.h"
+#include "traffic/floating/floats.h"
 #include "traffic/host/host_warnings.h"
 #include "traffic/host/host_path.h"
 
@@ -11,6 +14,7 @@
 #include "traffic/host/host_readings.h"
 #include "traffic/host/obstacles.h"
 #include "traffic/host/port_learning.h"
+#include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/loader.h"
 #include "traffic/kernel/transactions.h"
 
@@ -78,7 +82,7 @@ static void forget_suspects(struct host_path_vip *entry)
 
 static void on_guess_change(struct host_path_vip *entry)
 {
-    mark(entry->vip->vips->host_path, entry);
+    mark(((struct host_path *)entry->vip->vips->host.data), entry);
 }
 
 /* Called when a VIP's first open port becomes known. Forgets which targets have failed clients,
@@ -323,7 +327,7 @@ static struct obstacle_scene get_scene(const struct host_path *host_path,
                                    front == NULL ? "" : front->name,
                                    floating != NULL && own_service_is_failing(&floating->service),
                                    port_learning_is_guess_unused(entry),
-                                   entry->vip->vips->own_forwarding.has_ipv4};
+                                   entry->vip->vips->options.own_forwarding.has_ipv4};
 }
 
 /* True if the obstacle that ENTRY foresees gets no finding yet. */
@@ -441,7 +445,8 @@ static void take_tracking(struct host_path *host_path, const struct tracking_sam
 
     conntrack_pressure_add_sample(&host_path->conntrack_pressure, sample);
     /* If all VIPs use direct return, none needs conntrack. */
-    if (vips->n_direct > 0 && vips->n_direct == vips->table.n_entries) {
+    if (vips->rules->n_of_kind[KIND_DIRECT] > 0 &&
+        vips->rules->n_of_kind[KIND_DIRECT] == vips->table.n_entries) {
         host_path->full_table_size = 0;
         findings_clear(findings, OWNER_CONNTRACK_PRESSURE);
     } else if (host_path->conntrack_pressure.is_full && host_path->full_table_size == 0) {
@@ -534,9 +539,9 @@ int host_path_open(uv_loop_t *loop, const struct vips *vips, struct host_path **
     shared_ports_init(&host_path->ports, on_first_port);
     uv_timer_init(loop, &host_path->slice_timer);
     host_path->slice_timer.data = host_path;
-    host_path->readings =
-        host_readings_open(loop, &(struct host_readings_owner){host_path, &vips->own_forwarding,
-                                                               wants_traces, take_reading});
+    host_path->readings = host_readings_open(
+        loop, &(struct host_readings_owner){host_path, &vips->options.own_forwarding, wants_traces,
+                                            take_reading});
     *ret_host_path = host_path;
     return ERROR_NONE;
 }
@@ -572,8 +577,8 @@ void host_path_follow(struct host_path *host_path, const struct vip *vip, const 
     struct host_path_vip *entry =
         vip->notes->host_path != NULL ? vip->notes->host_path : add_vip(host_path, vip);
     int64_t version = vip->plan->version;
-    bool is_held = vip->plan->service->is_floating || vip->advertisement.is_bgp ? vip_attracts(vip)
-                                                                                : vip->is_held;
+    bool is_held =
+        vip->plan->service->is_floating || vip->is_bgp ? vip_attracts(vip) : vip->is_held;
 
     if (entry->version != version) {
         entry->has_dropped_clients = false;
@@ -605,7 +610,7 @@ void host_path_forget(const struct vip *vip)
         queue_remove(&entry->in_all);
         queue_remove(&entry->in_stale);
         queue_remove(&entry->in_waiting);
-        port_learning_forget(&vip->vips->host_path->ports, entry);
+        port_learning_forget(&((struct host_path *)vip->vips->host.data)->ports, entry);
         forget_losses(entry);
         free(entry);
         vip->notes->host_path = NULL;
@@ -656,7 +661,7 @@ bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16
             sources[n++] = members[i];
         }
     }
-    scene = get_scene(vip->vips->host_path, entry);
+    scene = get_scene(((struct host_path *)vip->vips->host.data), entry);
     return obstacles_find_port_index(scene.plan, protocol, port, &port_index) &&
            obstacles_shut_out(&scene, port_index, sources, n) &&
            !(entry->losses != NULL && drops_all_clients(&entry->losses[port_index]) &&
@@ -670,7 +675,7 @@ bool host_path_singles_clients_out(const struct vip *vip, uint8_t protocol, uint
     if (vip->notes->host_path == NULL) {
         return false;
     }
-    scene = get_scene(vip->vips->host_path, vip->notes->host_path);
+    scene = get_scene(((struct host_path *)vip->vips->host.data), vip->notes->host_path);
     return obstacles_single_clients_out(&scene, protocol, port);
 }
 
@@ -688,7 +693,7 @@ bool host_path_is_port_unused(const struct vip *vip)
 
 bool host_path_catch_up(const struct vip *vip, uint64_t since_us)
 {
-    struct host_path *host_path = vip->vips->host_path;
+    struct host_path *host_path = ((struct host_path *)vip->vips->host.data);
     const struct host_path_vip *entry = vip->notes->host_path;
 
     if (host_path->readings->taken_us >= since_us) {

@@ -2,6 +2,7 @@
 #include "traffic/host/host_path_vip.h"
 
 #include "base/xalloc.h"
+#include "traffic/floating/floats.h"
 #include "traffic/host/obstacles.h"
 #include "traffic/host/port_learning.h"
 

@@ -4,8 +4,10 @@
 #include "rules/keys/holder_keys.h"
 #include "rules/keys/idle_timeout.h"
 #include "rules/keys/udp_timeout.h"
+#include "traffic/core/vip_rules.h"
 #include "traffic/core/vips.h"
 #include "traffic/host/host_routing.h"
+#include "traffic/kernel/forwarding.h"
 
 #define JUDGE_AGAIN_US UINT64_C(5000000)
 
@@ -16,7 +18,7 @@ static void check_ipv6(struct host_warnings *warnings, const struct vips *vips,
     struct finding_text lost_router;
 
     /* Otherwise the administrator has switched forwarding on for something else. */
-    if (!vips->own_forwarding.has_ipv4 || vips->n_ipv6_nat == 0) {
+    if (!vips->options.own_forwarding.has_ipv4 || vips->rules->n_of_kind[KIND_IPV6_NAT] == 0) {
         findings_clear(vips->findings, OWNER_HOST_IPV6);
         return;
     }

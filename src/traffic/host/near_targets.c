@@ -2,8 +2,10 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "traffic/core/vip_rules.h"
 #include "traffic/direct/barriers.h"
 #include "traffic/host/host_readings.h"
+#include "traffic/kernel/forwarding.h"
 #include "traffic/net/sockets.h"
 #include "traffic/net/sysctl.h"
 
@@ -233,7 +235,7 @@ static void check_reloads(const struct round *round)
 {
     struct near_targets *near = round->near;
     const struct vips *vips = near->vips;
-    const bool *has_nat = host_path_get_readings(vips->host_path)->firewall.has_nat;
+    const bool *has_nat = vips->host.readings->firewall.has_nat;
     const bool *needs_nat = round->has_node_source;
 
     near->was_flushed |= near->n_flushes != forwarding_count_flushes(vips->forwarding);
@@ -254,7 +256,7 @@ static void on_timer(uv_timer_t *timer)
     uint64_t start_us = clock_thread_cpu_us();
 
     /* Examining a target sends a packet that lbstate's rules must drop, so they must be loaded. */
-    if (vips->has_committed && vips->failure[0] == '\0') {
+    if (vips->rules->has_committed && !node_rules_have_failed(vips->rules)) {
         HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
             visit_vip(&round, vip);
         }

@@ -2,6 +2,9 @@
 
 #include "base/clock.h"
 #include "base/free_on_close.h"
+#include "traffic/bgp/advertisement.h"
+#include "traffic/failover/vip_failover.h"
+#include "traffic/floating/floats.h"
 #include "traffic/host/host_path.h"
 #include "traffic/ondemand/steps.h"
 #include "traffic/probes/probe_once.h"
@@ -87,8 +90,8 @@ static void write_holders_word(const struct ondemand_check *e)
     const struct vip *vip = vips_find(e->options.vips, &e->options.address);
     struct silence silence;
 
-    if (vip != NULL && vip->monitored.group != NULL &&
-        link_get_silence(e->options.vips->link, vip->monitored.group->pinged, &silence) &&
+    if (vip != NULL && vip->failover->monitored.group != NULL &&
+        link_get_silence(e->options.vips->link, vip->failover->monitored.group->pinged, &silence) &&
         silence.is_private && (silence.speaker.is_failing || silence.speaker.revision != 0)) {
         json_write_bool_member(e->options.writer, "holder_fails", silence.speaker.is_failing);
     }
@@ -96,7 +99,7 @@ static void write_holders_word(const struct ondemand_check *e)
 
 static void write_answer(const struct ondemand_check *e)
 {
-    const struct uplinks *uplinks = e->options.vips->advertisements.uplinks;
+    const struct uplinks *uplinks = e->options.vips->routes.uplinks;
     struct json_writer *w = e->options.writer;
 
     if (e->options.kind == ONDEMAND_CHECK_VISIT) {
@@ -164,7 +167,7 @@ static void on_looked_up(struct lookup *lookup)
 static void on_visited(void *data)
 {
     struct ondemand_check *e = data;
-    struct uplinks *uplinks = e->options.vips->advertisements.uplinks;
+    struct uplinks *uplinks = e->options.vips->routes.uplinks;
 
     if (e->is_bgp && uplinks != NULL && visit_has_reached(&e->visit)) {
         uplinks_note_delivery(uplinks, e->options.address.family);
@@ -317,7 +320,7 @@ int ondemand_check_start(const struct ondemand_check_options *options,
     }
     e->options = *options;
     e->revision = record == NULL ? 0 : record->revision;
-    e->is_bgp = vip != NULL && vip->advertisement.is_bgp;
+    e->is_bgp = vip != NULL && vip->is_bgp;
     e->is_notify = vip != NULL && vip_needs_notify(vip);
     e->announced = e->is_bgp && advertisement_get_obstacle(vip, &remedy) == NULL;
     e->is_visitor = options->kind == ONDEMAND_CHECK_VISIT;

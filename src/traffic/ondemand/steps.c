@@ -1,6 +1,9 @@
 #include "traffic/ondemand/steps.h"
 
 #include "base/traffic_rpc.h"
+#include "traffic/bgp/advertisement.h"
+#include "traffic/core/vip_rules.h"
+#include "traffic/floating/floats.h"
 #include "traffic/host/host_path.h"
 #include "traffic/selftest/failure_level.h"
 #include "traffic/selftest/trial_excuse.h"
@@ -84,9 +87,8 @@ static void write_offer(const struct step *step, const struct vip *vip)
     const char *remedy;
     const char *obstacle = advertisement_get_obstacle(vip, &remedy);
     enum offer_sessions sessions =
-        obstacle != NULL
-            ? SESSIONS_OWN
-            : uplinks_get_sessions(vip->vips->advertisements.uplinks, vip->address.family);
+        obstacle != NULL ? SESSIONS_OWN
+                         : uplinks_get_sessions(vip->vips->routes.uplinks, vip->address.family);
 
     if (obstacle != NULL) {
         say(step, vip->vips->is_evacuated && !vip->is_assigned ? WARNING : FAILED, remedy,
@@ -148,7 +150,7 @@ static void write_link(struct json_writer *w, const struct vip *vip, const struc
     if (!lookup_has_link(lookup) && fault != NULL) {
         say(&step, FAILED, "Repair the interface, or correct the network's routes or parent", "%s",
             fault);
-    } else if (vip->advertisement.is_bgp) {
+    } else if (vip->is_bgp) {
         write_offer(&step, vip);
     } else if (vip_is_held_back(vip)) {
         write_other_owner(&step, vip, lookup);
@@ -180,14 +182,14 @@ static void write_rules(struct json_writer *w, const struct vip *vip, bool has_i
     const struct step step = {w, .name = "rules"};
     const struct vips *vips = vip->vips;
 
-    if (vips->failure[0] != '\0') {
+    if (node_rules_have_failed(vips->rules)) {
         say(&step, FAILED, "Run `lbtrafficd --check` there", "The kernel refuses the rules: %s",
-            vips->failure);
+            vips->rules->failure);
     } else if (vip->refusal != NULL && (has_interface || vip->health == NULL)) {
         say(&step, FAILED, "Change the record", "It can't serve the address: %s", vip->refusal);
     } else if (vip_is_held_back(vip)) {
         say(&step, OK, NULL, "The kernel has the rules, which pass over a staged address");
-    } else if (!vip->is_held || vip->commit != 0) {
+    } else if (!vip->is_held || !vip_rules_are_loaded(vip)) {
         say(&step, UNKNOWN, NULL, "The kernel %s nothing until the holder uses the address",
             vip->is_direct ? "balances" : "translates");
     } else {
@@ -255,8 +257,7 @@ static const struct vip *find_held(struct json_writer *w, const struct vips *vip
     const struct catalog_record *record = catalog_find(&vips->catalog, address, &route);
 
     *ret_fault = NULL;
-    if (record == NULL || vip == NULL ||
-        !(vip->is_assigned || vip_stands_in(vip) || vip->advertisement.is_bgp)) {
+    if (record == NULL || vip == NULL || !(vip->is_assigned || vip_stands_in(vip) || vip->is_bgp)) {
         say(&(struct step){w, .name = "holder"}, FAILED, "See `lbctl status`",
             "Its lbtrafficd doesn't know that it holds the address");
         return NULL;
@@ -693,9 +694,9 @@ void steps_write_floating_holder(struct json_writer *w, const struct vips *vips,
     write_link(w, vip, lookup, fault);
     if (vip->floating != NULL && vip->floating->is_added) {
         say(&step, OK, NULL, "It has the address on %s", lookup->interface);
-    } else if (vips->failure[0] != '\0') {
+    } else if (node_rules_have_failed(vips->rules)) {
         say(&step, FAILED, "Run `lbtrafficd --check` there", "The kernel refuses the rules: %s",
-            vips->failure);
+            vips->rules->failure);
     } else if (vip_is_held_back(vip) && vip->refusal == NULL) {
         say(&step, OK, NULL, "It can put the address on %s", lookup->interface);
     } else {

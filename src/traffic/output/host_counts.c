@@ -1,6 +1,7 @@
 #include "traffic/output/host_counts.h"
 
 #include "base/xalloc.h"
+#include "traffic/bgp/advertisement.h"
 #include "traffic/flows/tally.h"
 #include "traffic/plan/diversion.h"
 

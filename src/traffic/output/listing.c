@@ -3,8 +3,11 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/traffic_rpc.h"
+#include "traffic/bgp/advertisement.h"
+#include "traffic/core/vip_rules.h"
 #include "traffic/direct/maps.h"
 #include "traffic/flows/flow_reader.h"
+#include "traffic/kernel/forwarding.h"
 #include "traffic/output/connection_list.h"
 
 #include <stdlib.h>
@@ -225,7 +228,7 @@ struct listing *listing_start(const struct listing_options *options, const json_
     struct listing *listing;
 
     /* The rules of the previous lbtrafficd may be serving. */
-    if (!options->vips->has_committed) {
+    if (!options->vips->rules->has_committed) {
         write_unanswered(options->writer, "Its lbtrafficd hasn't loaded the records yet");
         return NULL;
     }

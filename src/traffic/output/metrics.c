@@ -2,6 +2,10 @@
 
 #include "base/log.h"
 #include "http/prometheus.h"
+#include "traffic/bgp/advertisement.h"
+#include "traffic/copies/copies.h"
+#include "traffic/core/report_lists.h"
+#include "traffic/core/vip_rules.h"
 #include "traffic/flows/carried_counts.h"
 #include "traffic/net/sysctl.h"
 #include "traffic/output/backend_metrics.h"
@@ -69,7 +73,7 @@ static void write_second_tries(struct buffer *out, const struct vips *vips,
 
             prometheus_sample(out, name, labels, 4, count->n_total);
             labels[3].value = "unanswered";
-            prometheus_sample(out, name, labels, 4, vip->n_diverted);
+            prometheus_sample(out, name, labels, 4, vip->rules->n_diverted);
         }
     }
 }
@@ -140,14 +144,14 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
                       "VIPs that are active on this node.", vips_count_answered(vips));
     prometheus_single(&out, "lbtraffic_offered_addresses", PROMETHEUS_GAUGE,
                       "VIPs that this node gives its BGP daemon to announce.",
-                      vips->advertisements.n_offered);
+                      vips->advertisements->n_offered);
     prometheus_single(
         &out, "lbtraffic_refused_records", PROMETHEUS_GAUGE,
         "VIPs that this node can't serve for a reason other than a failed health check.",
-        vips->n_refused);
+        vips->reports->n_refused);
     prometheus_single(&out, "lbtraffic_rules_applied", PROMETHEUS_GAUGE,
                       "1 if the kernel has accepted lbtrafficd's latest nftables rules.",
-                      vips->has_committed && vips->failure[0] == '\0');
+                      vips->rules->has_committed && !node_rules_have_failed(vips->rules));
     prometheus_single(&out, "lbtraffic_store_connected", PROMETHEUS_GAUGE,
                       "1 if lbtrafficd receives configuration changes from lbstated.",
                       metrics->session->is_connected);

@@ -4,6 +4,9 @@
 #include "base/log.h"
 #include "base/traffic_rpc.h"
 #include "base/xalloc.h"
+#include "traffic/bgp/advertisement.h"
+#include "traffic/copies/copies.h"
+#include "traffic/core/vip_rules.h"
 #include "traffic/flows/tally.h"
 #include "traffic/ondemand/ondemand_check.h"
 #include "traffic/output/host_counts.h"
@@ -125,7 +128,8 @@ static void write_totals(struct json_writer *w, const struct vip *vip, const str
     json_write_integer_member(w, "connections", get_total(counts, vip, SET_CONNECTIONS));
     json_write_integer_member(w, "refused", get_total(counts, vip, SET_REFUSED));
     json_write_integer_member(w, "second_tries",
-                              get_total(counts, vip, SET_SECOND_TRIES) + (int64_t)vip->n_diverted);
+                              get_total(counts, vip, SET_SECOND_TRIES) +
+                                  (int64_t)vip->rules->n_diverted);
 }
 
 static void write_check(struct json_writer *w, const struct prober *prober,
@@ -228,7 +232,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
         refuse(rpc, RPC_CODE_BUSY, "Its lbtrafficd is out of memory");
         return;
     }
-    if (vip->advertisement.is_bgp) {
+    if (vip->is_bgp) {
         write_offer(&rpc->writer, vip, record);
     }
     write_totals(&rpc->writer, vip, counts);

@@ -55,7 +55,7 @@ struct rpcs {
 MUST_CHECK int rpcs_open(struct rpcs *rpcs, uv_loop_t *loop, const char *socket,
                          const struct rpc_sources *sources, struct error *error);
 
-/* Call it before vips_close(). RPCS may be zeroed, and must live until the loop has ended. */
+/* Call it before controller_close(). RPCS may be zeroed, and must live until the loop has ended. */
 void rpcs_close(struct rpcs *rpcs);
 
 #endif

@@ -2,6 +2,9 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "traffic/core/vip_rules.h"
+#include "traffic/failover/vip_failover.h"
+#include "traffic/host/host_path.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/net/route_lookup.h"
 #include "traffic/selftest/trial_plan.h"
@@ -149,7 +152,7 @@ void client_evidence_close(struct client_evidence *client_evidence)
 
 uint64_t client_evidence_choose_member(const struct vip *vip, const struct catalog_record *record)
 {
-    const struct liveness_group *group = vip->monitored.group;
+    const struct liveness_group *group = vip->failover->monitored.group;
 
     return group != NULL && liveness_is_member(group->key.member_id) ? group->key.member_id
                                                                      : record->holder;
@@ -215,7 +218,7 @@ static void note_bgp(void *data, const struct ip *address)
     struct search *search = data;
     const struct vip *vip = vips_find(search->vips, address);
 
-    search->is_found |= vip != NULL && vip->advertisement.is_bgp;
+    search->is_found |= vip != NULL && vip->is_bgp;
 }
 
 static void note_family(void *data, const struct route *route, const char *fault)
@@ -245,10 +248,10 @@ void client_evidence_write(const struct client_evidence *client_evidence, const 
                            struct json_writer *w)
 {
     const struct served_ports served = read_served(client_evidence, address);
-    const struct hop way_out = route_lookup_find_default(
-        host_path_get_routes(client_evidence->vips->host_path), address->family);
+    const struct hop way_out =
+        route_lookup_find_default(client_evidence->vips->host.routes, address->family);
 
-    if (!client_evidence->vips->has_committed) {
+    if (!client_evidence->vips->rules->has_committed) {
         return;
     }
     if (way_out.gateway.family != 0) {

@@ -18,7 +18,7 @@ static bool is_current(const struct vip *vip, const struct speaker *tester)
 /* True if this node is VIP's holder, which the testing nodes ask about real clients. */
 static bool is_active(const struct vip *vip)
 {
-    return vip->advertisement.is_bgp ? vip->is_assigned : vip->state >= VIP_HOLDER;
+    return vip->is_bgp ? vip->is_assigned : vip->state >= VIP_HOLDER;
 }
 
 void failure_reports_hear(struct failure_reports *failure_reports, const struct vip *vip,

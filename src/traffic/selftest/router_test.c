@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "traffic/clients/served.h"
+#include "traffic/host/host_path.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/net/route_lookup.h"
 #include "traffic/clients/router_reports.h"
@@ -111,7 +112,7 @@ static bool find_ports(const struct router_test *test, const struct ip *address,
     const struct vip *vip = vips_find(test->vips, address);
     struct trial_plan plan;
 
-    if (vip == NULL || record == NULL || !record->has_self_test || vip->advertisement.is_bgp) {
+    if (vip == NULL || record == NULL || !record->has_self_test || vip->is_bgp) {
         return false;
     }
     trial_plan_of_vip(vip, record, false, &plan);
@@ -253,7 +254,7 @@ static void note(struct router_test *test, enum router_event event)
 static enum router_event judge_failure(const struct router_test *test,
                                        const struct subject *subject)
 {
-    struct route_lookup *routes = host_path_get_routes(test->vips->host_path);
+    struct route_lookup *routes = test->vips->host.routes;
     enum router_state state = test->current->way.state;
 
     if (state < ROUTER_PASSES) {
@@ -531,7 +532,7 @@ static bool send_report(const struct vip *vip)
     const struct frame frame = router_reports_make(vip, clock_monotonic_us());
     const struct interface *front = frame.minutes == 0 ? NULL : host_path_get_front(vip);
 
-    if (front == NULL || !front->is_ethernet || vip->advertisement.is_bgp) {
+    if (front == NULL || !front->is_ethernet || vip->is_bgp) {
         return false;
     }
     link_send_report(vip->vips->link, front, &frame);

@@ -4,6 +4,8 @@
 #include "base/free_on_close.h"
 #include "base/log.h"
 #include "base/xalloc.h"
+#include "traffic/failover/vip_failover.h"
+#include "traffic/floating/floats.h"
 #include "traffic/selftest/failure_reports.h"
 #include "traffic/selftest/failure_level.h"
 #include "traffic/clients/router_reports.h"
@@ -155,8 +157,8 @@ static bool is_served_without_records(const struct vip *vip)
 {
     struct silence silence;
 
-    return vip->monitored.group != NULL &&
-           link_get_silence(vip->vips->link, vip->monitored.group->pinged, &silence) &&
+    return vip->failover->monitored.group != NULL &&
+           link_get_silence(vip->vips->link, vip->failover->monitored.group->pinged, &silence) &&
            silence.is_private && silence.speaker.revision == 0;
 }
 
@@ -164,16 +166,16 @@ static bool is_served_without_records(const struct vip *vip)
  * in case one can't send trials. Behind BGP, all nodes but the holder do. */
 static bool is_tester(const struct vip *vip)
 {
-    const struct liveness_group *group = vip->monitored.group;
+    const struct liveness_group *group = vip->failover->monitored.group;
     struct silence silence;
 
-    if (vip->advertisement.is_bgp) {
+    if (vip->is_bgp) {
         return !vip->is_assigned;
     }
     /* A node that has yielded VIP to another one tests it, too: with two nodes, nobody else can. */
     return (vip->state == VIP_BACKUP ||
             (vip->state == VIP_YIELDED &&
-             (liveness_is_member(vip->failover.successor) || is_served_without_records(vip)))) &&
+             (liveness_is_member(vip->failover->successor) || is_served_without_records(vip)))) &&
            group != NULL && link_get_silence(vip->vips->link, group->pinged, &silence) &&
            silence.daemon_ms < HEARD_MS && silence.line.n_before < 2;
 }
@@ -197,7 +199,7 @@ static bool find_subject(const struct self_test *test, const struct ip *address,
     ret_subject->record = record;
     trial_plan_of_vip(vip, record, is_served_without_records(vip), &ret_subject->plan);
     return ret_subject->plan.n_ports > 0 &&
-           (record->is_floating ? !vip->advertisement.is_bgp : vip->health != NULL);
+           (record->is_floating ? !vip->is_bgp : vip->health != NULL);
 }
 
 static bool has_listen_source(const struct subject *subject)
@@ -444,7 +446,7 @@ static bool make_room(struct self_test *test)
 /* If a router has delivered a trial of SERIES, records that BGP works for its IP family. */
 static void note_delivery(const struct self_test *test, const struct trial_series *series)
 {
-    struct uplinks *uplinks = test->vips->advertisements.uplinks;
+    struct uplinks *uplinks = test->vips->routes.uplinks;
 
     if (uplinks != NULL && series->is_bgp && series->tally.n_answered > 0) {
         uplinks_note_delivery(uplinks, series->address.family);
@@ -698,22 +700,22 @@ static void test_link(struct self_test *test, uint64_t now_us)
 
         link->address = *get_address(test, link->next++ % count_addresses(test));
         vip = vips_find(test->vips, &link->address);
-        if (vip != NULL && !vip->advertisement.is_bgp) {
+        if (vip != NULL && !vip->is_bgp) {
             break;
         }
     }
-    if (find_subject(test, &link->address, &subject) && !subject.vip->advertisement.is_bgp) {
+    if (find_subject(test, &link->address, &subject) && !subject.vip->is_bgp) {
         link->is_looking = true;
         link->lookup = (struct lookup){.data = test, .done = on_looked_up, .is_routine = true};
         link_look_up(test->vips->link, &link->lookup, &link->address,
-                     route_parent(&subject.vip->monitored.facts.route));
+                     route_parent(&subject.vip->failover->monitored.facts.route));
     }
 }
 
 /* Records that BGP works for an IP family, if a real client of an address behind BGP was served. */
 static void look_for_clients(struct self_test *test, uint64_t now_us)
 {
-    struct uplinks *uplinks = test->vips->advertisements.uplinks;
+    struct uplinks *uplinks = test->vips->routes.uplinks;
 
     if (uplinks == NULL || now_us < test->clients_due_us) {
         return;

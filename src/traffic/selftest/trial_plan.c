@@ -97,7 +97,7 @@ struct trial_pace trial_plan_get_pace(const struct vip *vip, const struct trial_
 
     return (struct trial_pace){.interval_ms = port->check.interval_ms,
                                .n_nodes = survey.n_on_one_link + 1,
-                               .is_bgp = vip->advertisement.is_bgp};
+                               .is_bgp = vip->is_bgp};
 }
 
 const struct trial_port *trial_plan_find(const struct trial_plan *plan, uint8_t protocol,

@@ -119,7 +119,7 @@ int trial_series_start(struct trial_series *series, struct trials *trials, const
         .done = series->done,
         .wants_other_way = series->wants_other_way,
         .address = vip->address,
-        .is_bgp = vip->advertisement.is_bgp,
+        .is_bgp = vip->is_bgp,
         .tally.n_trials = n,
         .n_open = n,
         .may_refuse = port->may_refuse,

@@ -1,5 +1,6 @@
 #include "traffic/selftest/trial_ways.h"
 
+#include "traffic/failover/vip_failover.h"
 #include "traffic/net/route_lookup.h"
 
 #include <string.h>
@@ -30,7 +31,7 @@ static enum trial_obstacle check_source(const struct vip *vip, const struct ip *
 
 static size_t list_routers(const struct vip *vip, struct uplink_router out[UPLINK_ROUTERS_MAX])
 {
-    const struct uplinks *uplinks = vip->vips->advertisements.uplinks;
+    const struct uplinks *uplinks = vip->vips->routes.uplinks;
     const struct route *route = NULL;
 
     if (uplinks == NULL || uplinks_lack_peering(uplinks) ||
@@ -51,8 +52,8 @@ static enum trial_obstacle find_router(const struct vip *vip, unsigned turn, str
 
         *way = (struct trial_way){
             .interface = router->interface, .source = router->source, .router = router->next_hop};
-        obstacle = route_lookup_find_neighbour(host_path_get_routes(vip->vips->host_path),
-                                               way->interface, &way->router, way->receiver.bytes)
+        obstacle = route_lookup_find_neighbour(vip->vips->host.routes, way->interface, &way->router,
+                                               way->receiver.bytes)
                        ? check_source(vip, &way->source)
                        : TRIAL_NO_ROUTER;
     }
@@ -61,7 +62,7 @@ static enum trial_obstacle find_router(const struct vip *vip, unsigned turn, str
 
 static bool find_gateway(const struct vip *vip, struct trial_way *way)
 {
-    struct route_lookup *routes = host_path_get_routes(vip->vips->host_path);
+    struct route_lookup *routes = vip->vips->host.routes;
     struct hop hop = route_lookup_find_default(routes, vip->address.family);
 
     way->router = hop.gateway;
@@ -71,7 +72,7 @@ static bool find_gateway(const struct vip *vip, struct trial_way *way)
 
 static enum trial_obstacle find_holder(const struct vip *vip, struct trial_way *way)
 {
-    const struct liveness_group *group = vip->monitored.group;
+    const struct liveness_group *group = vip->failover->monitored.group;
     const struct link *link = vip->vips->link;
     struct silence silence;
 
@@ -88,25 +89,26 @@ static enum trial_obstacle find_holder(const struct vip *vip, struct trial_way *
     } else {
         return TRIAL_NO_LINK;
     }
-    way->source = link_find_own_address(link, &vip->address, vip->monitored.facts.route.parent);
+    way->source =
+        link_find_own_address(link, &vip->address, vip->failover->monitored.facts.route.parent);
     return check_source(vip, &way->source);
 }
 
 enum trial_obstacle trial_ways_find(const struct vip *vip, unsigned turn, struct trial_way *ret_way)
 {
     *ret_way = (struct trial_way){0};
-    return vip->advertisement.is_bgp ? find_router(vip, turn, ret_way) : find_holder(vip, ret_way);
+    return vip->is_bgp ? find_router(vip, turn, ret_way) : find_holder(vip, ret_way);
 }
 
 void trial_ways_report_failure(const struct vip *vip, uint8_t protocol, uint16_t port)
 {
     struct uplink_router routers[UPLINK_ROUTERS_MAX];
     struct link *link = vip->vips->link;
-    size_t n = vip->advertisement.is_bgp ? list_routers(vip, routers) : 0;
+    size_t n = vip->is_bgp ? list_routers(vip, routers) : 0;
 
-    if (vip->monitored.group != NULL) {
-        link_send_failure_report(link, &vip->address, vip->monitored.group->key.interface, protocol,
-                                 port);
+    if (vip->failover->monitored.group != NULL) {
+        link_send_failure_report(link, &vip->address, vip->failover->monitored.group->key.interface,
+                                 protocol, port);
     }
     for (size_t i = 0; i < n; i++) {
         if (i == 0 || routers[i].interface != routers[i - 1].interface) {
@@ -141,7 +143,7 @@ bool trial_ways_find_other_way(const struct vip *vip, const struct trial_way *wa
 
 static bool is_beside(const struct vip *vip, const struct trial_way *way, const struct ip *target)
 {
-    struct hop hop = route_lookup_find(host_path_get_routes(vip->vips->host_path), target);
+    struct hop hop = route_lookup_find(vip->vips->host.routes, target);
 
     return hop.kind == HOP_LOCAL || (hop.kind == HOP_INTERFACE && hop.gateway.family == 0 &&
                                      hop.interface.index == way->interface);

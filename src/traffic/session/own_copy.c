@@ -2,6 +2,8 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "traffic/core/controller.h"
+#include "traffic/failover/vip_failover.h"
 
 /* How long to wait for a leader before reading the local replica; longer than an election. */
 #define LEADER_WAIT_US      UINT64_C(1000000)
@@ -15,12 +17,12 @@ static void on_identity(void *data, const json_t *metadata)
     if (member_id == 0) {
         copy->due_us = 0;
     } else if (copy->vips->member_id == 0) {
-        copy->vips->failovers.n_members =
+        copy->vips->failovers->n_members =
             (size_t)json_integer_value(json_object_get(metadata, "members"));
         protected_addresses_read_members(copy->vips->protected_addresses, metadata);
         catalog_set_level(&copy->vips->catalog,
                           json_integer_value(json_object_get(metadata, "level")));
-        vips_set_member(copy->vips, member_id);
+        controller_set_member(copy->vips, member_id);
     }
 }
 
@@ -33,7 +35,7 @@ static void on_event(void *data, const struct lbstate_watch_event *event)
     }
     log_event(LOG_LEVEL_INFO, "store", "No leader answers; serving from this member's own copy",
               LOG_INTEGER("revision", event->revision));
-    vips_recheck_health(copy->vips);
+    controller_recheck_health(copy->vips);
     catalog_apply(&copy->vips->catalog, event);
 }
 

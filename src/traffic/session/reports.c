@@ -1,7 +1,12 @@
 #include "traffic/session/reports.h"
 
 #include "base/clock.h"
+#include "traffic/bgp/advertisement.h"
 #include "traffic/copies/copies.h"
+#include "traffic/core/report_lists.h"
+#include "traffic/core/vip_rules.h"
+#include "traffic/failover/vip_failover.h"
+#include "traffic/floating/floats.h"
 #include "traffic/health/health_report.h"
 
 static void write_refusal(struct json_writer *w, const struct vip *vip, enum refusal_code code,
@@ -26,9 +31,9 @@ static void write_refused(const struct vips *vips, struct json_writer *w)
     size_t n = 0;
 
     json_write_array_begin(w);
-    for (struct queue *i = vips->yielded.next; i != &vips->yielded && n < REPORTS_REFUSED_MAX;
-         i = i->next) {
-        const struct vip *vip = queue_object(i, struct vip, in_yielded);
+    for (struct queue *i = vips->failovers->yielded.next;
+         i != &vips->failovers->yielded && n < REPORTS_REFUSED_MAX; i = i->next) {
+        const struct vip *vip = queue_object(i, struct vip_failover, in_yielded)->vip;
 
         if (vip_failover_hands_over(vip)) {
             write_refusal(w, vip, REFUSAL_STAND_IN, "A stand-in has taken it");
@@ -36,12 +41,12 @@ static void write_refused(const struct vips *vips, struct json_writer *w)
         }
     }
     for (int pass = 0; pass < 2; pass++) {
-        for (struct queue *i = vips->refused.next; i != &vips->refused && n < REPORTS_REFUSED_MAX;
-             i = i->next) {
-            const struct vip *vip = queue_object(i, struct vip, in_refused);
+        for (struct queue *i = vips->reports->refused.next;
+             i != &vips->reports->refused && n < REPORTS_REFUSED_MAX; i = i->next) {
+            const struct vip *vip = queue_object(i, struct report_entry, in_refused)->vip;
 
             if (vip->is_assigned == (pass == 0)) {
-                write_refusal(w, vip, vip->refusal_code, vip->refusal);
+                write_refusal(w, vip, vip->report->refusal_code, vip->refusal);
                 n++;
             }
         }
@@ -76,7 +81,8 @@ static void write_staged(const struct vips *vips, struct json_writer *w)
     json_write_key(w, "staged");
     json_write_array_begin(w);
     for (int pass = 0; pass < 2; pass++) {
-        QUEUE_FOR_EACH(const struct vip, vip, &vips->staged, in_staged) {
+        QUEUE_FOR_EACH(const struct report_entry, entry, &vips->reports->staged, in_staged) {
+            const struct vip *vip = entry->vip;
             struct link_report report;
             const char *answerer = find_answerer(vip, &report);
 
@@ -100,9 +106,9 @@ static void write_staged(const struct vips *vips, struct json_writer *w)
 
 static size_t count_answered(const struct vips *vips)
 {
-    return vips_count_answered(vips) + vips->states.counts[VIP_STAGED] -
-           liveness_count_served(&vips->liveness) +
-           liveness_count_yielded(&vips->liveness, vips->link);
+    return vips_count_answered(vips) + vips->n_in_state[VIP_STAGED] -
+           liveness_count_served(&vips->failovers->liveness) +
+           liveness_count_yielded(&vips->failovers->liveness, vips->link);
 }
 
 static const char *find_failure(const struct vips *vips)
@@ -110,7 +116,8 @@ static const char *find_failure(const struct vips *vips)
     if (vips->catalog.is_emptied) {
         return REPORTS_EMPTIED;
     }
-    return vips->failure[0] != '\0' ? vips->failure : routes_failure(&vips->routes);
+    return node_rules_have_failed(vips->rules) ? vips->rules->failure
+                                               : routes_failure(&vips->routes);
 }
 
 uint64_t reports_write_lease(const struct vips *vips, const char *phase, struct buffer *body)
@@ -127,11 +134,11 @@ uint64_t reports_write_lease(const struct vips *vips, const char *phase, struct 
     json_write_member(&w, "failure", failure == NULL ? "" : failure);
     json_write_key(&w, "refused");
     write_refused(vips, &w);
-    left_ms = liveness_write(&vips->liveness, vips->link, vips->member_id, &w);
+    left_ms = liveness_write(&vips->failovers->liveness, vips->link, vips->member_id, &w);
     json_write_integer_member(&w, "level", LEASE_LEVEL);
     json_write_integer_member(&w, "answered", (int64_t)count_answered(vips));
     copies_write_lease(vips, &w);
-    if (!queue_empty(&vips->staged)) {
+    if (!queue_empty(&vips->reports->staged)) {
         write_staged(vips, &w);
     }
     json_write_key(&w, "links");
@@ -140,7 +147,7 @@ uint64_t reports_write_lease(const struct vips *vips, const char *phase, struct 
     advertisement_write(vips, &w);
     json_write_integer_member(&w, "revision", vips->catalog.revision);
     /* "patience_ms" is the name that earlier releases expect for this value. */
-    json_write_integer_member(&w, "patience_ms", vips->liveness.extra_failover_ms);
+    json_write_integer_member(&w, "patience_ms", vips->failovers->liveness.extra_failover_ms);
     json_write_object_end(&w);
     return left_ms;
 }
@@ -167,7 +174,7 @@ void reports_write_health(const struct vips *vips, struct queue *due, struct que
     for (size_t n = 0;
          n < REPORTS_BATCH_MAX && body->size < REPORTS_BATCH_SIZE && !queue_empty(due); n++) {
         struct queue *link = queue_pop(due);
-        const struct vip *vip = queue_object(link, struct vip, in_reports);
+        const struct vip *vip = queue_object(link, struct report_entry, in_health)->vip;
         const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
 
         json_write_object_begin(&w);

@@ -1,5 +1,5 @@
 /* reports.h - writes the bodies of leases and health reports (doc/development/traffic-protocol.md).
- * No I/O. vips_settle() must have run. A batch of health reports is:
+ * No I/O. controller_settle() must have run. A batch of health reports is:
  *
  *  {"reports": [{"project": "default", "network": "lan", "name": "192.0.2.80", "record": {...}}]}
  *
@@ -9,6 +9,7 @@
 #ifndef LBSTATE_TRAFFIC_REPORTS_H
 #define LBSTATE_TRAFFIC_REPORTS_H
 
+#include "traffic/core/report_lists.h"
 #include "traffic/core/vips.h"
 
 #define REPORTS_EMPTIED                                                                            \
@@ -27,7 +28,7 @@
  * the milliseconds until the first of them would count as dead, if all stayed silent. */
 uint64_t reports_write_lease(const struct vips *vips, const char *phase, struct buffer *body);
 
-/* Writes health reports for the first VIPs in DUE (vips->reports), and moves those VIPs to SENT. If
+/* Writes health reports for the first VIPs in DUE (vips->reports->health), and moves those VIPs to SENT. If
  * a VIP changes later, it leaves SENT, and returns to DUE if its stored health is out of date. */
 void reports_write_health(const struct vips *vips, struct queue *due, struct queue *sent,
                           struct buffer *body);

@@ -3,6 +3,10 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "rules/traffic/failover.h"
+#include "traffic/core/controller.h"
+#include "traffic/core/report_lists.h"
+#include "traffic/core/vip_rules.h"
+#include "traffic/failover/vip_failover.h"
 #include "traffic/session/reports.h"
 
 #include <sys/param.h>
@@ -121,11 +125,11 @@ static void on_lease_done(void *data, const json_t *metadata)
     if (member_id == 0) {
         return;
     }
-    session->vips->failovers.n_members =
+    session->vips->failovers->n_members =
         (size_t)json_integer_value(json_object_get(metadata, "members"));
     take_serving(session, json_object_get(metadata, "serving"));
     protected_addresses_read_members(session->vips->protected_addresses, metadata);
-    vips_set_evacuated(session->vips, json_is_true(json_object_get(metadata, "evacuated")));
+    controller_set_evacuated(session->vips, json_is_true(json_object_get(metadata, "evacuated")));
     catalog_set_level(&session->vips->catalog,
                       json_integer_value(json_object_get(metadata, "level")));
     take_verdicts(session->vips->link, json_object_get(metadata, "links"));
@@ -137,7 +141,7 @@ static void on_lease_done(void *data, const json_t *metadata)
         session->had_lease = true;
         log_event(LOG_LEVEL_INFO, "store", "Has a lease",
                   LOG_TEXT("member", json_string_value(json_object_get(metadata, "member"))));
-        vips_set_member(session->vips, member_id);
+        controller_set_member(session->vips, member_id);
     }
     /* Don't replace a lease that still waits for the watch to reach its revision. Otherwise a watch
      * that lags would never reach the newest lease's revision, and no lease would take effect. */
@@ -153,7 +157,7 @@ static void on_health_done(void *data, const json_t *metadata)
     uint64_t pause_ms = HEALTH_PAUSE_MS;
 
     if (metadata == NULL) {
-        queue_move(&session->vips->reports, &session->reported);
+        queue_move(&session->vips->reports->health, &session->reported);
         pause_ms = HEALTH_RETRY_MS;
     }
     while (queue_pop(&session->reported) != NULL) {
@@ -170,12 +174,12 @@ static int confirm(struct session *session, uint64_t now_us, struct error *error
     /* After a restart, this node may serve another node's address, but accept no new ones until its
      * rules are loaded. With a valid lease that would look like maintenance, and the node would
      * lose the address. So the lease takes effect only after the load. */
-    if (!session->vips->has_committed && session->vips->states.counts[VIP_STAND_IN] > 0) {
+    if (!session->vips->rules->has_committed && session->vips->n_in_state[VIP_STAND_IN] > 0) {
         return ERROR_NONE;
     }
-    vips_confirm(session->vips, session->confirms_until_us);
+    controller_confirm(session->vips, session->confirms_until_us);
     session->confirms_until_us = 0;
-    return vips_settle(session->vips, error);
+    return controller_settle(session->vips, error);
 }
 
 static bool is_leaving(const struct session *session)
@@ -190,8 +194,9 @@ static const char *phase_of(const struct session *session)
     if (session->stop != SESSION_RUNNING) {
         return is_leaving(session) ? "leaving" : "stopping";
     }
-    return session->vips->has_committed && session->is_connected && session->had_lease ? "serving"
-                                                                                       : "starting";
+    return session->vips->rules->has_committed && session->is_connected && session->had_lease
+               ? "serving"
+               : "starting";
 }
 
 static int renew_lease(struct session *session, uint64_t now_us, struct error *error)
@@ -221,12 +226,13 @@ static int renew_lease(struct session *session, uint64_t now_us, struct error *e
 static bool has_reports(const struct session *session)
 {
     return !is_leaving(session) && !session->health.is_busy &&
-           !queue_empty(&session->vips->reports);
+           !queue_empty(&session->vips->reports->health);
 }
 
 static bool awaits_kernel(const struct session *session)
 {
-    return vips_balance_after_move(session->vips) && clock_monotonic_us() < session->leaves_us;
+    return node_rules_balance_after_move(session->vips->rules) &&
+           clock_monotonic_us() < session->leaves_us;
 }
 
 bool session_lacks_leader(const struct session *session)
@@ -251,7 +257,7 @@ static bool awaits_moves(struct vips *vips)
 
 static void end_leaving(struct session *session, uint64_t now_us)
 {
-    size_t n_assigned = session->vips->n_assigned;
+    size_t n_assigned = session->vips->reports->n_assigned;
 
     if (session->stop == SESSION_LEFT && session->revision >= session->left_revision &&
         !awaits_moves(session->vips) && !awaits_kernel(session)) {
@@ -292,12 +298,12 @@ int session_advance(struct session *session, struct error *error)
 
     rv = rv != ERROR_NONE ? rv : reload(session, error);
     rv = rv != ERROR_NONE ? rv : own_copy_advance(&session->own_copy, error);
-    rv = rv != ERROR_NONE ? rv : vips_settle(session->vips, error);
+    rv = rv != ERROR_NONE ? rv : controller_settle(session->vips, error);
     now_us = clock_monotonic_us();
     rv = rv != ERROR_NONE ? rv : confirm(session, now_us, error);
     rv = rv != ERROR_NONE ? rv : renew_lease(session, now_us, error);
     if (rv == ERROR_NONE && has_reports(session) && now_us >= session->health_due_us) {
-        reports_write_health(session->vips, &session->vips->reports, &session->reported,
+        reports_write_health(session->vips, &session->vips->reports->health, &session->reported,
                              &session->health.body);
         rv = caller_send(&session->health, error);
     }
@@ -331,7 +337,7 @@ void session_leave(struct session *session)
     if (session->stop == SESSION_RUNNING) {
         session->stop = SESSION_LEAVE_WANTED;
         session->leaves_us = after_ms(clock_monotonic_us(), HAND_OVER_MS);
-        vips_leave(session->vips);
+        controller_leave(session->vips);
     }
 }
 

@@ -39,7 +39,7 @@ struct session {
     json_t *serving;       /* The members that serve, by the leader's last response. May be NULL. */
     bool has_lease_failed; /* The last request of a lease has failed. */
     /* The accepted lease is valid until CONFIRMS_UNTIL_US (0: none is pending). It takes effect, by
-     * vips_confirm(), once the watch has reached CONFIRMS_REVISION. */
+     * controller_confirm(), once the watch has reached CONFIRMS_REVISION. */
     uint64_t confirms_until_us;
     int64_t confirms_revision;
 
@@ -56,7 +56,7 @@ MUST_CHECK int session_open(struct session *session, uv_loop_t *loop, const char
 /* SESSION may be zeroed. It must live until the loop has ended. */
 void session_close(struct session *session);
 
-/* Updates the changed VIPs (vips_settle()), and sends the lease and health reports that are due.
+/* Updates the changed VIPs (controller_settle()), and sends the lease and health reports that are due.
  * Call it before the loop waits. After ERROR_NO_MEMORY the session can only be closed. */
 MUST_CHECK int session_advance(struct session *session, struct error *error);
 

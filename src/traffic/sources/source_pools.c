@@ -1,7 +1,6 @@
 #include "traffic/sources/source_pools.h"
 
 #include "base/xalloc.h"
-#include "traffic/core/vips.h"
 #include "traffic/sources/source_probes.h"
 
 #include <stdlib.h>
@@ -17,7 +16,7 @@ enum source_state {
 };
 
 struct pool_address {
-    struct hash_entry entry; /* In the table source_addresses of struct vips. */
+    struct hash_entry entry; /* In the table of struct source_pools. */
     struct queue link;
     struct vip *vip;
     struct ip address;
@@ -25,6 +24,7 @@ struct pool_address {
     bool is_used; /* New connections get the address as their source. */
 };
 
+/* It stays when the record loses its pool, because the plan needs to know that it had one. */
 struct vip_source_pool {
     struct queue addresses;
     struct source_probes *probes; /* NULL: no pool address was held in this record version. */
@@ -33,10 +33,34 @@ struct vip_source_pool {
     bool was_announced;         /* The VIP has been announced since the last update. */
 };
 
+struct source_pools {
+    struct hash_table addresses; /* Of struct pool_address: those of all pools. */
+    struct offers *offers;
+};
+
+struct source_pools *source_pools_new(void)
+{
+    return xcalloc(1, sizeof(struct source_pools));
+}
+
+void source_pools_free(struct source_pools *pools)
+{
+    if (pools != NULL) {
+        hash_table_close(&pools->addresses);
+        free(pools);
+    }
+}
+
+void source_pools_use_offers(struct source_pools *pools, struct offers *offers)
+{
+    pools->offers = offers;
+}
+
 static struct pool_address *find(const struct vips *vips, const struct ip *address)
 {
-    return hash_table_object(hash_table_find(&vips->source_addresses, address, sizeof *address),
-                             struct pool_address, entry);
+    return hash_table_object(
+        hash_table_find(&vips->source_pools->addresses, address, sizeof *address),
+        struct pool_address, entry);
 }
 
 static struct pool_address *next(const struct vip *vip, const struct pool_address *previous)
@@ -64,20 +88,21 @@ static struct pool_address *add(struct vip *vip, const struct ip *address)
     source->vip = vip;
     source->address = *address;
     queue_push(&vip->source_pool->addresses, &source->link);
-    hash_table_add(&vip->vips->source_addresses, &source->entry, &source->address, sizeof *address);
+    hash_table_add(&vip->vips->source_pools->addresses, &source->entry, &source->address,
+                   sizeof *address);
     return source;
 }
 
 static void destroy(struct pool_address *source)
 {
-    hash_table_remove(&source->vip->vips->source_addresses, &source->entry);
+    hash_table_remove(&source->vip->vips->source_pools->addresses, &source->entry);
     queue_remove(&source->link);
     free(source);
 }
 
 static void offer(const struct pool_address *source, enum offer_rank rank)
 {
-    offers_set(source->vip->vips->advertisements.offers,
+    offers_set(source->vip->vips->source_pools->offers,
                &(struct exported_address){ip_host_subnet(&source->address), rank});
 }
 
@@ -155,19 +180,20 @@ static void note_ban(struct finding_text *finding, const struct ip *address, con
 
 /* Claims SOURCE on the link once conflict detection finds it free. Unlike for a VIP, the detection
  * runs whenever this node takes the address over, because its delay holds up no client. */
-static void claim(struct pool_address *source, const struct route *route,
+static void claim(struct pool_address *source, const struct source_pool_facts *facts,
                   struct finding_text *finding)
 {
     const struct vip *vip = source->vip;
+    const struct route *route = facts->route;
     struct link *link = vip->vips->link;
     struct link_report report;
 
     link_start_acd(link, &source->address, route_parent(route), true);
     link_inspect(link, &source->address, &report);
     if (report.is_free && report.conflict[0] == '\0' && report.interface[0] != '\0') {
-        link_hold(link, &source->address, route_parent(route),
-                  (struct claim_terms){.is_stand_in = !vip->is_assigned,
-                                       .is_pulled = vip->failover.is_pulled});
+        link_hold(
+            link, &source->address, route_parent(route),
+            (struct claim_terms){.is_stand_in = !vip->is_assigned, .is_pulled = facts->is_pulled});
         source->state = SOURCE_CLAIMED;
         return;
     }
@@ -184,7 +210,7 @@ static void claim(struct pool_address *source, const struct route *route,
 }
 
 /* Announces SOURCE whenever its VIP is announced: the neighbours' caches may be wrong for both. */
-static void update_on_link(struct pool_address *source, const struct route *route,
+static void update_on_link(struct pool_address *source, const struct source_pool_facts *facts,
                            struct finding_text *finding)
 {
     const struct vip *vip = source->vip;
@@ -198,13 +224,14 @@ static void update_on_link(struct pool_address *source, const struct route *rout
     }
     if (source->state != SOURCE_YIELDED &&
         (source->state != SOURCE_IDLE || vip->state != VIP_UNVERIFIED)) {
-        claim(source, route, finding);
+        claim(source, facts, finding);
     }
 }
 
-/* Offers SOURCE to BGP with the same rank as its VIP, so that routers send both to the same node.
+/* Offers SOURCE to BGP with the RANK of its VIP, so that routers send both to the same node.
  * Changes no offer while this node doesn't know its member id yet. */
-static void update_bgp(struct pool_address *source, struct finding_text *finding)
+static void update_bgp(struct pool_address *source, enum offer_rank rank,
+                       struct finding_text *finding)
 {
     const struct vip *vip = source->vip;
     const struct ip_subnet host = ip_host_subnet(&source->address);
@@ -217,7 +244,7 @@ static void update_bgp(struct pool_address *source, struct finding_text *finding
         note_ban(finding, &source->address,
                  "It is in a subnet of this node, whose machines don't ask the router for it");
     } else if (vip->vips->member_id != 0) {
-        offer(source, MAX(vip->advertisement.rank, OFFER_STANDBY));
+        offer(source, MAX(rank, OFFER_STANDBY));
         source->state = SOURCE_OFFERED;
     }
 }
@@ -227,7 +254,7 @@ static uint16_t update_addresses(struct vip *vip, const struct source_pool_facts
                                  struct finding_text *finding)
 {
     const struct service_source_pool *pool = &vip->health->service->source_pool;
-    const bool is_bgp = vip->advertisement.is_bgp;
+    const bool is_bgp = vip->is_bgp;
     const bool is_wanted =
         facts->route != NULL && (is_bgp ? vip->is_assigned && vip->is_held : vip_is_answered(vip));
     uint16_t held = 0;
@@ -245,9 +272,9 @@ static uint16_t update_addresses(struct vip *vip, const struct source_pool_facts
         if (!is_wanted || ban != NULL) {
             release(source);
         } else if (is_bgp) {
-            update_bgp(source, finding);
+            update_bgp(source, facts->rank, finding);
         } else {
-            update_on_link(source, facts->route, finding);
+            update_on_link(source, facts, finding);
         }
         if (source->state == SOURCE_CLAIMED || source->state == SOURCE_OFFERED) {
             held |= (uint16_t)(1U << i);
@@ -326,15 +353,12 @@ static uint16_t choose_used(struct vip *vip, struct finding_text *finding)
     return used;
 }
 
-void source_pools_forget(struct vip *vip)
+void source_pools_remove(struct vip *vip)
 {
-    struct pool_address *following;
-
-    for (struct pool_address *source = next(vip, NULL); source != NULL; source = following) {
-        following = next(vip, source);
-        destroy(source);
-    }
     if (vip->source_pool != NULL) {
+        QUEUE_FOR_EACH_SAFE(struct pool_address, source, &vip->source_pool->addresses, link) {
+            destroy(source);
+        }
         source_probes_free(vip->source_pool->probes);
         free(vip->source_pool);
         vip->source_pool = NULL;
@@ -346,7 +370,7 @@ struct source_pool_use source_pools_get_use(const struct vip *vip)
     const struct vip_source_pool *own = vip->source_pool;
 
     if (vip->health->service->source_pool.n == 0) {
-        return (struct source_pool_use){.was_unset = vip->had_source_pool || own != NULL};
+        return (struct source_pool_use){.was_unset = own != NULL};
     }
     return own != NULL && own->version == vip->health->version ? own->use
                                                                : (struct source_pool_use){0};
@@ -360,7 +384,7 @@ static void update_pool(struct vip *vip, const struct source_pool_facts *facts)
     prepare(vip);
     use = &vip->source_pool->use;
     use->held = update_addresses(vip, facts, &finding);
-    use->is_elsewhere = vip->advertisement.is_bgp && !vip->is_assigned;
+    use->is_elsewhere = vip->is_bgp && !vip->is_assigned;
     update_probes(vip);
     use->used = choose_used(vip, &finding);
     if (memcmp(use, &vip->plan->node.source_pool, sizeof *use) != 0) {
@@ -377,14 +401,15 @@ void source_pools_update(struct vip *vip, const struct source_pool_facts *facts)
 {
     const struct service *service = vip->health == NULL ? NULL : vip->health->service;
 
-    vip->had_source_pool |= vip->source_pool != NULL;
     drop_former(vip, service);
     if (service != NULL && service->source_pool.n > 0) {
         update_pool(vip, facts);
-        return;
+    } else if (vip->source_pool != NULL) {
+        source_probes_free(vip->source_pool->probes);
+        *vip->source_pool = (struct vip_source_pool){0};
+        queue_init(&vip->source_pool->addresses);
+        findings_clear(vip->findings, OWNER_SOURCE_POOLS);
     }
-    source_pools_forget(vip);
-    findings_clear(vip->findings, OWNER_SOURCE_POOLS);
 }
 
 void source_pools_release(struct vip *vip)
@@ -423,7 +448,7 @@ bool source_pools_adopt_offer(struct vips *vips, const struct ip *address)
 {
     struct pool_address *source = find(vips, address);
 
-    if (source == NULL || !source->vip->advertisement.is_bgp) {
+    if (source == NULL || !source->vip->is_bgp) {
         return false;
     }
     source->state = SOURCE_OFFERED;
@@ -452,7 +477,7 @@ void source_pools_on_yielded(struct vips *vips, const struct ip *address)
 
 void source_pools_on_announcing(struct vip *vip)
 {
-    if (vip->source_pool != NULL) {
+    if (next(vip, NULL) != NULL) {
         vip->source_pool->was_announced = true;
         vips_mark(vip);
     }

@@ -1,5 +1,5 @@
 /* source_pools.h - which addresses of a traffic.source_pool this node holds, and which of them it
- * uses as the source of new connections. A part of core/vips.h; runs on the loop.
+ * uses as the source of new connections. Runs on the loop.
  *
  * A pool's addresses move with their VIP, but never cause a move. On a link, the node that answers
  * for the VIP claims each pool address that no other machine has. Behind BGP only the holder offers
@@ -9,19 +9,25 @@
 #ifndef LBSTATE_TRAFFIC_SOURCE_POOLS_H
 #define LBSTATE_TRAFFIC_SOURCE_POOLS_H
 
-#include "traffic/catalog/catalog.h"
-#include "traffic/plan/plan.h"
-
-struct vip;
-struct vips;
+#include "traffic/bgp/offers.h"
+#include "traffic/core/vips.h"
 
 struct source_pool_facts {
     const struct route *route; /* The route that contains the VIP. NULL: there is none. */
+    enum offer_rank rank;      /* At which the node offers the VIP behind BGP. */
+    bool is_pulled;            /* The node has taken the VIP because it is tied to another. */
     /* For each address of the pool, the reason why this node must not claim it. NULL: it may. */
     const char *bans[SOURCE_POOL_MAX];
 };
 
-/* Claims or releases pool addresses to match the state, BGP rank and health of VIP, which must be
+/* The caller frees the result after the last source_pools_remove(). POOLS may be NULL. */
+struct source_pools *source_pools_new(void);
+void source_pools_free(struct source_pools *pools);
+
+/* Sets the OFFERS for the pools behind BGP. They are borrowed, and must precede the first update. */
+void source_pools_use_offers(struct source_pools *pools, struct offers *offers);
+
+/* Claims or releases pool addresses to match the state and the health of VIP, which must be
  * up to date. Sets the findings `source_pool`. Calls vips_mark() if the plan must change. */
 void source_pools_update(struct vip *vip, const struct source_pool_facts *facts);
 
@@ -33,7 +39,7 @@ struct source_pool_use source_pools_get_use(const struct vip *vip);
 void source_pools_release(struct vip *vip);
 
 /* Frees the pool's state before VIP is freed. Withdraws no claim on the link, and no BGP offer. */
-void source_pools_forget(struct vip *vip);
+void source_pools_remove(struct vip *vip);
 
 /* Makes any pool release ADDRESS, which is about to get or lose a VIP. A VIP has precedence. */
 void source_pools_give_up(struct vips *vips, const struct ip *address);

@@ -1,6 +1,7 @@
 #include "traffic/tenants/second_try_quota.h"
 
 #include "base/xalloc.h"
+#include "traffic/tenants/tenants.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/xalloc.h"
+#include "traffic/tenants/tenants.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

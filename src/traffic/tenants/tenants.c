@@ -1,12 +1,24 @@
 #include "traffic/tenants/tenants.h"
 
+#include "base/xalloc.h"
 #include "traffic/core/vips.h"
 
-void tenants_close(struct tenants *tenants)
+#include <stdlib.h>
+
+struct tenants *tenants_new(struct vips *vips)
 {
-    for (size_t i = 0; i < TENANT_BOUNDS; i++) {
+    struct tenants *tenants = xcalloc(1, sizeof *tenants);
+
+    tenants->vips = vips;
+    return tenants;
+}
+
+void tenants_free(struct tenants *tenants)
+{
+    for (size_t i = 0; tenants != NULL && i < TENANT_BOUNDS; i++) {
         usage_counts_close(&tenants->at[i]);
     }
+    free(tenants);
 }
 
 static bool has(const struct usage_counts *at, uint64_t tenant)
@@ -16,7 +28,6 @@ static bool has(const struct usage_counts *at, uint64_t tenant)
 
 void tenants_set(struct tenants *tenants, enum tenant_bound bound, struct usage_counts *at)
 {
-    const struct vips *vips = queue_object(tenants, struct vips, tenants);
     struct usage_counts *before = &tenants->at[bound];
     bool has_changed = before->table.n_entries != at->table.n_entries;
 
@@ -24,7 +35,7 @@ void tenants_set(struct tenants *tenants, enum tenant_bound bound, struct usage_
         has_changed |= !has(before, i->key);
     }
     if (has_changed) {
-        HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
+        HASH_TABLE_FOR_EACH(struct vip, vip, &tenants->vips->table, entry) {
             const uint64_t tenant = vip->health == NULL ? 0 : vip->health->service->tenant;
 
             if (has(before, tenant) != has(at, tenant)) {
@@ -59,28 +70,30 @@ void tenants_judge(struct tenants *tenants, enum tenant_bound bound,
     tenants_set(tenants, bound, &at);
 }
 
-bool tenants_is_over(const struct vip *vip, enum tenant_bound bound)
+bool tenants_are_over(const struct tenants *tenants, const struct service *service,
+                      enum tenant_bound bound)
 {
-    return has(&vip->vips->tenants.at[bound], vip->health->service->tenant);
+    return has(&tenants->at[bound], service->tenant);
 }
 
-bool tenants_follow(struct vip *vip, bool is_held)
+static enum finding_code choose_code(const struct tenants *tenants, const struct service *service)
 {
-    const struct service *service = vip->health->service;
-    const bool is_over_flow_limit =
-        tenants_is_over(vip, service->is_direct ? BOUND_DIRECT : BOUND_FLOWS);
-    const bool is_checked = is_held && service->n_checks > 0;
-
-    if (is_held && is_over_flow_limit && service->is_direct) {
-        findings_set(vip->findings, OWNER_TENANTS, CODE_SHARE_OF_DSR_USED_UP, NULL);
-    } else if (is_held && is_over_flow_limit) {
-        findings_set(vip->findings, OWNER_TENANTS, CODE_SHARE_OF_FLOWS_USED_UP, NULL);
-    } else if (is_checked && tenants_is_over(vip, BOUND_PROBES)) {
-        findings_set(vip->findings, OWNER_TENANTS, CODE_SHARE_OF_PROBES_USED_UP, NULL);
-    } else if (is_checked && tenants_is_over(vip, BOUND_SECOND_TRY)) {
-        findings_set(vip->findings, OWNER_TENANTS, CODE_SHARE_OF_SECOND_TRY_USED_UP, NULL);
-    } else {
-        findings_clear(vip->findings, OWNER_TENANTS);
+    if (tenants_have_too_many_flows(tenants, service)) {
+        return service->is_direct ? CODE_SHARE_OF_DSR_USED_UP : CODE_SHARE_OF_FLOWS_USED_UP;
     }
-    return is_over_flow_limit;
+    if (service->n_checks == 0) {
+        return CODE_NONE;
+    }
+    if (tenants_are_over(tenants, service, BOUND_PROBES)) {
+        return CODE_SHARE_OF_PROBES_USED_UP;
+    }
+    return tenants_are_over(tenants, service, BOUND_SECOND_TRY) ? CODE_SHARE_OF_SECOND_TRY_USED_UP
+                                                                : CODE_NONE;
+}
+
+void tenants_report(const struct tenants *tenants, const struct service *held,
+                    struct findings *findings)
+{
+    findings_set(findings, OWNER_TENANTS, held == NULL ? CODE_NONE : choose_code(tenants, held),
+                 NULL);
 }

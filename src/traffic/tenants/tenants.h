@@ -11,9 +11,9 @@
 #ifndef LBSTATE_TRAFFIC_TENANTS_H
 #define LBSTATE_TRAFFIC_TENANTS_H
 
+#include "traffic/catalog/service.h"
+#include "traffic/core/findings.h"
 #include "traffic/tenants/usage_counts.h"
-
-struct vip;
 
 enum tenant_bound {
     BOUND_FLOWS,  /* Entries in the conntrack table. */
@@ -23,13 +23,15 @@ enum tenant_bound {
     TENANT_BOUNDS
 };
 
-/* Must be embedded in struct vips. A zeroed struct is empty. */
 struct tenants {
+    struct vips *vips;
     /* Read-only: each resource's tenants over quota. */
     struct usage_counts at[TENANT_BOUNDS];
 };
 
-void tenants_close(struct tenants *tenants);
+/* VIPS is borrowed. tenants_free() takes NULL. */
+struct tenants *tenants_new(struct vips *vips);
+void tenants_free(struct tenants *tenants);
 
 /* Moves AT, the tenants that are now over their quota of the resource BOUND, into TENANTS.
  * Schedules an update (vips_mark()) for the VIPs of each tenant that has crossed its quota. */
@@ -44,11 +46,18 @@ void tenants_find_over(const struct tenants *tenants, enum tenant_bound bound,
 void tenants_judge(struct tenants *tenants, enum tenant_bound bound,
                    const struct usage_counts *counts, size_t size, size_t n_used);
 
-/* True: VIP's tenant is over its quota of BOUND. VIP->health must be set. */
-bool tenants_is_over(const struct vip *vip, enum tenant_bound bound);
+/* True: the tenant of SERVICE is over its quota of BOUND. */
+bool tenants_are_over(const struct tenants *tenants, const struct service *service,
+                      enum tenant_bound bound);
 
-/* Sets VIP's finding if IS_HELD and its tenant is over a quota, and else clears the finding.
- * VIP->health must be set. Returns true if the tenant has too many flows, whatever IS_HELD is. */
-bool tenants_follow(struct vip *vip, bool is_held);
+static inline bool tenants_have_too_many_flows(const struct tenants *tenants,
+                                               const struct service *service)
+{
+    return tenants_are_over(tenants, service, service->is_direct ? BOUND_DIRECT : BOUND_FLOWS);
+}
+
+/* Sets or clears the finding of an address whose service is HELD. NULL: the node doesn't hold it. */
+void tenants_report(const struct tenants *tenants, const struct service *held,
+                    struct findings *findings);
 
 #endif

@@ -8,9 +8,13 @@
 #include "test/simulation/failover/reader.h"
 #include "test/simulation/failover/relay.h"
 #include "test/simulation/failover/survival.h"
+#include "traffic/balance/single_target_sync.h"
 #include "traffic/copies/copies.h"
+#include "traffic/core/controller.h"
 #include "traffic/failover/shutdown.h"
+#include "traffic/failover/vip_failover.h"
 #include "traffic/flows/timeouts.h"
+#include "traffic/host/host_readings.h"
 #include "traffic/selftest/self_test.h"
 #include "traffic/session/reports.h"
 #include "traffic/session/session.h"
@@ -64,10 +68,11 @@ static void finish(void)
     self_test_close(own()->self_test);
     client_evidence_close(&own()->client_evidence);
     session_close(&own()->session);
-    vips_close(&own()->vips);
+    controller_close(&own()->vips);
     running->runs = running->is_frozen = false;
     process_reap(running);
     copies_free(own()->copies);
+    controller_free(&own()->vips);
     own()->lingers = true;
     if (!relay_runs(running->node)) {
         exit_daemon(running->node);
@@ -90,10 +95,10 @@ static void advance(struct node *node)
         polls_ask();
         conntrack_note_life();
     }
-    if (own()->vips.single_targets.must_save) {
-        own()->vips.single_targets.must_save = false;
+    if (own()->vips.single_targets->must_save) {
+        own()->vips.single_targets->must_save = false;
         buffer_reset(&own()->file);
-        single_target_sync_list(&own()->vips.single_targets, &own()->file);
+        single_target_sync_list(own()->vips.single_targets, &own()->file);
     }
     if (session_has_stopped(&own()->session)) {
         TRACE("    %s lbtrafficd has ended", node->name);
@@ -110,6 +115,7 @@ void lbtrafficd_delete_files(void)
 
 void lbtrafficd_start(struct node *node)
 {
+    static const struct host_readings no_readings;
     struct error error;
 
     assert(node->has_power && !node->lbtrafficd.runs);
@@ -118,7 +124,9 @@ void lbtrafficd_start(struct node *node)
     running->runs = true;
     running->before_wait = advance;
     own()->is_ending = false;
-    must(vips_open(&own()->vips, &running->loop, &error), &error);
+    must(controller_open(&own()->vips, &running->loop,
+                         &(struct host_view){.readings = &no_readings}, &error),
+         &error);
     own()->shutdown = (struct shutdown){0};
     own()->copies = NULL;
     if (world.has_connections) {
@@ -128,14 +136,14 @@ void lbtrafficd_start(struct node *node)
              &error);
         polls_open(&own()->vips);
     }
-    single_target_sync_restore(&own()->vips.single_targets, (const void *)own()->file.data,
+    single_target_sync_restore(own()->vips.single_targets, (const void *)own()->file.data,
                                own()->file.size / sizeof(struct saved_single_target));
     must(session_open(&own()->session, &running->loop, "", &own()->vips, &error), &error);
     must(client_evidence_open(&own()->client_evidence, &running->loop, "", &own()->vips, &error),
          &error);
     own()->self_test = self_test_open(&running->loop, &own()->vips, NULL, &own()->client_evidence);
-    own()->vips.on_report = self_test_hear;
-    own()->vips.report_data = own()->self_test;
+    own()->vips.options.on_report = self_test_hear;
+    own()->vips.options.report_data = own()->self_test;
     advance(node);
 }
 
@@ -221,8 +229,8 @@ bool lbtrafficd_never_had_gateway(const struct node *node, const struct address 
     const struct vip *vip =
         node->lbtrafficd.runs ? vips_find(&daemons[node->index].vips, &address->ip) : NULL;
 
-    return vip != NULL && vip->gateway != NULL && vip->gateway->state == GATEWAY_UNROUTED &&
-           !vip->gateway->has_worked;
+    return vip != NULL && vip_get_gateway(vip) != NULL &&
+           vip_get_gateway(vip)->state == GATEWAY_UNROUTED && !vip_get_gateway(vip)->has_worked;
 }
 
 bool lbtrafficd_has_reached_gateway(const struct node *node, const struct address *address)
@@ -230,7 +238,7 @@ bool lbtrafficd_has_reached_gateway(const struct node *node, const struct addres
     const struct vip *vip =
         node->lbtrafficd.runs ? vips_find(&daemons[node->index].vips, &address->ip) : NULL;
 
-    return vip != NULL && vip->gateway != NULL && vip->gateway->has_worked;
+    return vip != NULL && vip_get_gateway(vip) != NULL && vip_get_gateway(vip)->has_worked;
 }
 
 struct vip *lbtrafficd_find_vip(const struct node *node, const struct address *address)

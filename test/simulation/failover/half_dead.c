@@ -14,7 +14,9 @@
 #include "test/simulation/failover/trials.h"
 #include "traffic/clients/judge.h"
 #include "traffic/core/vips.h"
+#include "traffic/failover/vip_failover.h"
 #include "traffic/health/reaction_rules.h"
+#include "traffic/health/reactions.h"
 
 #include <netinet/in.h>
 #include <sys/param.h>
@@ -124,7 +126,7 @@ static void judge(struct watched *watched, struct vip *vip)
     struct verdict verdict;
 
     /* Such a node has no finding that explains its failing clients, unless another node is better. */
-    if (vip->gateway != NULL && vip->gateway->state == GATEWAY_UNROUTED &&
+    if (vip_get_gateway(vip) != NULL && vip_get_gateway(vip)->state == GATEWAY_UNROUTED &&
         !findings_explain(vip->findings, OWNER_CLIENT_REPLIES)) {
         watched->excused_until_ms = world.now_ms + VERDICT_MS;
     }

@@ -3,7 +3,6 @@
 #include "traffic/flows/flow_reader.h"
 #include "traffic/probes/probe_source.h"
 #include "traffic/host/host_path.h"
-#include "traffic/host/host_readings.h"
 #include "traffic/health/second_try.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/nfnetlink.h"
@@ -61,16 +60,9 @@ bool protected_addresses_has_port(const struct protected_addresses *protected_ad
                                   const struct ip *address, uint16_t port) { return false; }
 void protected_addresses_close(struct protected_addresses *protected_addresses) {}
 
-int host_path_open(uv_loop_t *loop, const struct vips *vips, struct host_path **ret_host_path,
-                   struct error *error) { return ERROR_NONE; }
-void host_path_follow(struct host_path *host_path, const struct vip *vip, const char *parent) {}
-void host_path_forget(const struct vip *vip) {}
-const struct host_readings *host_path_get_readings(const struct host_path *host_path) { static const struct host_readings none; return &none; }
-struct route_lookup *host_path_get_routes(const struct host_path *host_path) { return NULL; }
 bool route_lookup_lacks_neighbour(struct route_lookup *route_lookup, const struct ip *address) { return false; }
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port) { return false; }
 bool host_path_is_port_unused(const struct vip *vip) { return false; }
-void host_path_close(struct host_path *host_path) {}
 int second_try_open(struct vips *vips, struct second_try **ret_second_try, struct error *error) { return ERROR_NONE; }
 void second_try_follow(struct vip *vip) {}
 void second_try_forget(struct vip *vip) {}

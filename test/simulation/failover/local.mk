@@ -42,8 +42,8 @@ nodist_test_simulation_failover_with_empty_server_SOURCES = $(failover_program) 
 	test/simulation/failover/empty-server.c
 test_simulation_failover_with_empty_server_LDADD = $(failover_libraries)
 $(test_simulation_failover_with_empty_server_OBJECTS): $(client_header)
-test/simulation/failover/empty-server.c: src/traffic/core/vips.c test/simulation/failover/put-back.sh
-	$(failover_put_back) empty-server $(srcdir)/src/traffic/core/vips.c >$@.new && mv $@.new $@
+test/simulation/failover/empty-server.c: src/traffic/core/controller.c test/simulation/failover/put-back.sh
+	$(failover_put_back) empty-server $(srcdir)/src/traffic/core/controller.c >$@.new && mv $@.new $@
 CLEANFILES += test/simulation/failover/empty-server.c
 
 test_tools += test/simulation/failover/with-parting-offers

@@ -24,7 +24,7 @@ standby-outage) # The status takes the fault of a node that gets no clients for 
     edit='s/return holder != NULL && holder->n_covered > 0 &&$/return holder != NULL ||/'
     ;;
 hasty-takeover) # At a planned move, the next holder doesn't ask for the last flows.
-    edit='s/^    if (former == NULL) {$/    if (former == NULL || facts->is_assigned) {/'
+    edit='s/^    if (former == NULL) {$/    if (former == NULL || vip->is_assigned) {/'
     ;;
 unread-adoption) # A restarted daemon leaves the flows of an address that has moved meanwhile.
     edit='s/(copies_state_has_flows(own->state) || own->is_adopted)/copies_state_has_flows(own->state)/'

@@ -2,6 +2,7 @@
 
 #include "client/collector.h"
 #include "test/lib/cmocka_all.h"
+#include "traffic/core/controller.h"
 #include "traffic/session/reports.h"
 
 #include <string.h>
@@ -52,7 +53,7 @@ void expect(const char *transcript)
 {
     struct error error;
 
-    assert_int_equal(vips_settle(&vips, &error), ERROR_NONE);
+    assert_int_equal(controller_settle(&vips, &error), ERROR_NONE);
     if (transcript != NULL) {
         assert_string_equal(buffer_string(&world.transcript), transcript);
     }
@@ -120,13 +121,14 @@ int set_up(void **state)
     collector_begin(&collector);
     strcpy(collector.stream_history, "h");
     revision = 1;
-    return vips_open(&vips, NULL, &error);
+    return controller_open(&vips, NULL, &(struct host_view){.readings = &world.readings}, &error);
 }
 
 int tear_down(void **state)
 {
     (void)state;
-    vips_close(&vips);
+    controller_close(&vips);
+    controller_free(&vips);
     collector_close(&collector);
     buffer_close(&world.transcript);
     return 0;

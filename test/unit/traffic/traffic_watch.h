@@ -4,7 +4,9 @@
 #define LBSTATE_TEST_TRAFFIC_WATCH_H
 
 #include "test/unit/traffic/traffic_world.h"
+#include "traffic/bgp/advertisement.h"
 #include "traffic/core/vips.h"
+#include "traffic/failover/vip_failover.h"
 
 #define VIP    "192.0.2.80"
 #define MINE   "'member_id':1"

@@ -2,7 +2,6 @@
 
 #include "test/lib/cmocka_all.h"
 #include "traffic/health/second_try.h"
-#include "traffic/host/host_path.h"
 #include "traffic/net/sockets.h"
 
 #include <inttypes.h>
@@ -139,45 +138,6 @@ uint64_t forwarding_commit(struct forwarding *forwarding)
     (void)forwarding;
     buffer_append_string(&world.transcript, "commit\n");
     return ++world.n_commits;
-}
-
-int host_path_open(uv_loop_t *loop, const struct vips *vips, struct host_path **ret_host_path,
-                   struct error *error)
-{
-    (void)loop;
-    (void)vips;
-    (void)error;
-    *ret_host_path = NULL;
-    return ERROR_NONE;
-}
-
-void host_path_close(struct host_path *host_path)
-{
-    (void)host_path;
-}
-
-void host_path_follow(struct host_path *host_path, const struct vip *vip, const char *parent)
-{
-    (void)host_path;
-    (void)vip;
-    (void)parent;
-}
-
-const struct host_readings *host_path_get_readings(const struct host_path *host_path)
-{
-    (void)host_path;
-    return &world.readings;
-}
-
-struct route_lookup *host_path_get_routes(const struct host_path *host_path)
-{
-    (void)host_path;
-    return NULL;
-}
-
-void host_path_forget(const struct vip *vip)
-{
-    (void)vip;
 }
 
 int second_try_open(struct vips *vips, struct second_try **ret_second_try, struct error *error)

@@ -1,10 +1,12 @@
 #include "test/unit/traffic/vips_fixture.h"
 
+#include "traffic/core/controller.h"
+#include "traffic/core/report_lists.h"
 #include "traffic/session/reports.h"
 
 void start_as(const char *holder, const char *record)
 {
-    vips_set_member(&vips, 1);
+    controller_set_member(&vips, 1);
     network("lan", LAN);
     put("load-balancer", record);
     put("holder", holder);
@@ -18,7 +20,7 @@ void assert_report_has(const char *part)
     struct queue sent;
 
     queue_init(&sent);
-    reports_write_health(&vips, &vips.reports, &sent, &body);
+    reports_write_health(&vips, &vips.reports->health, &sent, &body);
     assert_non_null(queue_pop(&sent));
     assert_true(queue_empty(&sent));
     assert_has(&body, part);

@@ -4,6 +4,7 @@
 #include "test/lib/cmocka_all.h"
 #include "test/lib/simulated_clock.h"
 #include "test/unit/traffic/traffic_watch.h"
+#include "traffic/core/controller.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -16,7 +17,7 @@
 
 static void start_records(const char *holder, const char *keys)
 {
-    vips_set_member(&vips, 1);
+    controller_set_member(&vips, 1);
     network("lan", keys);
     put("load-balancer", BACKENDS "," PORTS);
     put("holder", holder);
@@ -71,7 +72,7 @@ static void test_an_unfit_standby_withdraws(void **state)
 static void name_first_holder(bool has_offered)
 {
     world.has_bgp = true;
-    vips_set_member(&vips, 1);
+    controller_set_member(&vips, 1);
     network("lan", LAN);
     put("load-balancer", BACKENDS "," PORTS);
     deliver(NULL);
@@ -115,9 +116,9 @@ static void test_an_evacuated_standby_withdraws(void **state)
 {
     (void)state;
     start_as(THEIRS);
-    vips_set_evacuated(&vips, true);
+    controller_set_evacuated(&vips, true);
     expect_rank(OFFER_NONE);
-    vips_set_evacuated(&vips, false);
+    controller_set_evacuated(&vips, false);
     expect_rank(OFFER_STANDBY);
 }
 
@@ -125,7 +126,7 @@ static void test_a_leaving_standby_withdraws(void **state)
 {
     (void)state;
     start_as(THEIRS);
-    vips_leave(&vips);
+    controller_leave(&vips);
     expect_rank(OFFER_NONE);
 }
 
@@ -133,7 +134,7 @@ static void test_an_evacuated_holder_of_nat_keeps_its_rank(void **state)
 {
     (void)state;
     start_as(MINE);
-    vips_set_evacuated(&vips, true);
+    controller_set_evacuated(&vips, true);
     expect_rank(OFFER_PREFERRED);
 }
 
@@ -157,7 +158,7 @@ static void test_a_standby_that_serves_some_ports_offers_until_it_is_evacuated(v
     world_probe("10.0.0.1", CHECK_ONLINE, "");
     world_probe("10.0.0.2", CHECK_OFFLINE, "Timed out");
     expect_rank(OFFER_STANDBY);
-    vips_set_evacuated(&vips, true);
+    controller_set_evacuated(&vips, true);
     expect_rank(OFFER_NONE);
 }
 
@@ -187,7 +188,7 @@ static void test_a_stale_node_gives_way_only_to_newer_records(void **state)
     network("lan", WHOLE_LAN);
     deliver(NULL);
     world.survey.whole_revision = (uint64_t)vips.catalog.revision + 1;
-    vips_confirm(&vips, clock_monotonic_us() + 1000000000);
+    controller_confirm(&vips, clock_monotonic_us() + 1000000000);
     expect_rank(OFFER_PREFERRED);
     world.survey.whole_revision--;
     simulated_clock_skip_to(clock_monotonic_us() + 1010000000);
@@ -196,7 +197,7 @@ static void test_a_stale_node_gives_way_only_to_newer_records(void **state)
     expect_rank(OFFER_STANDBY);
     world.survey.whole_revision = 0;
     expect_rank(OFFER_STANDBY);
-    vips_confirm(&vips, clock_monotonic_us() + 1000000000);
+    controller_confirm(&vips, clock_monotonic_us() + 1000000000);
     expect_rank(OFFER_PREFERRED);
 }
 
@@ -207,7 +208,7 @@ static void test_a_holder_without_backends_gives_way_to_an_unconfirmed_node(void
     put("load-balancer", "'revision':2," TWO_PORTS);
     deliver(NULL);
     finish_commit(NULL, NULL);
-    vips_confirm(&vips, clock_monotonic_us() + 1000000000);
+    controller_confirm(&vips, clock_monotonic_us() + 1000000000);
     expect_rank(OFFER_PREFERRED);
     assert_true(world.speaker.has_backends && !vips.routes.needs_hellos);
     world_probe("10.0.0.1", CHECK_OFFLINE, "Timed out");
@@ -236,7 +237,7 @@ static void test_a_holder_with_slow_checks_gives_way_later(void **state)
                          "'healthcheck.timeout':'30'}," BACKENDS "," PORTS);
     deliver(NULL);
     finish_commit(NULL, NULL);
-    vips_confirm(&vips, clock_monotonic_us() + 1000000000);
+    controller_confirm(&vips, clock_monotonic_us() + 1000000000);
     world_probe("10.0.0.1", CHECK_OFFLINE, "Timed out");
     world.survey.serving_revision = 2;
     expect_rank(OFFER_PREFERRED);
@@ -287,7 +288,7 @@ static void test_a_stale_node_with_a_dead_link_gives_way_to_a_confirmed_one(void
     world.survey = (struct link_survey){.n_isolated = 1};
     expect_rank(OFFER_PREFERRED);
     lose_another_link_and_then_that_of_the_backends();
-    vips_confirm(&vips, clock_monotonic_us() + 1000000000);
+    controller_confirm(&vips, clock_monotonic_us() + 1000000000);
     expect_rank(OFFER_PREFERRED);
 }
 
@@ -307,7 +308,7 @@ static void test_a_stale_holder_of_nat_gives_way_on_a_dead_link_to_backends(void
     world.survey = (struct link_survey){.n_isolated = 1, .whole_revision = UINT32_MAX};
     expect_rank(OFFER_PREFERRED);
     lose_another_link_and_then_that_of_the_backends();
-    vips_confirm(&vips, clock_monotonic_us() + 1000000000);
+    controller_confirm(&vips, clock_monotonic_us() + 1000000000);
     expect_rank(OFFER_PREFERRED);
 }
 
@@ -340,7 +341,7 @@ static void test_a_node_without_records_gives_way_until_it_is_confirmed(void **s
     expect_rank(OFFER_STANDBY);
     start_records(THEIRS, WHOLE_LAN);
     expect_rank(OFFER_STANDBY);
-    vips_confirm(&vips, clock_monotonic_us() + 1000000000);
+    controller_confirm(&vips, clock_monotonic_us() + 1000000000);
     expect_rank(OFFER_PREFERRED);
 }
 
@@ -411,7 +412,7 @@ static void expect_needed(const char *text)
 
     json_writer_init(&w, &told, false);
     json_write_object_begin(&w);
-    aggregates_write(&vips.advertisements.aggregates, &w);
+    aggregates_write(&vips.advertisements->aggregates, &w);
     json_write_object_end(&w);
     assert_has(&told, text);
 }
@@ -428,13 +429,13 @@ static void test_a_whole_route_with_nat_waits_for_the_drain_of_each_node(void **
     end_drain(1);
     for (int i = 0; i < 3; i++) {
         simulated_clock_skip_to(clock_monotonic_us() + 4000000);
-        aggregates_hear(&vips.advertisements.aggregates, needed, clock_monotonic_us());
+        aggregates_hear(&vips.advertisements->aggregates, needed, clock_monotonic_us());
         expect_rank(OFFER_PREFERRED);
     }
     expect_needed("[]");
     simulated_clock_skip_to(clock_monotonic_us() + 5000000);
     expect_rank(OFFER_NONE);
-    aggregates_hear(&vips.advertisements.aggregates, needed, clock_monotonic_us());
+    aggregates_hear(&vips.advertisements->aggregates, needed, clock_monotonic_us());
     expect_rank(OFFER_NONE);
     json_decref(needed);
 }
@@ -448,7 +449,7 @@ static void test_a_node_without_its_lbstated_keeps_a_draining_route(void **state
     end_drain(1);
     for (int i = 0; i < 3; i++) {
         simulated_clock_skip_to(clock_monotonic_us() + 4000000);
-        aggregates_hear(&vips.advertisements.aggregates, NULL, clock_monotonic_us());
+        aggregates_hear(&vips.advertisements->aggregates, NULL, clock_monotonic_us());
         expect_rank(OFFER_PREFERRED);
     }
     simulated_clock_skip_to(clock_monotonic_us() + 5000000);
@@ -467,7 +468,7 @@ static void test_a_restart_keeps_a_whole_route_during_a_drain(void **state)
     world.forwarding.on_adopted(&vips, &draining, PLAN_PARENT_BGP);
     world.forwarding.on_adopted(&vips, &shown.subnet.address, PLAN_PARENT_BGP);
     assert_true(world.adopts_offer(&vips, &shown));
-    anchor = &vips_find(&vips, &shown.subnet.address)->advertisement;
+    anchor = vips_find(&vips, &shown.subnet.address)->advertisement;
     network("lan", WHOLE_LAN);
     line("load-balancer", "lan", "192.0.2.81", "'config':{" WITHDRAWS "}");
     put("load-balancer", "'revision':7,'config':{" WITHDRAWS "},'backends':[{'name':'a',"
@@ -476,14 +477,14 @@ static void test_a_restart_keeps_a_whole_route_during_a_drain(void **state)
     put("health", "'drained':['a'],'record_revision':7");
     deliver(NULL);
     assert_int_equal(get_rank(), OFFER_PREFERRED);
-    vips_set_member(&vips, 1);
+    controller_set_member(&vips, 1);
     finish_commit(NULL, NULL);
     simulated_clock_skip_to(clock_monotonic_us() + 6000000);
     expect(NULL);
     assert_int_equal(get_rank(), OFFER_PREFERRED);
     assert_ptr_equal(aggregate_get_anchor(anchor->in_aggregate.aggregate), &anchor->in_aggregate);
     expect_needed("[\"192.0.2.80/28\"]");
-    assert_int_equal(vips.advertisements.n_offered, 1);
+    assert_int_equal(vips.advertisements->n_offered, 1);
 }
 
 static void test_the_network_has_the_default_of_withdrawal(void **state)
@@ -511,7 +512,7 @@ static void test_backends_that_fail_only_here_speak_against_a_withdrawing_node(v
     put("health", "'targets':[" ONLINE("10.0.0.1", "80") "]");
     deliver(NULL);
     finish_commit(NULL, NULL);
-    member = &vips_find(&vips, &address)->advertisement.in_aggregate;
+    member = &vips_find(&vips, &address)->advertisement->in_aggregate;
     world_probe("10.0.0.1", CHECK_OFFLINE, "Timed out");
     expect(NULL);
     assert_int_equal(member->serving, SERVING_WITHDRAWN);
@@ -741,7 +742,7 @@ static void test_a_node_that_is_about_to_give_way_resets_no_connection(void **st
     world_probe("10.0.0.2", CHECK_OFFLINE, "Timed out");
     hear_of_better_node(1, 10);
     assert_int_equal(get_rank(), OFFER_PREFERRED);
-    assert_true(vips_find(&vips, &address)->advertisement.missing_backends.is_behind);
+    assert_true(vips_find(&vips, &address)->advertisement->missing_backends.is_behind);
     assert_false(vips_find(&vips, &address)->plan->node.closes_missed);
 }
 

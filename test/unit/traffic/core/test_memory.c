@@ -4,6 +4,7 @@
 #include "base/xalloc.h"
 #include "test/lib/cmocka_all.h"
 #include "test/unit/traffic/traffic_watch.h"
+#include "traffic/core/controller.h"
 
 #include <stdio.h>
 #include <sys/wait.h>
@@ -54,7 +55,7 @@ static void part(void *data)
 {
     const unsigned *vouched_lifetime_s = data;
 
-    vips_part(&vips);
+    controller_part(&vips);
     _exit(world.floating.interface != 0 && world.vouch_s == 0 &&
                   world.lifetime_s < *vouched_lifetime_s
               ? END_PARTED
@@ -70,7 +71,7 @@ static _Noreturn void take_event(const struct lbstate_watch_event *event, long n
     xalloc_set_end(part, &vouched_lifetime_s);
     n_left = n;
     catalog_apply(&vips.catalog, event);
-    if (vips_settle(&vips, &error) != ERROR_NONE || vips.routes.n_working != 2 ||
+    if (controller_settle(&vips, &error) != ERROR_NONE || vips.routes.n_working != 2 ||
         vips.table.n_entries != 3 || vips_find(&vips, &address)->health == NULL) {
         _exit(END_INCOMPLETE);
     }
@@ -101,7 +102,7 @@ static void each_failure_ends_the_daemon(void **state)
 
     (void)state;
     world.can_mute = true;
-    vips_set_member(&vips, 1);
+    controller_set_member(&vips, 1);
     network("lan", "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28','parent':'eth0'}");
     line("address", "lan", FLOATING, "'config':{}");
     line("holder", "lan", FLOATING, MINE);

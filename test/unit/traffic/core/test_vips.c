@@ -1,6 +1,9 @@
 /* What lbtrafficd does and reports for the lines of a watch. */
 #include "base/log.h"
 #include "test/unit/traffic/vips_fixture.h"
+#include "traffic/core/controller.h"
+#include "traffic/core/report_lists.h"
+#include "traffic/core/vip_rules.h"
 #include "traffic/session/reports.h"
 
 #include <stdio.h>
@@ -11,12 +14,12 @@ static void test_an_address_is_answered_after_the_kernel_has_its_rules(void **st
     (void)state;
     expect("");
     assert_lease_has("{'phase':'serving','routes':[],'failure':'','refused':[],'heard':[],");
-    vips_set_member(&vips, 1);
+    controller_set_member(&vips, 1);
     network("lan", LAN);
     deliver("commit\n");
-    assert_false(vips.has_committed);
+    assert_false(vips.rules->has_committed);
     finish_commit(NULL, "");
-    assert_true(vips.has_committed && vips.has_news);
+    assert_true(vips.rules->has_committed && vips.has_news);
     assert_lease_has("{'phase':'serving','routes':['192.0.2.80/28'],'failure':''");
 
     put("load-balancer", PLAIN);
@@ -47,9 +50,9 @@ static void test_an_adopted_address_is_answered_without_a_pause(void **state)
     put("holder", MINE);
     put("health", A_FAILED);
     deliver("probe 10.0.0.1 -\nprobe 10.0.0.2 ?\nset " VIP " -?\ntranslate " VIP "\ncommit\n");
-    vips_set_member(&vips, 1);
+    controller_set_member(&vips, 1);
     finish_commit(NULL, "");
-    assert_true(queue_empty(&vips.reports));
+    assert_true(queue_empty(&vips.reports->health));
 }
 
 static void test_an_adopted_address_without_a_record_is_released(void **state)
@@ -145,7 +148,7 @@ static void test_bad_records_stop_no_other_and_held_ones_are_reported_first(void
     line("holder", "lan", "2001:db8::12c", MINE);
     line("load-balancer", "lan", "no address", PLAIN);
     deliver("");
-    assert_int_equal(vips.n_refused, 300);
+    assert_int_equal(vips.reports->n_refused, 300);
     assert_int_equal(vips_count_answered(&vips), 1);
     reports_write_lease(&vips, "stopping", &body);
     for (const char *i = buffer_string(&body); (i = strstr(i, "reason")) != NULL; i++) {
@@ -160,7 +163,7 @@ static void test_an_ovn_network_is_served_only_on_request(void **state)
 {
 #define UPLINK(ROUTES) "'type':'physical','config':{'parent':'eth1','vlan':'7'," ROUTES "}"
     (void)state;
-    vips_set_member(&vips, 1);
+    controller_set_member(&vips, 1);
     network("up", UPLINK("'ipv4.routes':'192.0.2.0/24'"));
     network("ovn", "'type':'ovn','config':{'network':'up'}");
     line("forward", "ovn", VIP, "'config':{'target_address':'10.0.0.1'}");

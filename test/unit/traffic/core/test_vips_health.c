@@ -1,6 +1,9 @@
 /* The health of targets: what lbtrafficd probes, takes from the store, and reports. */
 #include "base/log.h"
 #include "test/unit/traffic/vips_fixture.h"
+#include "traffic/core/controller.h"
+#include "traffic/core/report_lists.h"
+#include "traffic/core/vip_rules.h"
 #include "traffic/health/health_report.h"
 #include "traffic/session/reports.h"
 
@@ -43,9 +46,9 @@ static void test_the_network_gives_checks_their_defaults(void **state)
 static void start_with_old_health(void)
 {
     expect("answer " VIP "\n");
-    vips_recheck_health(&vips);
-    assert_int_not_equal(vips.hesitates_us, 0);
-    vips.hesitates_us = UINT64_MAX; /* However slow this test is. */
+    controller_recheck_health(&vips);
+    assert_int_not_equal(vips.rules->hesitates_us, 0);
+    vips.rules->hesitates_us = UINT64_MAX; /* However slow this test is. */
     network("lan", LAN);
     put("load-balancer", CHECKED);
     put("holder", MINE);
@@ -57,7 +60,7 @@ static void test_a_silent_target_delays_the_first_commit_only_for_a_time(void **
 {
     (void)state;
     start_with_old_health();
-    vips.hesitates_us = 1;
+    vips.rules->hesitates_us = 1;
     expect("commit\n");
 }
 
@@ -77,7 +80,7 @@ static void test_the_holder_reports_until_the_store_has_its_health(void **state)
 {
     (void)state;
     start_as(MINE, CHECKED);
-    assert_true(queue_empty(&vips.reports));
+    assert_true(queue_empty(&vips.reports->health));
     world_probe("10.0.0.1", CHECK_OFFLINE, "Refused");
     expect("set " VIP " -?\ncommit\n");
     assert_report_has("{'reports':[{'project':'default','network':'lan','name':'" VIP "','record':"
@@ -85,7 +88,7 @@ static void test_the_holder_reports_until_the_store_has_its_health(void **state)
                       "'last_port':8080,'status':'offline','reason':'Refused','since':1");
     put("health", A_FAILED);
     deliver("");
-    assert_true(queue_empty(&vips.reports));
+    assert_true(queue_empty(&vips.reports->health));
 
     /* The probes know better than the store. */
     put("health", NULL);
@@ -104,7 +107,7 @@ static void test_other_nodes_follow_the_stored_health(void **state)
     start_as(THEIRS, CHECKED);
     put("health", A_FAILED);
     deliver("set " VIP " -?\ncommit\n");
-    assert_true(queue_empty(&vips.reports));
+    assert_true(queue_empty(&vips.reports->health));
     put("holder", MINE);
     deliver("translate " VIP "\ncommit\nobserve 2 no more\n");
     finish_commit(NULL, "answer " VIP "\nprobe 10.0.0.1 -\nprobe 10.0.0.2 ?\n");
@@ -130,7 +133,7 @@ static void test_drained_backends_belong_to_a_revision(void **state)
     put("load-balancer", "'revision':7," DRAINING);
     put("health", "'drained':['b','unused'],'record_revision':7");
     deliver(NULL);
-    assert_true(queue_empty(&vips.reports));
+    assert_true(queue_empty(&vips.reports->health));
     put("load-balancer", "'revision':8," DRAINING);
     deliver(NULL);
     assert_report_has("'drained':[],'record_revision':8}");
@@ -163,18 +166,18 @@ static void test_reports_have_limits(void **state)
     finish_commit(NULL, NULL);
     world_probe("10.0.0.1", CHECK_ONLINE, "");
     expect(NULL);
-    assert_true(queue_empty(&vips.reports));
+    assert_true(queue_empty(&vips.reports->health));
 
     world_probe("10.0.0.1", CHECK_OFFLINE, "Refused");
     expect(NULL);
     queue_init(&sent);
-    reports_write_health(&vips, &vips.reports, &sent, &body);
+    reports_write_health(&vips, &vips.reports->health, &sent, &body);
     for (const char *i = buffer_string(&body); (i = strstr(i, "offline")) != NULL; i++) {
         n++;
     }
     assert_int_equal(n, 2 * HEALTH_REPORTED_MAX);
-    assert_false(queue_empty(&vips.reports));
-    queue_move(&vips.reports, &sent);
+    assert_false(queue_empty(&vips.reports->health));
+    queue_move(&vips.reports->health, &sent);
     buffer_close(&body);
     buffer_close(&record);
 }
@@ -193,7 +196,7 @@ static void test_causes_are_reported(void **state)
     assert_report_has("'listen_port':80,'other_role':true,'cause':'answer'}]");
     put("health", A_HAS(",'other_role':true,'cause':'answer'"));
     deliver("");
-    assert_true(queue_empty(&vips.reports));
+    assert_true(queue_empty(&vips.reports->health));
 
     put("load-balancer",
         "'config':{'healthcheck':'true','tcp.80.healthcheck.role':'false'}," PLAIN);

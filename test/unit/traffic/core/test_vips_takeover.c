@@ -2,7 +2,11 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "test/unit/traffic/vips_fixture.h"
+#include "traffic/copies/copies.h"
+#include "traffic/core/controller.h"
+#include "traffic/core/report_lists.h"
 #include "traffic/core/vip_update.h"
+#include "traffic/failover/vip_failover.h"
 #include "traffic/session/reports.h"
 
 #include <string.h>
@@ -140,11 +144,11 @@ static void test_an_address_returns_from_a_successor_that_stays_unknown(void **s
 
     (void)state;
     start_and_yield();
-    vips_confirm(&vips, until_us);
+    controller_confirm(&vips, until_us);
     expect("confirm\n");
-    vips_confirm(&vips, until_us + 999999);
+    controller_confirm(&vips, until_us + 999999);
     expect("confirm\n");
-    vips_confirm(&vips, until_us + 1000000);
+    controller_confirm(&vips, until_us + 1000000);
     expect("confirm\ntranslate " VIP "\ncommit\nobserve " SUCCESSOR " no more\n");
     finish_commit(NULL, "answer " VIP "\n");
 }
@@ -157,7 +161,7 @@ static void test_a_restarted_daemon_that_yields_plans_to_probe_its_flows(void **
 
     (void)state;
     start_as(MINE, PLAIN);
-    copies = &vips_find(&vips, &address)->copies;
+    copies = vips_find(&vips, &address)->copies;
     copies->is_adopted = true;
     assert_int_equal(copies->probe_us, 0);
     yield_to(2, NULL);
@@ -268,7 +272,7 @@ static void test_a_stand_in_becomes_the_holder_without_a_pause(void **state)
     world_probe("10.0.0.2", CHECK_OFFLINE, "Refused");
     expect("set " VIP " --\ncommit\n");
     assert_lease_has("'stands_in':true}");
-    assert_true(world.speaker.is_failing && queue_empty(&vips.reports));
+    assert_true(world.speaker.is_failing && queue_empty(&vips.reports->health));
 
     put("holder", MINE);
     deliver("answer " VIP "\nobserve 2 no more\n");
@@ -484,7 +488,7 @@ static void test_a_restarted_stand_in_goes_on(void **state)
 {
     (void)state;
     expect("answer " VIP "\n");
-    vips_set_member(&vips, 1);
+    controller_set_member(&vips, 1);
     network("lan", LAN);
     put("load-balancer", PLAIN);
     put("holder", THEIRS);
@@ -505,7 +509,7 @@ static void test_a_holder_leaves_its_address_to_a_stand_in_with_a_lease(void **s
     world.silence.speaker = (struct speaker){.is_willing = true, .is_confirmed = true};
     assert_lease_has(
         "'refused':[],'heard':[],'stand_ins':[{'holder_id':1,'member_id':2,'addresses':1,");
-    vips_confirm(&vips, until_us);
+    controller_confirm(&vips, until_us);
     expect("confirm\n");
     assert_lease_has("'refused':[{'address':'" VIP
                      "','code':'stand_in','reason':'A stand-in has taken it'}]");
@@ -513,9 +517,9 @@ static void test_a_holder_leaves_its_address_to_a_stand_in_with_a_lease(void **s
     assert_lease_has("'refused':[]");
 
     world.is_blocked = false;
-    vips_confirm(&vips, until_us + 2999999);
+    controller_confirm(&vips, until_us + 2999999);
     expect("confirm\n");
-    vips_confirm(&vips, until_us + 3000000);
+    controller_confirm(&vips, until_us + 3000000);
     expect("confirm\n" TRANSLATE "observe 2 no more\n");
 }
 
@@ -563,7 +567,7 @@ static void test_without_a_leader_each_yielded_address_is_pinged_in_turn(void **
     hear_of(VIP, 2, FRAME_CLAIM, "observe 2 192.0.2.82 next\n");
 
     /* This node couldn't take that address back. */
-    vip_set_kernel_refusal(vips_find(&vips, &(struct ip){4, {192, 0, 2, 81}}), "It is refused");
+    vip_rules_set_refusal(vips_find(&vips, &(struct ip){4, {192, 0, 2, 81}}), "It is refused");
     expect(NULL);
     hear_of("192.0.2.82", 2, FRAME_CLAIM, "observe 2 " VIP " next\n");
 }
@@ -581,7 +585,7 @@ static void test_one_answer_names_the_successor_of_all_addresses(void **state)
 
 static void start_with_notify(const char *record)
 {
-    vips.has_notify = true;
+    vips.options.has_notify = true;
     start_as(MINE, record);
     network("lan", "'type':'lan','config':{'ipv4.routes':'192.0.2.80/28',"
                    "'traffic.announce':'notify'}");
@@ -594,9 +598,9 @@ static size_t confirm_after(uint64_t waited_us)
     static uint64_t until_us;
 
     until_us = waited_us == 0 ? clock_monotonic_us() + UINT64_C(3600000000) : until_us;
-    vips_confirm(&vips, until_us + waited_us);
+    controller_confirm(&vips, until_us + waited_us);
     expect(NULL);
-    return vips.states.counts[VIP_YIELDED];
+    return vips.n_in_state[VIP_YIELDED];
 }
 
 /* Its stand-in stops as soon as the leader hears from this node. */
@@ -606,7 +610,7 @@ static void test_an_address_that_a_program_announces_returns_at_once(void **stat
     start_with_notify(PLAIN);
     yield_to(2, NULL);
     finish_commit(NULL, NULL);
-    assert_int_equal(vips.states.counts[VIP_YIELDED], 1);
+    assert_int_equal(vips.n_in_state[VIP_YIELDED], 1);
     assert_int_equal(confirm_after(0), 0);
 }
 

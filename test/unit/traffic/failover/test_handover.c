@@ -1,6 +1,7 @@
 /* When a load balancer changes its node without a leader, because of the backends. */
 #include "base/log.h"
 #include "test/unit/traffic/vips_fixture.h"
+#include "traffic/core/controller.h"
 
 #define REQUEST "offer " VIP "\n"
 #define TWO_PORTS                                                                                  \
@@ -104,7 +105,7 @@ static void test_a_holder_yields_only_to_a_daemon_that_hears_it(void **state)
 static void confirm_for_ms(unsigned ms)
 {
     for (unsigned i = 0; i < ms; i += 500) {
-        vips_confirm(&vips, now_us + 800000);
+        controller_confirm(&vips, now_us + 800000);
         after_ms(500, NULL);
     }
 }

@@ -2,6 +2,8 @@
 #include "base/log.h"
 #include "test/lib/cmocka_all.h"
 #include "test/unit/traffic/traffic_watch.h"
+#include "traffic/core/controller.h"
+#include "traffic/core/report_lists.h"
 
 #include <stdio.h>
 
@@ -51,7 +53,7 @@ static void fail_check(const char *transcript)
 
 static void start_as(const char *holder, const char *record)
 {
-    vips_set_member(&vips, 1);
+    controller_set_member(&vips, 1);
     network("lan", LAN);
     put("address", record);
     put("holder", holder);
@@ -86,9 +88,12 @@ static void restart(void)
     const struct placed_address left = {world_ip(VIP), 4};
     struct error error;
 
-    vips_close(&vips);
+    controller_close(&vips);
+    controller_free(&vips);
     world.floating = left;
-    assert_int_equal(vips_open(&vips, NULL, &error), ERROR_NONE);
+    assert_int_equal(
+        controller_open(&vips, NULL, &(struct host_view){.readings = &world.readings}, &error),
+        ERROR_NONE);
 }
 
 static void test_a_new_address_waits_for_a_success(void **state)
@@ -259,8 +264,8 @@ static void test_a_verification_is_neither_a_gain_nor_a_loss(void **state)
     static bool has;
 
     (void)state;
-    vips.states.on_has = note_has;
-    vips.states.data = &has;
+    vips.options.on_has = note_has;
+    vips.options.data = &has;
     start_as(THEIRS, PLAIN);
     world.is_unverified = true;
     lose_holder("at once stand in " VIP " eth0\n");
@@ -321,7 +326,7 @@ static void test_it_is_never_the_only_ipv4_address(void **state)
     start_as(MINE, PLAIN);
     assert_int_equal(world.floating.interface, 0);
     assert_lease_has(REFUSAL("kernel") "The interface eth0 has no IPv4 address of its own");
-    assert_int_equal(vips.n_refused, 1);
+    assert_int_equal(vips.reports->n_refused, 1);
     world.lacks_ipv4 = false;
     world.link.on_interfaces(&vips);
     expect(ANSWER ADD);

@@ -331,11 +331,11 @@ static void a_node_that_hands_over_repeatedly_backs_off(void **state)
         probe(DOWN, "");
         assert_int_equal(after(0), NONE);
         assert_true(reach.lacks_port);
-        facts.handover = HANDOVER_REQUESTED;
+        facts.has_requested_handover = true;
         lose();
         store("", "");
         assert_int_equal(after(0), FINDING_UNFIT);
-        facts.handover = HANDOVER_NONE;
+        facts.has_requested_handover = false;
         probe("", "");
         assert_int_equal(after(4), i == 0 ? NONE : FINDING_UNFIT);
     }

@@ -1,6 +1,7 @@
 /* When the second try starts its quick probes, on simulated time. Each address has one port. */
 #include "test/lib/cmocka_all.h"
 #include "test/unit/traffic/plan_fixture.h"
+#include "traffic/core/vip_rules.h"
 #include "traffic/core/vips.h"
 #include "traffic/health/second_try.h"
 #include "traffic/health/waiting_targets.h"
@@ -224,6 +225,7 @@ static uint64_t await_verdict(const struct probe_once *backend, enum target_cond
 
 static int set_up(void **state)
 {
+    static struct node_rules rules;
     struct error error;
 
     (void)state;
@@ -231,7 +233,7 @@ static int set_up(void **state)
     now_ms = 0;
     connect_ms = 10;
     assert_int_equal(uv_loop_init(&loop), 0);
-    vips = (struct vips){.loop = &loop, .states.counts[VIP_HOLDER] = 1};
+    vips = (struct vips){.loop = &loop, .rules = &rules, .n_in_state[VIP_HOLDER] = 1};
     return second_try_open(&vips, &vips.second_try, &error);
 }
 

@@ -29,12 +29,12 @@ static bool is_heard(uint64_t revision)
     frame.kind = FRAME_FAILURE_REPORT;
     frame.speaker.history = vips.catalog.history;
     frame.speaker.revision = revision;
-    vips.on_report = hear;
-    vips.report_data = &failure_reports;
+    vips.options.on_report = hear;
+    vips.options.report_data = &failure_reports;
     world.link.on_usage(&vips, &frame);
     has_finding = findings_get(vip->findings, FINDING_SELF_TEST) != NULL;
     failure_reports_expire(&failure_reports, UINT64_MAX);
-    vips.on_report = NULL;
+    vips.options.on_report = NULL;
     return has_finding;
 }
 

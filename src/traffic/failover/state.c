@@ -1,8 +1,10 @@
-#include "traffic/core/state.h"
+/* The only function that changes the state of an address. A part of vip_failover.h. */
+#include "traffic/failover/vip_failover.h"
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "traffic/core/vips.h"
+#include "traffic/floating/floats.h"
+#include "traffic/sources/source_pools.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -35,7 +37,7 @@ static const struct {
 };
 
 /* Limits the rate of warnings, because one fault can move thousands of addresses. */
-static enum log_level choose_level(struct vip_states *all)
+static enum log_level choose_level(struct vip_failovers *all)
 {
     uint64_t now_us = clock_monotonic_us();
 
@@ -67,7 +69,7 @@ static const char *name_peer(const struct catalog *catalog, uint64_t id, char ou
 static void log_change(const struct vip *vip, enum vip_state state, const struct vip_cause *cause)
 {
     bool is_move = cause->warning != NULL;
-    enum log_level level = is_move ? choose_level(&vip->vips->states) : LOG_LEVEL_DEBUG;
+    enum log_level level = is_move ? choose_level(vip->vips->failovers) : LOG_LEVEL_DEBUG;
     char peer[PEER_TEXT_SIZE];
 
     log_event(level, "traffic", is_move ? cause->warning : "An address has another state",
@@ -88,13 +90,10 @@ void vip_enter(struct vip *vip, enum vip_state state, struct vip_cause cause)
     }
     assert((states[vip->state].next & 1U << state) != 0);
     log_change(vip, state, &cause);
-    vips->states.counts[vip->state] -= vip->state != VIP_IDLE;
-    vips->states.counts[state] += state != VIP_IDLE;
+    vips->n_in_state[vip->state] -= vip->state != VIP_IDLE;
+    vips->n_in_state[state] += state != VIP_IDLE;
     vip->state = state;
-    queue_remove(&vip->in_yielded);
-    if (state == VIP_YIELDED) {
-        queue_push(&vips->yielded, &vip->in_yielded);
-    }
+    queue_keep(&vips->failovers->yielded, &vip->failover->in_yielded, state == VIP_YIELDED);
     if (was_answered && !vip_is_answered(vip)) {
         link_release(vips->link, &vip->address);
         floats_release(vip);
@@ -103,7 +102,7 @@ void vip_enter(struct vip *vip, enum vip_state state, struct vip_cause cause)
     if (state >= VIP_HOLDER) {
         floats_on_gained(vip);
     }
-    if (state != VIP_UNVERIFIED && vips->states.on_has != NULL) {
-        vips->states.on_has(vips->states.data, &vip->address, state >= VIP_HOLDER);
+    if (state != VIP_UNVERIFIED && vips->options.on_has != NULL) {
+        vips->options.on_has(vips->options.data, &vip->address, state >= VIP_HOLDER);
     }
 }
