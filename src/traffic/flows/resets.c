@@ -2,63 +2,30 @@
 
 #include "base/log.h"
 #include "traffic/flows/flow_batch.h"
-#include "traffic/net/checksum.h"
-#include "traffic/net/ip_packet.h"
-#include "traffic/net/probe_target.h"
 #include "traffic/net/socket_marks.h"
+#include "traffic/net/tcp_segment.h"
 
 #include <errno.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#define SEGMENT_SIZE     20
-#define IPV4_HEADER_SIZE 20
-#define IPV6_HEADER_SIZE 40
-#define HOP_LIMIT        64
-#define SYN              0x02
-#define SYN_ACK          0x12
+#define SYN_ACK (TH_SYN | TH_ACK)
 
 #define CLIENT_FLOW_S 10
-
-/* Writes a segment to the zeroed OUT, and returns its size. The kernel completes an IPv4 header. */
-static size_t write_packet(uint8_t *out, const struct probe_target *from,
-                           const struct probe_target *to, uint8_t flags)
-{
-    bool is_ipv4 = to->address.family == 4;
-    size_t address_size = is_ipv4 ? 4 : 16;
-    uint8_t *segment = out + (is_ipv4 ? IPV4_HEADER_SIZE : IPV6_HEADER_SIZE);
-    uint8_t *addresses = segment - 2 * address_size; /* The last fields of either IP header. */
-
-    if (is_ipv4) {
-        out[0] = 0x45;
-        out[8] = HOP_LIMIT;
-        out[9] = IPPROTO_TCP;
-    } else {
-        out[0] = 0x60;
-        ip_packet_put_16(out + 4, SEGMENT_SIZE);
-        out[6] = IPPROTO_TCP;
-        out[7] = HOP_LIMIT;
-    }
-    memcpy(addresses, from->address.bytes, address_size);
-    memcpy(addresses + address_size, to->address.bytes, address_size);
-    ip_packet_put_16(segment, from->port);
-    ip_packet_put_16(segment + 2, to->port);
-    segment[11] = flags == SYN_ACK ? RESETS_ACKNOWLEDGED : 0;
-    segment[12] = SEGMENT_SIZE / 4 << 4;
-    segment[13] = flags;
-    checksum_put(
-        checksum_add(IPPROTO_TCP + SEGMENT_SIZE, addresses, 2 * address_size + SEGMENT_SIZE),
-        segment + 16);
-    return (size_t)(segment - out) + SEGMENT_SIZE;
-}
 
 static void provoke(int fd, struct probe_target from, struct probe_target to, uint8_t flags)
 {
     const struct probe_target host = {.address = to.address};
     const union socket_address address = probe_target_to_socket(&host);
-    uint8_t packet[IPV6_HEADER_SIZE + SEGMENT_SIZE] = {0};
+    const struct tcp_segment segment = {.from = from,
+                                        .to = to,
+                                        .acknowledged = flags == SYN_ACK ? RESETS_ACKNOWLEDGED : 0,
+                                        .flags = flags,
+                                        .is_stray = true};
+    uint8_t packet[TCP_SEGMENT_SIZE_MAX];
 
-    (void)sendto(fd, packet, write_packet(packet, &from, &to, flags), MSG_DONTWAIT, &address.any,
+    (void)sendto(fd, packet, tcp_segment_write(&segment, packet), MSG_DONTWAIT, &address.any,
                  sizeof address);
 }
 
@@ -103,10 +70,10 @@ static int provoke_family(int family, const struct flow *flows, size_t n_flows,
             provoke(fd, listen, client, SYN_ACK);
         }
         if (ends == RESET_PROBE_TARGET) {
-            provoke(fd, client, listen, SYN);
+            provoke(fd, client, listen, TH_SYN);
         }
         if (flow->is_translated && (ends == RESET_BOTH || ends == RESET_SILENT_TARGET)) {
-            provoke(fd, source, target, SYN);
+            provoke(fd, source, target, TH_SYN);
         }
         if (flow->is_translated && (ends == RESET_BOTH || ends == RESET_TARGET_WITHOUT_SYN)) {
             provoke(fd, source, target, SYN_ACK);

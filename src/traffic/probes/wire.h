@@ -8,7 +8,7 @@
 
 #include "rules/ip.h"
 #include "traffic/net/mac.h"
-#include "traffic/probes/tcp_segment.h"
+#include "traffic/net/tcp_segment.h"
 
 #include <uv.h>
 

@@ -1,7 +1,7 @@
 #include "traffic/selftest/trial_packet.h"
 
 #include "traffic/net/trial_mark.h"
-#include "traffic/probes/tcp_segment.h"
+#include "traffic/net/tcp_segment.h"
 
 #include <assert.h>
 #include <netinet/icmp6.h>

@@ -1,6 +1,6 @@
 /* The pure parts of the probes of direct return: how often a probe group is probed, and the packets. */
 #include "traffic/probes/probe_group.h"
-#include "traffic/probes/tcp_segment.h"
+#include "traffic/net/tcp_segment.h"
 
 #include <netinet/tcp.h>
 #include <setjmp.h>

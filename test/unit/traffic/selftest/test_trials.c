@@ -2,7 +2,7 @@
 #include "test/unit/traffic/plan_fixture.h"
 #include "traffic/net/checksum.h"
 #include "traffic/net/trial_mark.h"
-#include "traffic/probes/tcp_segment.h"
+#include "traffic/net/tcp_segment.h"
 #include "traffic/selftest/failure_level.h"
 #include "traffic/selftest/router_way.h"
 #include "traffic/selftest/trial_excuse.h"

@@ -1,5 +1,4 @@
-/* tcp_segment.h - a TCP segment in an IP packet, as the probes of direct return send and get it. Pure
- * functions. */
+/* tcp_segment.h - writes and parses a TCP segment in an IP packet. Pure functions. */
 #ifndef LBSTATE_TRAFFIC_TCP_SEGMENT_H
 #define LBSTATE_TRAFFIC_TCP_SEGMENT_H
 
@@ -20,6 +19,7 @@ struct tcp_segment {
     size_t size;
     uint16_t mark; /* For writing: the IPv4 id or IPv6 flow label; marks the self-test's packets. */
     uint8_t hops;  /* The TTL. For writing, 0 stands for a client's usual TTL. */
+    bool is_stray; /* For writing: it opens no connection, so it offers no window and no MSS. */
 };
 
 /* Writes the IP packet with SEGMENT to OUT, and returns its size. */

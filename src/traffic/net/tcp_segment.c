@@ -1,4 +1,4 @@
-#include "traffic/probes/tcp_segment.h"
+#include "traffic/net/tcp_segment.h"
 
 #include "traffic/net/ip_packet.h"
 
@@ -14,7 +14,8 @@
 
 size_t tcp_segment_write(const struct tcp_segment *segment, uint8_t out[TCP_SEGMENT_SIZE_MAX])
 {
-    size_t header_size = TCP_SIZE + ((segment->flags & TH_SYN) != 0 ? TCPOLEN_MAXSEG : 0);
+    const bool has_mss = (segment->flags & TH_SYN) != 0 && !segment->is_stray;
+    size_t header_size = TCP_SIZE + (has_mss ? TCPOLEN_MAXSEG : 0);
     const struct ip_packet packet = {.from = segment->from.address,
                                      .to = segment->to.address,
                                      .protocol = IPPROTO_TCP,
@@ -31,8 +32,8 @@ size_t tcp_segment_write(const struct tcp_segment *segment, uint8_t out[TCP_SEGM
     ip_packet_put_32(tcp + 8, segment->acknowledged);
     tcp[12] = (uint8_t)(header_size / 4 << 4);
     tcp[13] = segment->flags;
-    ip_packet_put_16(tcp + 14, TCP_SEGMENT_WINDOW);
-    if (header_size > TCP_SIZE) {
+    ip_packet_put_16(tcp + 14, segment->is_stray ? 0 : TCP_SEGMENT_WINDOW);
+    if (has_mss) {
         tcp[TCP_SIZE] = TCPOPT_MAXSEG;
         tcp[TCP_SIZE + 1] = TCPOLEN_MAXSEG;
         ip_packet_put_16(tcp + TCP_SIZE + 2, RECEIVED_DATA_MAX);
