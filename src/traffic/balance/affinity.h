@@ -8,7 +8,7 @@
 #ifndef LBSTATE_TRAFFIC_AFFINITY_H
 #define LBSTATE_TRAFFIC_AFFINITY_H
 
-#include "traffic/balance/slots.h"
+#include "traffic/balance/spread.h"
 
 /* Returns how many slots PORT should have. The number doesn't depend on the targets' states. */
 size_t affinity_count_slots(const struct service_port *port);

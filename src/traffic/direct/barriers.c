@@ -4,7 +4,8 @@
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "traffic/direct/entrances.h"
-#include "traffic/kernel/loader.h"
+#include "traffic/kernel/address_state.h"
+#include "traffic/kernel/table_names.h"
 #include "traffic/net/rtnetlink.h"
 #include "traffic/net/sysctl.h"
 

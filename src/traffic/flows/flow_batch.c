@@ -2,7 +2,6 @@
 
 #include "traffic/flows/flow_hints.h"
 #include "traffic/flows/flow_message.h"
-#include "traffic/flows/resets.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,7 +1,6 @@
 #include "traffic/flows/flow_message.h"
 
 #include "traffic/flows/flow_hints.h"
-#include "traffic/flows/resets.h"
 #include "traffic/net/trial_mark.h"
 
 #include <arpa/inet.h>

@@ -155,7 +155,7 @@ static void take_open_flow(struct lasting_flows *flows, const struct flow *flow,
 static bool keep_port(struct lasting_flows *flows, const struct flow *flow,
                       const struct service *service, const struct lasting *known)
 {
-    if (!port_reuse_is_too_early(flow, known == NULL ? 0 : get_now_s(flows) - known->found_s)) {
+    if (!timeouts_is_reuse_too_early(flow, known == NULL ? 0 : get_now_s(flows) - known->found_s)) {
         return false;
     }
     lasting_enqueue(flows, (struct queued){flow_record_of(flow), FLOW_SET_TIMEOUT,

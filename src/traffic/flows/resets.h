@@ -18,9 +18,6 @@
 #include "base/buffer.h"
 #include "traffic/kernel/nat.h"
 
-/* A translated flow gets this conntrack label, too, if its client answers a probe with a reset. */
-#define RESETS_PROVOKED_LABEL 123
-
 /* What a stray SYN-ACK acknowledges, and so the number of a reset that answers it. Conntrack would
  * take 0 for the answer to a SYN of an inserted flow. A stray SYN has the number 0. */
 #define RESETS_ACKNOWLEDGED 2

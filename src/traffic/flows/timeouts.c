@@ -1,11 +1,13 @@
 #include "traffic/flows/timeouts.h"
 
 #include "base/crc32.h"
+#include "traffic/kernel/nat.h"
 #include "traffic/kernel/rule_text.h"
 #include "traffic/net/sysctl.h"
 #include "traffic/sources/port_reuse.h"
 
 #include <inttypes.h>
+#include <linux/netfilter/nf_conntrack_tcp.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
@@ -299,4 +301,11 @@ void timeouts_define(const struct timeouts *timeouts, const char *existing, stru
                           get_name(make_policy(timeouts, KIND_SESSION, idle_timeouts_s[i])).text);
         }
     }
+}
+
+bool timeouts_is_reuse_too_early(const struct flow *flow, uint32_t age_s)
+{
+    return flow->tcp_state == TCP_CONNTRACK_TIME_WAIT && flow->left_s <= PORT_REUSE_WAIT_S &&
+           (flow->has_unacknowledged ||
+            (flow->is_closed_by_target && age_s + TIMEOUTS_TIME_WAIT_S >= PORT_ORDER_S));
 }

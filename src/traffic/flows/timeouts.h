@@ -24,6 +24,8 @@
  * port_reuse.h has the exception. */
 #define TIMEOUTS_TIME_WAIT_S 63
 
+struct flow;
+
 /* The kernel's states of a flow that have a timeout, in the order in which a flow passes them. */
 enum timeout_state {
     TIMEOUT_SYN_SENT,
@@ -71,6 +73,11 @@ uint32_t timeouts_of_port(const struct timeouts *timeouts, const struct service 
 /* Returns each timeout that a packet can give a flow in STATE, with any object or none. Pure. */
 struct timeout_list timeouts_list_possible(const struct timeouts *timeouts,
                                            enum timeout_state state);
+
+/* True: the closed FLOW needs its port for longer than port_reuse.h allows. Either it has data that an
+ * end will send again, or its target's TIME_WAIT outlasts the order. The flow began AGE_S ago.
+ * Pure. */
+bool timeouts_is_reuse_too_early(const struct flow *flow, uint32_t age_s);
 
 /* Adds the placeholders of timeouts.nft to VALUES (rule_text.h). EXISTING, which may be NULL, has
  * the names of the objects that the table has already, each followed by a space. Pure. */

@@ -1,8 +1,8 @@
 #include "traffic/host/detours.h"
 
 #include "base/clock.h"
-#include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
+#include "traffic/kernel/table_names.h"
 
 #include <errno.h>
 #include <ifaddrs.h>

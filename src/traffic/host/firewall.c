@@ -1,6 +1,7 @@
 /* Evaluates the firewall's chains for a packet that is only partly known. */
 #include "traffic/host/firewall_rules.h"
-#include "traffic/kernel/ruleset.h"
+
+#include "traffic/kernel/table_names.h"
 
 #include <arpa/inet.h>
 #include <linux/if_ether.h>

@@ -1,7 +1,7 @@
 /* Reads nftables: filter chains, nat chains that may precede lbstate's, and their jump targets. */
 #include "traffic/host/firewall_rules.h"
 #include "traffic/kernel/nfnetlink.h"
-#include "traffic/kernel/ruleset.h"
+#include "traffic/kernel/table_names.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

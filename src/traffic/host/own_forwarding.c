@@ -2,8 +2,8 @@
 
 #include "base/log.h"
 #include "traffic/kernel/nfnetlink.h"
-#include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/sets.h"
+#include "traffic/kernel/table_names.h"
 #include "traffic/net/inventory.h"
 #include "traffic/net/rtnetlink.h"
 #include "traffic/net/sysctl.h"

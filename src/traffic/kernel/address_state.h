@@ -9,6 +9,18 @@ struct address_state {
     bool is_held;
 };
 
+/* What one load of the rules changes for an address. */
+struct load_change {
+    struct ip address;
+    const struct plan *old_plan; /* NULL: the address had no rules. */
+    const struct plan *new_plan;
+    bool was_held;
+    bool is_held;
+
+    /* Output: why the kernel has refused the service and has none of its elements. For free(). */
+    char *refusal;
+};
+
 static inline bool address_state_is_floating(const struct address_state *state)
 {
     return state->plan != NULL && state->plan->service->is_floating;

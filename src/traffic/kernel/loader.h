@@ -4,6 +4,7 @@
 #define LBSTATE_TRAFFIC_LOADER_H
 
 #include "traffic/host/bridges.h"
+#include "traffic/kernel/address_state.h"
 #include "traffic/kernel/element.h"
 #include "traffic/kernel/ruleset_fallback.h"
 #include "traffic/kernel/ruleset.h"
@@ -12,17 +13,6 @@
 
 struct loader;
 struct mnl_socket;
-
-struct load_change {
-    struct ip address;
-    const struct plan *old_plan; /* NULL: the address had no rules. */
-    const struct plan *new_plan;
-    bool was_held;
-    bool is_held;
-
-    /* Output: why the kernel has refused the service and has none of its elements. For free(). */
-    char *refusal;
-};
 
 /* Call it while few descriptors are open (ruleset_open()). The errors are forwarding_open()'s. */
 MUST_CHECK int loader_open(struct loader **ret_loader, struct error *error);

@@ -60,6 +60,10 @@ struct element nat_counter(const struct service *service, const struct service_p
 struct element nat_backend_counter(const struct service *service,
                                    const struct service_backend *backend);
 
+/* The conntrack label of the flows of flows/resets.h. A translated flow gets it, too, if its client
+ * answers a probe with a reset. */
+#define RESETS_PROVOKED_LABEL 123
+
 /* An entry of the kernel's connection tracking. */
 struct flow {
     uint8_t protocol;

@@ -1,6 +1,6 @@
 #include "traffic/kernel/sets.h"
 
-#include "traffic/kernel/ruleset.h"
+#include "traffic/kernel/table_names.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

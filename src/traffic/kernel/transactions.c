@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 #include "traffic/kernel/nfnetlink.h"
-#include "traffic/kernel/ruleset.h"
+#include "traffic/kernel/table_names.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -2,7 +2,8 @@
 #ifndef LBSTATE_TRAFFIC_INVENTORY_H
 #define LBSTATE_TRAFFIC_INVENTORY_H
 
-#include "traffic/net/interfaces.h"
+#include "base/error.h"
+#include "traffic/net/interface.h"
 
 #include <stdlib.h>
 

@@ -1,11 +1,9 @@
 #include "traffic/sources/port_reuse.h"
 
-#include "traffic/flows/timeouts.h"
 #include "traffic/kernel/rule_text.h"
 #include "traffic/sources/source_ports.h"
 
 #include <assert.h>
-#include <linux/netfilter/nf_conntrack_tcp.h>
 
 #define BLOCK_PORTS (SOURCE_PORTS / PORT_BLOCKS)
 
@@ -32,11 +30,4 @@ void port_reuse_define(struct buffer *values)
 
         buffer_printf(values, "%u %u-%u ", PORT_BLOCKS + i, first, first + BLOCK_PORTS - 1);
     }
-}
-
-bool port_reuse_is_too_early(const struct flow *flow, uint32_t age_s)
-{
-    return flow->tcp_state == TCP_CONNTRACK_TIME_WAIT && flow->left_s <= PORT_REUSE_WAIT_S &&
-           (flow->has_unacknowledged ||
-            (flow->is_closed_by_target && age_s + TIMEOUTS_TIME_WAIT_S >= PORT_ORDER_S));
 }

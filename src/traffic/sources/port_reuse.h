@@ -9,7 +9,6 @@
 #define LBSTATE_TRAFFIC_PORT_REUSE_H
 
 #include "base/buffer.h"
-#include "traffic/kernel/nat.h"
 
 #include <stdint.h>
 
@@ -48,9 +47,5 @@ uint32_t port_reuse_get_block(uint32_t sequence, uint64_t tick);
 
 /* Adds the placeholders of port_reuse.nft to VALUES (rule_text.h). */
 void port_reuse_define(struct buffer *values);
-
-/* True: the closed FLOW needs its port for longer than the reuse allows. Either it has data that an
- * end will send again, or its target's TIME_WAIT outlasts the order. The flow began AGE_S ago. */
-bool port_reuse_is_too_early(const struct flow *flow, uint32_t age_s);
 
 #endif

@@ -66,7 +66,7 @@ static void lost_data_and_long_connections_keep_their_ports(void **state)
                                   .has_unacknowledged = rows[i].has_unacknowledged,
                                   .is_closed_by_target = rows[i].is_closed_by_target};
 
-        assert_int_equal(port_reuse_is_too_early(&flow, rows[i].age_s), rows[i].is_too_early);
+        assert_int_equal(timeouts_is_reuse_too_early(&flow, rows[i].age_s), rows[i].is_too_early);
     }
 }
 
