@@ -4,9 +4,11 @@
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "traffic/direct/transit.h"
-#include "traffic/kernel/nfnetlink.h"
+#include "traffic/kernel/sets.h"
 #include "traffic/net/route_lookup.h"
 #include "traffic/net/sysctl.h"
+
+#include <sys/param.h>
 
 #define PAUSE_MS 1000
 
@@ -81,35 +83,50 @@ static enum finding_code find_cause(const struct reading *reading, const struct 
                : CODE_DSR_GATEWAY_DROPS;
 }
 
-static void take_answer(void *data, const struct lost_answer *lost)
+/* Takes a lost SYN-ACK of ADDRESS that arrived on the interface INDEX, AGE_MS ago. */
+static void take_answer(struct reading *reading, const struct ip *address, uint32_t index,
+                        uint64_t age_ms)
 {
-    struct reading *reading = data;
     const struct vips *vips = reading->check->vips;
-    const struct vip *vip = vips_find(vips, &lost->address);
-    const struct interface *interface = link_get_interface(vips->link, (int)lost->interface);
-    const struct dropped *before = find_loss(&reading->check->losses, &lost->address);
-    struct dropped loss = {.address = lost->address, .since_us = reading->now_us};
+    const struct vip *vip = vips_find(vips, address);
+    const struct interface *interface = link_get_interface(vips->link, (int)index);
+    const struct dropped *before = find_loss(&reading->check->losses, address);
+    struct dropped loss = {.address = *address, .since_us = reading->now_us};
 
     if (vip == NULL || !vip->is_direct || vip->health == NULL || interface == NULL ||
-        !leads_to_targets(vip->plan, lost->interface)) {
+        !leads_to_targets(vip->plan, index)) {
         return;
     }
     if (reading->routes == NULL &&
         route_lookup_open(&reading->routes, &reading->error) != ERROR_NONE) {
         return;
     }
-    loss.cause = find_cause(reading, &lost->address, interface);
+    loss.cause = find_cause(reading, address, interface);
     if (before != NULL && before->cause == loss.cause) {
         loss.since_us = before->since_us;
     }
     buffer_append(&reading->losses, &loss, sizeof loss);
     /* Set the finding only if another reply was lost after the cause was first seen, so that a
      * passing fault isn't reported. The 50 ms allow for the kernel's coarse clock. */
-    if (reading->now_us - loss.since_us > (lost->age_ms + UINT64_C(50)) * 1000) {
+    if (reading->now_us - loss.since_us > (age_ms + 50) * 1000) {
         findings_set(vip->findings, OWNER_TRANSIT_CHECK, loss.cause,
                      FIELDS(.interface = interface->name));
     } else {
         findings_clear(vip->findings, OWNER_TRANSIT_CHECK);
+    }
+}
+
+static void read_element(void *data, const struct raw_element *element)
+{
+    struct ip address = {.family = element->family};
+    uint32_t index;
+
+    if (element->key_size == (element->family == 4 ? 4U : 16U) &&
+        element->value_size == sizeof index) {
+        memcpy(address.bytes, element->key, element->key_size);
+        memcpy(&index, element->value, sizeof index);
+        take_answer(data, &address, index,
+                    TRANSIT_MEMORY_MS - MIN(element->left_ms, TRANSIT_MEMORY_MS));
     }
 }
 
@@ -130,7 +147,9 @@ static int read_losses(struct transit_check *check, struct reading *reading)
 {
     int rv = check->socket != NULL ? ERROR_NONE : nfnetlink_open(&check->socket, &reading->error);
 
-    rv = rv != ERROR_NONE ? rv : transit_read(check->socket, take_answer, reading, &reading->error);
+    rv = rv != ERROR_NONE ? rv
+                          : sets_read_raw(check->socket, false, "transit_lost", read_element,
+                                          reading, &reading->error);
     if (rv != ERROR_NONE) {
         nfnetlink_close(check->socket); /* The socket may hold the unread rest of a dump. */
         check->socket = NULL;

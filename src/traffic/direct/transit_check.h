@@ -14,7 +14,7 @@ struct transit_check {
     bool has_failed;
 };
 
-/* Calls transit_read() once a second while a record has direct return. VIPS is borrowed. */
+/* Reads the lost replies once a second while a record has direct return. VIPS is borrowed. */
 void transit_check_start(struct transit_check *check, uv_loop_t *loop, const struct vips *vips);
 
 /* CHECK may be zeroed, and must stay allocated until the loop has ended. */

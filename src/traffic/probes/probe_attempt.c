@@ -244,7 +244,7 @@ static void end_connection(struct probe_attempt *attempt, struct probe_result re
         result.waited_ms = (uint32_t)MIN(ms, UINT32_MAX);
         is_established = probe_connection_is_established(attempt->connection);
         if (is_established && !result.is_timeout) {
-            response_drain_add(&subject->tools->response_drain, attempt->connection);
+            probe_tools_drain(subject->tools, attempt->connection);
         } else {
             probe_connection_close(attempt->connection);
         }

@@ -33,6 +33,13 @@ struct side_probe {
     uint64_t started_ms;
 };
 
+struct probe_group_members {
+    struct hash_entry entry;
+    struct probe_key key; /* The members' key, without their listen address. */
+    struct probe_group probe_group;
+    struct queue probes;
+};
+
 static void on_work(uv_timer_t *timer);
 
 static void want_work(struct probe_scheduler *scheduler)
@@ -466,6 +473,38 @@ static void on_work(uv_timer_t *timer)
     }
 }
 
+static void join_probe_group(struct probe *probe)
+{
+    struct hash_table *table = &probe->scheduler->probe_groups;
+    struct probe_key key = probe->subject.key;
+    struct probe_group_members *members;
+
+    key.listen = (struct ip){0};
+    members = hash_table_object(hash_table_find(table, &key, sizeof key),
+                                struct probe_group_members, entry);
+    if (members == NULL) {
+        members = xcalloc(1, sizeof *members);
+        members->key = key;
+        queue_init(&members->probes);
+        hash_table_add(table, &members->entry, &members->key, sizeof key);
+    }
+    probe->in_probe_group->members = members;
+    members->probe_group.n_members[probe->state.count.status]++;
+    queue_push(&members->probes, &probe->in_probe_group->link);
+}
+
+static void leave_probe_group(struct probe *probe)
+{
+    struct probe_group_members *members = probe->in_probe_group->members;
+
+    members->probe_group.n_members[probe->state.count.status]--;
+    queue_remove(&probe->in_probe_group->link);
+    if (queue_empty(&members->probes)) {
+        hash_table_remove(&probe->scheduler->probe_groups, &members->entry);
+        free(members);
+    }
+}
+
 struct probe *probe_new(struct probe_scheduler *scheduler, const struct probe_key *key,
                         enum check_status status)
 {
@@ -482,7 +521,7 @@ struct probe *probe_new(struct probe_scheduler *scheduler, const struct probe_ke
         xalloc_die();
     }
     if (key->is_direct) {
-        probe_group_table_join(&scheduler->probe_groups, probe->in_probe_group, *key, status);
+        join_probe_group(probe);
     } else if (has_source(probe)) {
         probe_queues_add_source(queues_of(probe), tenant_of(probe), &key->listen);
     }
@@ -516,8 +555,7 @@ void probe_free(struct probe *probe)
         leave_queue(probe);
     }
     if (probe->subject.key.is_direct) {
-        probe_group_table_leave(&probe->scheduler->probe_groups, probe->in_probe_group,
-                                probe->state.count.status);
+        leave_probe_group(probe);
     } else if (has_source(probe)) {
         probe_queues_remove_source(queues_of(probe), tenant_of(probe), &probe->subject.key.listen);
     }

@@ -5,7 +5,7 @@
 
 #include "traffic/probes/alarms.h"
 #include "traffic/probes/probe_attempt.h"
-#include "traffic/probes/probe_group_table.h"
+#include "traffic/probes/probe_group.h"
 #include "traffic/probes/probe_state.h"
 
 struct probe_scheduler {
@@ -21,6 +21,12 @@ struct probe_scheduler {
     uint64_t next_warning_ms;
     void (*closed)(struct probe_scheduler *scheduler);
     unsigned n_closing;
+};
+
+/* A probe's membership of its group (probe_group.h). */
+struct probe_group_place {
+    struct probe_group_members *members;
+    struct queue link;
 };
 
 /* The regular probes of one target with one struct probe_key. */

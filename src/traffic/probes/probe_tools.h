@@ -3,7 +3,7 @@
 #define LBSTATE_TRAFFIC_PROBE_TOOLS_H
 
 #include "base/hash_table.h"
-#include "traffic/probes/response_drain.h"
+#include "traffic/probes/probe_connection.h"
 #include "traffic/probes/probe_queues.h"
 #include "traffic/probes/probe_source.h"
 #include "traffic/probes/probe_settings.h"
@@ -26,7 +26,8 @@ struct probe_tools {
     struct detours detours;
     struct probe_hosts *hosts;
     struct streams streams;
-    struct response_drain response_drain;
+    struct queue draining; /* The connections of probe_tools_drain(), the oldest first. */
+    size_t n_draining;
 };
 
 /* A listen address as a source of probes. It needs its own UDP sockets: all datagrams from one
@@ -44,6 +45,10 @@ bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop);
 
 /* Ends TOOLS, after probe_subject_close() of all targets. The loop frees the memory later. */
 void probe_tools_close(struct probe_tools *tools);
+
+/* Takes over CONNECTION, which is established and has its result. A server that writes to a closed
+ * connection logs an error. So the rest of its response is read, until it closes or a short time ends. */
+void probe_tools_drain(struct probe_tools *tools, struct probe_connection *connection);
 
 /* Opens ROUTE_LOOKUP unless it is open. False: that has failed, and the next call tries again. */
 bool probe_tools_open_route_lookup(struct probe_tools *tools);
