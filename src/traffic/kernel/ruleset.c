@@ -3,7 +3,6 @@
 #include "base/log.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/sets.h"
-#include "traffic/kernel/tables.h"
 
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>

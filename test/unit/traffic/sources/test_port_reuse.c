@@ -1,4 +1,6 @@
 #include "test/lib/cmocka_all.h"
+#include "traffic/flows/timeouts.h"
+#include "traffic/kernel/nat.h"
 #include "traffic/sources/port_reuse.h"
 
 #include <linux/netfilter/nf_conntrack_tcp.h>
