@@ -1,5 +1,6 @@
 #include "traffic/direct/mtu_relay.h"
 
+#include "base/xalloc.h"
 #include "traffic/direct/too_big.h"
 #include "traffic/kernel/nfnetlink.h"
 
@@ -71,9 +72,8 @@ int mtu_relay_read(const struct vips *vips, const json_t *told, struct error *er
             buffer_append(&all, &too_big, sizeof too_big);
         }
     }
-    rv = buffer_failed(&all)
-             ? error_no_memory(error)
-             : too_big_send((const void *)all.data, all.size / sizeof(struct too_big), error);
+    xalloc_check_buffer(&all);
+    rv = too_big_send((const void *)all.data, all.size / sizeof(struct too_big), error);
     buffer_close(&all);
     return rv;
 }

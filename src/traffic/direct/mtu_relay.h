@@ -22,7 +22,7 @@ MUST_CHECK int mtu_relay_write(struct mnl_socket **socket, struct json_writer *w
 
 /* Passes the ICMP errors in TOLD to too_big_send(), if they are for a VIP with NAT behind BGP. TOLD
  * is another node's mtu_relay_write(), or NULL. Skips malformed items. ERROR_IO: a raw socket can't
- * be opened. ERROR_NO_MEMORY. */
+ * be opened. */
 MUST_CHECK int mtu_relay_read(const struct vips *vips, const json_t *told, struct error *error);
 
 #endif

@@ -23,8 +23,8 @@ static struct target_place place(const struct target *target, bool is_own, struc
     if (index == 0 && interface != NULL) {
         index = (uint32_t)interface->index;
     }
-    if (is_own && interface != NULL && !link_check_backends(link, interface->index, &is_cut_off)) {
-        xalloc_die();
+    if (is_own && interface != NULL) {
+        link_check_backends(link, interface->index, &is_cut_off);
     }
     return (struct target_place){index, is_own};
 }

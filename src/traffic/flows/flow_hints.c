@@ -1,6 +1,7 @@
 #include "traffic/flows/flow_hints.h"
 
 #include "base/clock.h"
+#include "base/xalloc.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/sets.h"
 
@@ -70,11 +71,8 @@ static int64_t get_now_ms(void)
 
 int flow_hints_open(struct flow_hints **ret_hints, struct error *error)
 {
-    struct flow_hints *hints = calloc(1, sizeof(*hints));
+    struct flow_hints *hints = xcalloc(1, sizeof(*hints));
 
-    if (hints == NULL) {
-        return error_no_memory(error);
-    }
     if (nfnetlink_open(&hints->socket, error) != ERROR_NONE) {
         free(hints);
         return (int)error->code;

@@ -38,7 +38,7 @@
 
 struct flow_hints;
 
-/* ERROR_IO: no netlink socket can be opened. ERROR_NO_MEMORY. */
+/* ERROR_IO: no netlink socket can be opened. */
 MUST_CHECK int flow_hints_open(struct flow_hints **ret_hints, struct error *error);
 
 /* HINTS may be NULL. */

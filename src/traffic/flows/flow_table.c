@@ -1,5 +1,7 @@
 #include "traffic/flows/flow_table.h"
 
+#include "base/xalloc.h"
+
 #include <arpa/inet.h>
 #include <assert.h>
 #include <linux/netfilter/nf_conntrack_tcp.h>
@@ -112,17 +114,13 @@ struct flow_group *flow_table_find_group(const struct flow_table *table, const s
                              struct flow_group, in_table);
 }
 
-/* NULL: out of memory. */
 static struct flow_group *get_group(struct flow_table *table, const struct flow_key *key)
 {
     const struct ip address = make_ip(key, key->address);
     struct flow_group *group = flow_table_find_group(table, &address);
 
-    if (group != NULL) {
-        return group;
-    }
-    group = calloc(1, sizeof *group);
-    if (group != NULL) {
+    if (group == NULL) {
+        group = xcalloc(1, sizeof *group);
         group->address = address;
         queue_init(&group->flows);
         hash_table_add(&table->groups, &group->in_table, &group->address, sizeof address);
@@ -134,13 +132,13 @@ struct flow_entry *flow_table_add(struct flow_table *table, const struct flow_re
                                   size_t size)
 {
     struct flow_entry *entry = table->entries.n_entries < FLOW_TABLE_MAX ? calloc(1, size) : NULL;
-    struct flow_group *group = entry == NULL ? NULL : get_group(table, &record->key);
+    struct flow_group *group;
 
     assert(size >= sizeof *entry);
-    if (group == NULL) {
-        free(entry);
+    if (entry == NULL) {
         return NULL;
     }
+    group = get_group(table, &record->key);
     memcpy(entry->salt, table->salt, sizeof entry->salt);
     entry->record = *record;
     entry->group = group;

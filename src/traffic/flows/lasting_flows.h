@@ -7,7 +7,7 @@
  * dump runs only at a takeover, and if hints are missing.
  *
  * The module also inserts the flows that come from other nodes. All functions and callbacks run on
- * the loop. Without memory for its queues the process ends (base/xalloc.h). */
+ * the loop. */
 #ifndef LBSTATE_TRAFFIC_LASTING_FLOWS_H
 #define LBSTATE_TRAFFIC_LASTING_FLOWS_H
 

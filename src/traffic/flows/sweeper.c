@@ -222,12 +222,12 @@ static void find_awaited(const struct service *service, const bool *before, bool
     }
 }
 
-/* Returns which backends of PLAN are inactive, and not yet reported as drained. NULL: no memory. */
+/* Returns which backends of PLAN are inactive, and not yet reported as drained. */
 static bool *new_awaited(const struct task *task, const struct plan *plan, size_t n_backends)
 {
-    bool *is_awaited = calloc(n_backends + 1, sizeof(*is_awaited));
+    bool *is_awaited = xcalloc(n_backends + 1, sizeof(*is_awaited));
 
-    if (is_awaited != NULL && n_backends > 0) {
+    if (n_backends > 0) {
         const bool is_same =
             task != NULL && task->n_backends == n_backends && task->plan->version == plan->version;
 
@@ -241,8 +241,8 @@ static bool makes_entries(const struct plan *plan, bool is_held)
     return is_held && plan->service->affinity_timeout_s != 0;
 }
 
-int sweeper_resume(struct sweeper *sweeper, const struct ip *address, const struct plan *plan,
-                   bool is_held, enum sweep_need need, struct error *error)
+void sweeper_resume(struct sweeper *sweeper, const struct ip *address, const struct plan *plan,
+                    bool is_held, enum sweep_need need)
 {
     struct task *task = find_task(sweeper, address);
     const enum sweeper_job job = sweeper->options.job;
@@ -251,19 +251,13 @@ int sweeper_resume(struct sweeper *sweeper, const struct ip *address, const stru
     bool *is_awaited;
 
     if (task == NULL && need == SWEEP_NONE && n_backends == 0 && !has_entries) {
-        return ERROR_NONE;
+        return;
     }
     is_awaited = new_awaited(task, plan, n_backends);
-    if (is_awaited != NULL && task == NULL) {
-        task = calloc(1, sizeof(*task));
-        if (task != NULL) {
-            task->address = *address;
-            hash_table_add(&sweeper->tasks, &task->entry, &task->address, sizeof(task->address));
-        }
-    }
-    if (is_awaited == NULL || task == NULL) {
-        free(is_awaited);
-        return error_no_memory(error);
+    if (task == NULL) {
+        task = xcalloc(1, sizeof(*task));
+        task->address = *address;
+        hash_table_add(&sweeper->tasks, &task->entry, &task->address, sizeof(task->address));
     }
     outdate(task);
     free(task->is_awaited);
@@ -281,7 +275,6 @@ int sweeper_resume(struct sweeper *sweeper, const struct ip *address, const stru
     task->is_awaited = is_awaited;
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the hash table owns TASK. */
     note_news(sweeper, task->is_urgent ? START_DELAY_MS : plan_later_sweep(sweeper));
-    return ERROR_NONE;
 }
 
 void sweeper_restart_drains(struct sweeper *sweeper, const struct ip *address)

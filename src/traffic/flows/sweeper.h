@@ -65,10 +65,9 @@ void sweeper_pause(struct sweeper *sweeper, const struct ip *address);
 /* Resumes the sweeps of ADDRESS, and takes a reference to PLAN, which the kernel now has (NULL:
  * none). The next sweep comes as soon as NEED says; one that was due stays due. Sweeps repeat until
  * the inactive backends are drained. Those of SWEEPER_UNANSWERED repeat while a target that answers
- * no probes still gets clients (diversion_leaves_any()). ERROR_NO_MEMORY. */
-MUST_CHECK int sweeper_resume(struct sweeper *sweeper, const struct ip *address,
-                              const struct plan *plan, bool is_held, enum sweep_need need,
-                              struct error *error);
+ * no probes still gets clients (diversion_leaves_any()). */
+void sweeper_resume(struct sweeper *sweeper, const struct ip *address, const struct plan *plan,
+                    bool is_held, enum sweep_need need);
 
 /* Sweeps ADDRESS again if it has inactive backends, and reports even those anew that were drained. */
 void sweeper_restart_drains(struct sweeper *sweeper, const struct ip *address);

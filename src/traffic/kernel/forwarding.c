@@ -576,24 +576,23 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
         /* Tell the sweepers that it isn't held, so they leave its flows for the next holder. */
         entry->loading.is_held = false;
     }
-    for (enum sweeper_job job = 0; job < N_SWEEPER_JOBS && code == ERROR_NONE; job++) {
+    for (enum sweeper_job job = 0; job < N_SWEEPER_JOBS; job++) {
         const enum sweep_need need =
             job == SWEEPER_GENERAL && entry->has_loss
                 ? SWEEP_URGENT
                 : sweep_need_get(job, &entry->loaded, &entry->loading, forwarding->job.rebuilds);
 
-        code = sweeper_resume(forwarding->sweepers[job], &entry->address,
-                              address_state_get_translated(&entry->loading), entry->loading.is_held,
-                              need, error);
+        sweeper_resume(forwarding->sweepers[job], &entry->address,
+                       address_state_get_translated(&entry->loading), entry->loading.is_held, need);
     }
-    if (code == ERROR_NONE && entry->has_loss) {
+    if (entry->has_loss) {
         entry->has_loss = false;
         sweeper_note_loss(forwarding->sweepers[SWEEPER_GENERAL], &entry->address);
     }
-    if (code == ERROR_NONE && entry->loading.is_held && !entry->loaded.is_held) {
+    if (entry->loading.is_held && !entry->loaded.is_held) {
         sweeper_note_takeover(forwarding->sweepers[SWEEPER_GENERAL], &entry->address);
     }
-    if (code == ERROR_NONE && forwarding->observer.on_loaded != NULL) {
+    if (forwarding->observer.on_loaded != NULL) {
         code = forwarding->observer.on_loaded(forwarding->observer.data, &entry->address,
                                               entry->loading.plan, entry->loading.is_held, error);
     }
@@ -795,17 +794,17 @@ static void start_job(struct forwarding *forwarding)
                       (rebuilds || forwarding->clamps != job->clamps),
         .clamps = forwarding->clamps,
         .changes =
-            calloc((rebuilds ? forwarding->queue.entries.n_entries : n) + 1, sizeof(*job->changes)),
+            xcalloc(rebuilds ? forwarding->queue.entries.n_entries : n, sizeof(*job->changes)),
     };
     job->extras.has_barriers &= !forwarding->needs_plain_marks;
     job->extras.own_forwarding = &job->own_forwarding;
     job->extras.timeouts = &job->timeouts;
-    if (job->changes != NULL && rebuilds) {
+    if (rebuilds) {
         HASH_TABLE_FOR_EACH(struct ruleset_entry, entry, &forwarding->queue.entries, in_table) {
             add_change(forwarding, entry);
         }
     }
-    while (job->changes != NULL && !queue_empty(&forwarding->queue.committed)) {
+    while (!queue_empty(&forwarding->queue.committed)) {
         add_change(forwarding, queue_object(forwarding->queue.committed.next, struct ruleset_entry,
                                             committed_link));
     }

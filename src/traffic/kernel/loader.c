@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/xalloc.h"
 #include "traffic/direct/direct.h"
 #include "traffic/kernel/service_elements.h"
 #include "traffic/kernel/ruleset.h"
@@ -71,11 +72,8 @@ static const struct plan *get_accepted(const struct load_change *change)
 
 int loader_open(struct loader **ret_loader, struct error *error)
 {
-    struct loader *loader = calloc(1, sizeof(*loader));
+    struct loader *loader = xcalloc(1, sizeof(*loader));
 
-    if (loader == NULL) {
-        return error_no_memory(error);
-    }
     if (nfnetlink_open(&loader->socket, error) != ERROR_NONE ||
         ruleset_open(&loader->ruleset, error) != ERROR_NONE ||
         transactions_open(&loader->transactions, error) != ERROR_NONE) {

@@ -1,6 +1,7 @@
 #include "traffic/kernel/ruleset.h"
 
 #include "base/log.h"
+#include "base/xalloc.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/sets.h"
 
@@ -188,11 +189,8 @@ static bool is_library_too_old(const struct ruleset *ruleset)
 
 int ruleset_open(struct ruleset **ret_ruleset, struct error *error)
 {
-    struct ruleset *ruleset = calloc(1, sizeof(*ruleset));
+    struct ruleset *ruleset = xcalloc(1, sizeof(*ruleset));
 
-    if (ruleset == NULL) {
-        return error_no_memory(error);
-    }
     /* Open a socket first, because libnftables ends the process if it gets no netlink socket. */
     if (nfnetlink_open(&ruleset->socket, error) != ERROR_NONE) {
         free(ruleset);

@@ -33,10 +33,6 @@ void ruleset_job_run(struct ruleset_job *job, struct loader *loader, struct barr
 {
     int code;
 
-    if (job->changes == NULL) {
-        error_no_memory(&job->error);
-        return;
-    }
     loader_set_entrances(loader, &job->entrances);
     code = load(loader, job);
     if (code == ERROR_NONE && job->keeps_alive) {

@@ -24,7 +24,7 @@ struct ruleset_job {
     struct entrances entrances;
     struct timeouts timeouts;
     struct ruleset_extras extras;
-    struct load_change *changes; /* The caller frees the array. NULL: there was no memory. */
+    struct load_change *changes; /* The caller frees the array. */
     size_t n_changes;
     struct error error;
 };

@@ -1,6 +1,7 @@
 #include "traffic/kernel/transactions.h"
 
 #include "base/clock.h"
+#include "base/xalloc.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/table_names.h"
 
@@ -57,12 +58,9 @@ static int set_membership(struct transactions *transactions, int option, struct 
 
 int transactions_open(struct transactions **ret_transactions, struct error *error)
 {
-    struct transactions *transactions = calloc(1, sizeof(*transactions));
+    struct transactions *transactions = xcalloc(1, sizeof(*transactions));
     int size = EVENT_BUFFER_SIZE;
 
-    if (transactions == NULL) {
-        return error_no_memory(error);
-    }
     pthread_mutex_init(&transactions->mutex, NULL);
     if (nfnetlink_open(&transactions->ask, error) != ERROR_NONE ||
         nfnetlink_open(&transactions->events, error) != ERROR_NONE ||

@@ -10,7 +10,7 @@
 
 struct transactions;
 
-/* ERROR_FORBIDDEN: the process lacks CAP_NET_ADMIN. ERROR_IO: a socket fails. ERROR_NO_MEMORY. */
+/* ERROR_FORBIDDEN: the process lacks CAP_NET_ADMIN. ERROR_IO: a socket fails. */
 MUST_CHECK int transactions_open(struct transactions **ret_transactions, struct error *error);
 
 /* TRANSACTIONS may be NULL. */

@@ -447,9 +447,7 @@ int link_check_route(struct link *link, const struct ip_subnet *route, const cha
         return code;
     }
     interface = interfaces_find(link->interfaces, route, name);
-    if (!segments_add_route(&link->segments, interface, route, name)) {
-        return error_no_memory(error);
-    }
+    segments_add_route(&link->segments, interface, route, name);
     if (segments_fault(&link->segments, interface->index) == SEGMENT_CUT_OFF) {
         return error_set(error, ERROR_UNAVAILABLE,
                          "The interface %s has a carrier, but is cut off from the other members: "
@@ -465,8 +463,10 @@ bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off)
     const struct ip_subnet *subnet = interfaces_get_subnet(link->interfaces, index);
 
     *ret_is_cut_off = segments_fault(&link->segments, index) == SEGMENT_CUT_OFF;
-    return interface == NULL || !interface_may_be_chosen(interface) || subnet == NULL ||
-           segments_add_backends(&link->segments, interface, subnet);
+    if (interface != NULL && interface_may_be_chosen(interface) && subnet != NULL) {
+        segments_add_backends(&link->segments, interface, subnet);
+    }
+    return true;
 }
 
 void link_write_segments(const struct link *link, struct json_writer *w)

@@ -84,7 +84,7 @@ void link_close(struct link *link, void (*closed)(void *data), void *data);
 
 /* Checks that ROUTE has an interface that is up, has a carrier, forwards its family, and lacks the
  * fault SEGMENT_CUT_OFF. The node sends hellos there, until link_forget_routes(). The errors are
- * those of interfaces_check(), and ERROR_NO_MEMORY. */
+ * those of interfaces_check(). */
 MUST_CHECK int link_check_route(struct link *link, const struct ip_subnet *route,
                                 const char *parent, struct error *error);
 void link_forget_routes(struct link *link);
@@ -116,8 +116,8 @@ const struct interfaces *link_get_interfaces(const struct link *link);
 struct segments *link_get_segments(struct link *link);
 
 /* Starts hellos on the interface with INDEX, which leads to backends. *RET_IS_CUT_OFF: its link has
- * the fault SEGMENT_CUT_OFF. Returns false if memory runs out. */
-MUST_CHECK bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off);
+ * the fault SEGMENT_CUT_OFF. Always returns true. */
+bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off);
 
 /* link_write_segments() writes whom this node hears on each link, as the array "links" of a lease.
  * link_judge() stores the leader's reply: whether the link with NAME works (segments_judge()). */

@@ -1,5 +1,7 @@
 #include "traffic/link/multicast.h"
 
+#include "base/xalloc.h"
+
 #include <errno.h>
 #include <netinet/in.h>
 #include <stdlib.h>
@@ -49,10 +51,7 @@ static struct multicast_socket *socket_with_room(struct multicast *multicast)
     if (found != NULL) {
         return found;
     }
-    found = calloc(1, sizeof *found);
-    if (found == NULL) {
-        return NULL;
-    }
+    found = xcalloc(1, sizeof *found);
     found->fd = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (found->fd < 0) {
         free(found);
@@ -80,10 +79,7 @@ int multicast_join(struct multicast *multicast, int interface, const struct ip *
         hash_table_object(hash_table_find(&multicast->memberships, &request, sizeof request),
                           struct membership, entry);
     if (membership == NULL) {
-        membership = calloc(1, sizeof *membership);
-        if (membership == NULL) {
-            return error_no_memory(error);
-        }
+        membership = xcalloc(1, sizeof *membership);
         membership->request = request;
         membership->socket = socket_with_room(multicast);
         if (membership->socket == NULL || set_option(membership, IPV6_JOIN_GROUP) != 0) {

@@ -21,7 +21,7 @@ struct multicast {
 void multicast_close(struct multicast *multicast);
 
 /* Joins GROUP on INTERFACE, an index. Callers that join the same group there share a membership,
- * and each must leave it. ERROR_IO: the kernel refuses. ERROR_NO_MEMORY. */
+ * and each must leave it. ERROR_IO: the kernel refuses. */
 MUST_CHECK int multicast_join(struct multicast *multicast, int interface, const struct ip *group,
                               struct membership **ret_membership, struct error *error);
 

@@ -1,5 +1,6 @@
 #include "traffic/link/segments.h"
 
+#include "base/xalloc.h"
 #include "rules/traffic/failover.h"
 #include "traffic/link/neighbours.h"
 
@@ -96,11 +97,8 @@ static struct segment *find_or_add(struct segments *segments, const struct inter
 {
     struct segment *segment = find(segments, interface->index);
 
-    if (segment != NULL) {
-        return segment;
-    }
-    segment = calloc(1, sizeof *segment);
-    if (segment != NULL) {
+    if (segment == NULL) {
+        segment = xcalloc(1, sizeof *segment);
         segment->interface = interface;
         segment->index = interface->index;
         queue_push(&segments->all, &segment->link);
@@ -115,46 +113,33 @@ void segments_clear_routes(struct segments *segments)
     }
 }
 
-/* If memory runs out, the node sends no hellos here until segments_add_route() is called. */
 void segments_add_address(struct segments *segments, const struct interface *interface)
 {
-    struct segment *segment = find_or_add(segments, interface);
-
-    if (segment != NULL) {
-        segment->has_address = true;
-    }
+    find_or_add(segments, interface)->has_address = true;
 }
 
-bool segments_add_route(struct segments *segments, const struct interface *interface,
+void segments_add_route(struct segments *segments, const struct interface *interface,
                         const struct ip_subnet *route, const char *parent)
 {
     struct segment *segment = find_or_add(segments, interface);
     char name[LEASE_LINK_NAME_SIZE];
 
-    if (segment == NULL) {
-        return false;
-    }
     snprintf(name, sizeof name, "ipv%d %s%s%s", route->address.family, IP_SUBNET_TEXT(route),
              parent[0] == '\0' ? "" : " ", parent);
     if (!segment->has_route || strcmp(name, segment->name) < 0) {
         memcpy(segment->name, name, sizeof name);
     }
     segment->has_route = true;
-    return true;
 }
 
-bool segments_add_backends(struct segments *segments, const struct interface *interface,
+void segments_add_backends(struct segments *segments, const struct interface *interface,
                            const struct ip_subnet *subnet)
 {
     struct segment *segment = find_or_add(segments, interface);
+    const struct ip_subnet network = {ip_subnet_first(subnet), subnet->prefix};
 
-    if (segment != NULL) {
-        const struct ip_subnet network = {ip_subnet_first(subnet), subnet->prefix};
-
-        snprintf(segment->back_name, sizeof segment->back_name, "backends %s",
-                 IP_SUBNET_TEXT(&network));
-    }
-    return segment != NULL;
+    snprintf(segment->back_name, sizeof segment->back_name, "backends %s",
+             IP_SUBNET_TEXT(&network));
 }
 
 void segments_expect(struct segments *segments, int index, const struct ip *address)
@@ -294,7 +279,6 @@ static bool hear_daemon(struct segment *segment, struct daemon *daemon, const st
     return has_returned;
 }
 
-/* If memory runs out, a new daemon stays unknown until its next frame. */
 bool segments_hear(struct segments *segments, const struct interface *interface,
                    const struct frame *frame, const struct outlet *outlet)
 {

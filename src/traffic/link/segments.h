@@ -50,14 +50,14 @@ void segments_add_address(struct segments *segments, const struct interface *int
 /* True: the node uses the link of the INTERFACE with that index, and sends hellos there. */
 bool segments_send_hellos(const struct segments *segments, int interface);
 
-/* Starts hellos on INTERFACE. ROUTE and PARENT form the link's name in leases. False: no memory. */
-MUST_CHECK bool segments_add_route(struct segments *segments, const struct interface *interface,
-                                   const struct ip_subnet *route, const char *parent);
+/* Starts hellos on INTERFACE. ROUTE and PARENT form the link's name in leases. */
+void segments_add_route(struct segments *segments, const struct interface *interface,
+                        const struct ip_subnet *route, const char *parent);
 
 /* Starts hellos on INTERFACE, which is in SUBNET and leads to backends. They last as long as the
- * interface. False: out of memory. */
-MUST_CHECK bool segments_add_backends(struct segments *segments, const struct interface *interface,
-                                      const struct ip_subnet *subnet);
+ * interface. */
+void segments_add_backends(struct segments *segments, const struct interface *interface,
+                           const struct ip_subnet *subnet);
 
 /* Adds ADDRESS, such as a gateway, to the machines that this node asks by ARP or ND to test the
  * link of INDEX, if no known neighbour answers. Keeps the last four. Needs segments_add_route(). */

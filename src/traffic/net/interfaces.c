@@ -1,5 +1,6 @@
 #include "traffic/net/interfaces.h"
 
+#include "base/xalloc.h"
 #include "rules/traffic/refusal.h"
 #include "traffic/net/inventory.h"
 
@@ -62,13 +63,10 @@ int interfaces_reload(struct interfaces *interfaces, bool *ret_has_changed, stru
 
 int interfaces_open(struct interfaces **ret_interfaces, struct error *error)
 {
-    struct interfaces *interfaces = calloc(1, sizeof *interfaces);
+    struct interfaces *interfaces = xcalloc(1, sizeof *interfaces);
     bool has_changed;
     int code;
 
-    if (interfaces == NULL) {
-        return error_no_memory(error);
-    }
     code = inventory_watch_open(&interfaces->watch, error);
     code = code != ERROR_NONE ? code : interfaces_reload(interfaces, &has_changed, error);
     /* An interrupted dump is no failure: the change's notification will cause a reload. */

@@ -1,5 +1,6 @@
 #include "traffic/net/inventory.h"
 
+#include "base/xalloc.h"
 #include "traffic/net/addresses.h"
 #include "traffic/net/export_interface.h"
 #include "traffic/net/route_lookup.h"
@@ -335,11 +336,8 @@ static bool subscribe(struct mnl_socket *socket)
 
 int inventory_watch_open(struct inventory_watch **ret_watch, struct error *error)
 {
-    struct inventory_watch *watch = calloc(1, sizeof *watch);
+    struct inventory_watch *watch = xcalloc(1, sizeof *watch);
 
-    if (watch == NULL) {
-        return error_no_memory(error);
-    }
     watch->socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (watch->socket == NULL || !subscribe(watch->socket)) {
         int code = error_errno(error, ERROR_IO, errno, "Cannot follow the network interfaces");

@@ -31,7 +31,7 @@ struct inventory_watch;
  * ERROR_UNAVAILABLE: a change has interrupted the dump. ERROR_IO, ERROR_NO_MEMORY: it failed. */
 MUST_CHECK int inventory_read(struct inventory *inventory, struct error *error);
 
-/* Subscribes to changes of interfaces. Fails if netlink does (ERROR_IO), or without memory. */
+/* Subscribes to changes of interfaces. ERROR_IO: netlink fails. */
 MUST_CHECK int inventory_watch_open(struct inventory_watch **ret_watch, struct error *error);
 
 /* Ends the subscription, and frees WATCH, which may be NULL. */

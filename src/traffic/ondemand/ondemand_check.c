@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/free_on_close.h"
+#include "base/xalloc.h"
 #include "traffic/host/host_path.h"
 #include "traffic/ondemand/steps.h"
 #include "traffic/probes/probe_once.h"
@@ -205,9 +206,8 @@ static void on_probed(void *data, enum probe_outcome outcome, struct probe_reaso
 }
 
 /* Starts PROBE. SERVICE is that of its target, or NULL for a floating address. */
-static int start_attempt(struct ondemand_check *e, struct ondemand_probe *probe,
-                         const struct service *service, const struct check_settings *settings,
-                         struct error *error)
+static void start_attempt(struct ondemand_check *e, struct ondemand_probe *probe,
+                          const struct service *service, const struct check_settings *settings)
 {
     struct attempt *attempt = &e->attempts[e->n_attempts];
     struct probe_once_options options = {.address = probe->address,
@@ -217,6 +217,7 @@ static int start_attempt(struct ondemand_check *e, struct ondemand_probe *probe,
                                          .timeout_ms = PROBE_MS,
                                          .data = attempt,
                                          .done = on_probed};
+    struct error error;
 
     if (service != NULL && !e->is_held_back) {
         options.source = service->source == SOURCE_LISTEN ? &service->address : NULL;
@@ -225,56 +226,54 @@ static int start_attempt(struct ondemand_check *e, struct ondemand_probe *probe,
     *attempt = (struct attempt){.ondemand_check = e, .probe = probe};
     e->n_attempts++;
     e->n_pending++;
-    return probe_once_start(e->options.vips->prober, &options, &attempt->once, error);
+    if (probe_once_start(e->options.vips->prober, &options, &attempt->once, &error) != ERROR_NONE) {
+        xalloc_die();
+    }
 }
 
 /* Probes the targets if this node serves the address; other nodes' results don't affect clients. */
-static int probe_targets(struct ondemand_check *e, const struct vip *vip,
-                         const struct catalog_record *record, struct error *error)
+static void probe_targets(struct ondemand_check *e, const struct vip *vip,
+                          const struct catalog_record *record)
 {
     const struct service *service = record->service;
     const struct plan *plan;
-    int rv;
 
     if (service == NULL || vip->health == NULL ||
         !(vip_is_answered(vip) || (e->is_bgp && vip->is_held) ||
           (e->is_held_back && vip->health->prober != NULL))) {
-        return ERROR_NONE;
+        return;
     }
     plan = vip_ref_plan(vip, record);
-    rv = ondemand_probes_prepare_targets(&e->probes, plan, record->backends, error);
+    ondemand_probes_prepare_targets(&e->probes, plan, record->backends);
     plan_unref(plan);
     e->probes.is_staged = e->is_held_back;
-    for (size_t i = 0; i < e->probes.n && rv == ERROR_NONE; i++) {
+    for (size_t i = 0; i < e->probes.n; i++) {
         struct ondemand_probe *probe = &e->probes.all[i];
 
         if (probe->is_probed) {
-            rv = start_attempt(
-                e, probe, service,
-                probe->check == NULL ? NULL : &service->settings[probe->check->settings], error);
+            start_attempt(e, probe, service,
+                          probe->check == NULL ? NULL : &service->settings[probe->check->settings]);
         }
     }
-    return rv;
 }
 
 /* Probes the local service of a floating address. If that service listens at the floating address
  * itself, only the node that has the address on its interface can probe it. */
-static int probe_floating(struct ondemand_check *e, const struct vip *vip,
-                          const struct catalog_record *record, struct error *error)
+static void probe_floating(struct ondemand_check *e, const struct vip *vip,
+                           const struct catalog_record *record)
 {
     const struct own_service *service = &vip->floating->service;
     const struct ip *own = service->has_socket ? &vip->address : &service->check.address;
     struct check_settings settings;
-    int rv;
 
     if (record->own_check == NULL || service->check.address.family == 0 ||
         (service->has_socket && !vip->floating->is_added)) {
-        return ERROR_NONE;
+        return;
     }
     settings = *record->own_check;
     settings.port = 0;
-    rv = ondemand_probes_prepare_floating(&e->probes, &service->check, own, error);
-    return rv != ERROR_NONE ? rv : start_attempt(e, e->probes.all, NULL, &settings, error);
+    ondemand_probes_prepare_floating(&e->probes, &service->check, own);
+    start_attempt(e, e->probes.all, NULL, &settings);
 }
 
 static bool can_visit(const struct ondemand_check *e, const struct vip *vip)
@@ -288,17 +287,17 @@ static bool can_visit(const struct ondemand_check *e, const struct vip *vip)
                          (link == NULL || link->severity != FINDING_UNFIT));
 }
 
-static int start_probes(struct ondemand_check *e, const struct vip *vip,
-                        const struct catalog_record *record, struct error *error)
+static void start_probes(struct ondemand_check *e, const struct vip *vip,
+                         const struct catalog_record *record)
 {
     if (e->is_visitor && can_visit(e, vip)) {
         e->n_pending += visit_start(&e->visit, e->options.trials, vip, record);
     }
-    if (record->is_floating) {
-        return vip->floating == NULL ? ERROR_NONE : probe_floating(e, vip, record, error);
+    if (record->is_floating && vip->floating != NULL) {
+        probe_floating(e, vip, record);
+    } else if (!record->is_floating && e->options.kind == ONDEMAND_CHECK_CHECK) {
+        probe_targets(e, vip, record);
     }
-    return e->options.kind == ONDEMAND_CHECK_CHECK ? probe_targets(e, vip, record, error)
-                                                   : ERROR_NONE;
 }
 
 int ondemand_check_start(const struct ondemand_check_options *options,
@@ -310,7 +309,6 @@ int ondemand_check_start(const struct ondemand_check_options *options,
     const struct catalog_record *record = catalog_find(&vips->catalog, &options->address, &route);
     struct ondemand_check *e = calloc(1, sizeof *e);
     const char *remedy;
-    int rv = ERROR_NONE;
 
     if (e == NULL) {
         return error_no_memory(error);
@@ -342,11 +340,7 @@ int ondemand_check_start(const struct ondemand_check_options *options,
     link_look_up(vips->link, &e->lookup, &options->address,
                  route == NULL ? NULL : route_parent(routes_resolve(&vips->routes, route)));
     if (vip != NULL && record != NULL) {
-        rv = start_probes(e, vip, record, error);
-    }
-    if (rv != ERROR_NONE) {
-        ondemand_check_cancel(e);
-        return rv;
+        start_probes(e, vip, record);
     }
     *ret_ondemand_check = e;
     return ERROR_NONE;

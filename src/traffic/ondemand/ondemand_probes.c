@@ -1,5 +1,6 @@
 #include "traffic/ondemand/ondemand_probes.h"
 
+#include "base/xalloc.h"
 #include "traffic/balance/methods.h"
 
 #include <netinet/in.h>
@@ -23,14 +24,6 @@ static bool has_other_role(const struct plan *plan, const struct service_port *p
         }
     }
     return false;
-}
-
-static int begin(struct ondemand_probes *probes, const struct service *service, struct error *error)
-{
-    *probes = (struct ondemand_probes){.all = calloc(ONDEMAND_PROBES_MAX, sizeof *probes->all),
-                                       .source = service->source,
-                                       .is_direct = service->is_direct};
-    return probes->all != NULL ? ERROR_NONE : error_no_memory(error);
 }
 
 static void add_probe(struct ondemand_probes *probes, const struct ondemand_probe *probe)
@@ -91,20 +84,22 @@ static void add_target(struct ondemand_probes *probes, const struct plan *plan,
     add_probe(probes, &probe);
 }
 
-int ondemand_probes_prepare_targets(struct ondemand_probes *probes, const struct plan *plan,
-                                    const struct catalog_backend *backends, struct error *error)
+void ondemand_probes_prepare_targets(struct ondemand_probes *probes, const struct plan *plan,
+                                     const struct catalog_backend *backends)
 {
     const struct service *service = plan->service;
-    int rv = begin(probes, service, error);
 
-    if (rv == ERROR_NONE && service->has_default) {
+    *probes = (struct ondemand_probes){.all = xcalloc(ONDEMAND_PROBES_MAX, sizeof *probes->all),
+                                       .source = service->source,
+                                       .is_direct = service->is_direct};
+    if (service->has_default) {
         probes->all[probes->n++] = (struct ondemand_probe){.address = service->default_target,
                                                            .protocol = IPPROTO_TCP,
                                                            .port = DISCARD_PORT,
                                                            .is_probed = true,
                                                            .is_default = true};
     }
-    for (size_t i = 0; i < service->n_ports && rv == ERROR_NONE; i++) {
+    for (size_t i = 0; i < service->n_ports; i++) {
         const struct service_port *port = &service->ports[i];
         const struct service_port in_use = plan_port_in_use(plan, port);
 
@@ -117,20 +112,14 @@ int ondemand_probes_prepare_targets(struct ondemand_probes *probes, const struct
             add_target(probes, plan, &in_use, &port->targets[j], backends);
         }
     }
-    return rv;
 }
 
-int ondemand_probes_prepare_floating(struct ondemand_probes *probes,
-                                     const struct service_check *check, const struct ip *own,
-                                     struct error *error)
+void ondemand_probes_prepare_floating(struct ondemand_probes *probes,
+                                      const struct service_check *check, const struct ip *own)
 {
-    *probes = (struct ondemand_probes){.all = calloc(1, sizeof *probes->all)};
-    if (probes->all == NULL) {
-        return error_no_memory(error);
-    }
+    *probes = (struct ondemand_probes){.all = xcalloc(1, sizeof *probes->all)};
     probes->all[probes->n++] = (struct ondemand_probe){
         .address = *own, .protocol = check->protocol, .port = check->first, .is_probed = true};
-    return ERROR_NONE;
 }
 
 void ondemand_probe_note(struct ondemand_probe *probe, enum probe_outcome outcome,

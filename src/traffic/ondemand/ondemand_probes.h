@@ -58,16 +58,13 @@ struct ondemand_probes {
 void ondemand_probes_close(struct ondemand_probes *probes);
 
 /* Lists a probe for each target of PLAN, at the first port of a range. A target whose health check
- * uses another port gets two. BACKENDS are the record's, or NULL. ERROR_NO_MEMORY. */
-MUST_CHECK int ondemand_probes_prepare_targets(struct ondemand_probes *probes,
-                                               const struct plan *plan,
-                                               const struct catalog_backend *backends,
-                                               struct error *error);
+ * uses another port gets two. BACKENDS are the record's, or NULL. */
+void ondemand_probes_prepare_targets(struct ondemand_probes *probes, const struct plan *plan,
+                                     const struct catalog_backend *backends);
 
-/* Lists the one probe of a floating address: CHECK at the node's address OWN. ERROR_NO_MEMORY. */
-MUST_CHECK int ondemand_probes_prepare_floating(struct ondemand_probes *probes,
-                                                const struct service_check *check,
-                                                const struct ip *own, struct error *error);
+/* Lists the one probe of a floating address: CHECK at the node's address OWN. */
+void ondemand_probes_prepare_floating(struct ondemand_probes *probes,
+                                      const struct service_check *check, const struct ip *own);
 
 void ondemand_probe_note(struct ondemand_probe *probe, enum probe_outcome outcome,
                          struct probe_reason reason, uint64_t duration_ms);

@@ -1,6 +1,7 @@
 #include "traffic/probes/probe_attempt.h"
 
 #include "base/free_on_close.h"
+#include "base/xalloc.h"
 #include "traffic/probes/exchange.h"
 #include "traffic/probes/probe_connection.h"
 #include "traffic/probes/probe_hosts.h"
@@ -404,6 +405,7 @@ static void on_neighbour_look(uv_timer_t *timer)
     }
 }
 
+/* False: the TLS thread can't be started. */
 static bool prepare_tls(struct probe_tools *tools, struct probe_connection_options *options)
 {
     const char *ca = options->settings->texts[CHECK_TLS_CA];
@@ -413,7 +415,7 @@ static bool prepare_tls(struct probe_tools *tools, struct probe_connection_optio
     }
     options->tls_thread = tools->tls_thread;
     options->trust = ca == NULL ? NULL : probe_settings_trust(ca);
-    return options->tls_thread != NULL && (ca == NULL || options->trust != NULL);
+    return options->tls_thread != NULL;
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): no control follows a control. */
@@ -547,16 +549,13 @@ static void on_udp_control(void *data, const struct probe_result *result)
     }
 }
 
-bool probe_attempt_start(struct probe_subject *subject, bool explains)
+void probe_attempt_start(struct probe_subject *subject, bool explains)
 {
-    struct probe_attempt *attempt = calloc(1, sizeof *attempt);
+    struct probe_attempt *attempt = xcalloc(1, sizeof *attempt);
     const struct probe_key *key = &subject->key;
     uv_loop_t *loop = subject->tools->loop;
 
     assert(subject->attempt == NULL);
-    if (attempt == NULL) {
-        return false;
-    }
     uv_update_time(loop);
     uv_timer_init(loop, &attempt->timer);
     attempt->timer.data = attempt;
@@ -570,7 +569,6 @@ bool probe_attempt_start(struct probe_subject *subject, bool explains)
     } else {
         start_probe(attempt);
     }
-    return true;
 }
 
 uint64_t probe_subject_source_age_ms(const struct probe_subject *subject)
@@ -578,16 +576,13 @@ uint64_t probe_subject_source_age_ms(const struct probe_subject *subject)
     return uv_now(subject->tools->loop) - subject->sender->since_ms;
 }
 
-static bool add_datagrams(struct probe_subject *subject)
+static void add_datagrams(struct probe_subject *subject)
 {
-    struct probe_datagrams *datagrams = calloc(1, sizeof *datagrams);
+    struct probe_datagrams *datagrams = xcalloc(1, sizeof *datagrams);
     const struct probe_target *target = &subject->key.target;
     const char *payload = subject->key.settings->texts[CHECK_SEND];
     struct probe_tools *tools = subject->tools;
 
-    if (datagrams == NULL) {
-        return false;
-    }
     subject->datagrams = datagrams;
     datagrams->host = probe_hosts_take(tools->hosts, &target->address);
     datagrams->probe =
@@ -597,11 +592,9 @@ static bool add_datagrams(struct probe_subject *subject)
         datagrams->control = udp_probe_new(tools->udp, target, payload, 2 * PROBE_SILENCE_MAX_MS,
                                            on_udp_control, subject);
     }
-    return datagrams->host != NULL && datagrams->probe != NULL &&
-           (subject->sender == NULL || datagrams->control != NULL);
 }
 
-bool probe_key_init(struct probe_key *key, struct probe_tools *tools,
+void probe_key_init(struct probe_key *key, struct probe_tools *tools,
                     const struct probe_target *target, uint8_t protocol, const struct ip *listen,
                     bool is_direct, const struct check_settings *settings)
 {
@@ -615,7 +608,6 @@ bool probe_key_init(struct probe_key *key, struct probe_tools *tools,
     key->is_direct = is_direct && key->protocol == IPPROTO_TCP;
     key->listen = listen == NULL || is_direct != key->is_direct ? (struct ip){0} : *listen;
     key->settings = probe_settings_take(&tools->settings, &resolved);
-    return key->settings != NULL;
 }
 
 bool probe_subject_connects(const struct probe_subject *subject)
@@ -623,7 +615,7 @@ bool probe_subject_connects(const struct probe_subject *subject)
     return subject->key.protocol == IPPROTO_TCP || exchange_needs_response(subject->key.settings);
 }
 
-bool probe_subject_init(struct probe_subject *subject, struct probe_tools *tools)
+void probe_subject_init(struct probe_subject *subject, struct probe_tools *tools)
 {
     bool has_source = subject->key.listen.family != 0 && !subject->key.is_direct;
 
@@ -632,12 +624,9 @@ bool probe_subject_init(struct probe_subject *subject, struct probe_tools *tools
         streams_take(&tools->streams);
     }
     subject->sender = has_source ? probe_tools_take_sender(tools, &subject->key.listen) : NULL;
-    if ((has_source && subject->sender == NULL) ||
-        (!probe_subject_connects(subject) && !add_datagrams(subject))) {
-        probe_subject_close(subject);
-        return false;
+    if (!probe_subject_connects(subject)) {
+        add_datagrams(subject);
     }
-    return true;
 }
 
 void probe_subject_close(struct probe_subject *subject)
@@ -648,9 +637,7 @@ void probe_subject_close(struct probe_subject *subject)
     if (datagrams != NULL) {
         udp_probe_free(datagrams->probe);
         udp_probe_free(datagrams->control);
-        if (datagrams->host != NULL) {
-            probe_host_release(datagrams->host);
-        }
+        probe_host_release(datagrams->host);
         free(datagrams);
     }
     if (subject->key.is_direct) {

@@ -26,8 +26,8 @@ struct probe_key {
 };
 
 /* Makes the key for probes of TARGET with PROTOCOL. LISTEN may be NULL. The caller releases the
- * key's settings, unless probe_subject_init() takes them over. False: out of memory. */
-bool probe_key_init(struct probe_key *key, struct probe_tools *tools,
+ * key's settings, unless probe_subject_init() takes them over. */
+void probe_key_init(struct probe_key *key, struct probe_tools *tools,
                     const struct probe_target *target, uint8_t protocol, const struct ip *listen,
                     bool is_direct, const struct check_settings *settings);
 
@@ -53,16 +53,16 @@ struct probe_subject {
 };
 
 /* Prepares SUBJECT, whose owner has set KEY, DONE and EXPECTS_ANSWER and zeroed the rest. Takes
- * over the key's settings, also on failure. False: out of memory; SUBJECT needn't be closed. */
-bool probe_subject_init(struct probe_subject *subject, struct probe_tools *tools);
+ * over the key's settings. */
+void probe_subject_init(struct probe_subject *subject, struct probe_tools *tools);
 void probe_subject_close(struct probe_subject *subject);
 
 /* Returns for how long this subject's listen address has been the source of any probes. */
 uint64_t probe_subject_source_age_ms(const struct probe_subject *subject);
 
 /* Starts an attempt. The subject's DONE follows, but not before this returns. A control follows a
- * failure only if EXPLAINS is true. False: out of memory. */
-bool probe_attempt_start(struct probe_subject *subject, bool explains);
+ * failure only if EXPLAINS is true. */
+void probe_attempt_start(struct probe_subject *subject, bool explains);
 
 /* True: each attempt of SUBJECT takes a file descriptor. */
 bool probe_subject_connects(const struct probe_subject *subject);

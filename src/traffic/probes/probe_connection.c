@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/free_on_close.h"
+#include "base/xalloc.h"
 #include "traffic/probes/exchange.h"
 
 #include <errno.h>
@@ -80,9 +81,7 @@ static struct probe_result prepare_request(struct probe_connection *c,
     if (!exchange_write_request(&c->exchange, &options->target, &c->to_send)) {
         return (struct probe_result){.decision = PROBE_VOID, .text = PROBE_INVALID_KEY};
     }
-    if (buffer_failed(&c->to_send)) {
-        return probe_result_of_errno(ENOMEM);
-    }
+    xalloc_check_buffer(&c->to_send);
     if (options->settings->type != CHECK_HTTPS) {
         return pending;
     }
@@ -92,7 +91,7 @@ static struct probe_result prepare_request(struct probe_connection *c,
     c->tls = tls_session_new(options->tls_thread,
                              &(struct tls_options){options->trust, options->ticket, name,
                                                    &c->to_send, c->on_ready, c->data});
-    return c->tls != NULL ? pending : probe_result_of_errno(ENOMEM);
+    return pending;
 }
 
 /* Makes close() send a reset. Unless the server speaks first, also delays the handshake's last ACK
@@ -199,12 +198,9 @@ static void release(struct probe_connection *c)
 struct probe_result probe_connection_start(const struct probe_connection_options *options,
                                            struct probe_connection **ret_connection)
 {
-    struct probe_connection *c = malloc(sizeof *c);
+    struct probe_connection *c = xmalloc(sizeof *c);
     struct probe_result result;
 
-    if (c == NULL) {
-        return probe_result_of_errno(ENOMEM);
-    }
     *c = (struct probe_connection){
         .fd = -1,
         .takes_detour = options->takes_detour,
@@ -317,7 +313,8 @@ static struct probe_result receive(struct probe_connection *c, const struct tls_
         return decrypt(c, data, (size_t)n);
     }
     buffer_append(&c->response, data, (size_t)n);
-    result = buffer_failed(&c->response) ? probe_result_of_errno(ENOMEM) : judge(c, NULL, NULL);
+    xalloc_check_buffer(&c->response);
+    result = judge(c, NULL, NULL);
     return result.decision == PROBE_PENDING ? wait_for(c, UV_READABLE) : result;
 }
 

@@ -3,6 +3,7 @@
 #include "base/free_on_close.h"
 #include "base/hash_table.h"
 #include "base/log.h"
+#include "base/xalloc.h"
 #include "traffic/net/checksum.h"
 #include "traffic/net/route_lookup.h"
 
@@ -99,13 +100,10 @@ static bool filter_replies(int fd, bool is_ipv6)
 
 static int open_socket(struct probe_hosts *hosts, bool is_ipv6)
 {
-    struct echo_socket *opened = malloc(sizeof *opened);
+    struct echo_socket *opened = xmalloc(sizeof *opened);
     int errno_value;
     int fd;
 
-    if (opened == NULL) {
-        return ENOMEM;
-    }
     fd = socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC,
                 is_ipv6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP);
     errno_value = fd >= 0 && filter_replies(fd, is_ipv6) && probe_socket_enlarge(fd)
@@ -217,10 +215,7 @@ struct probe_host *probe_hosts_take(struct probe_hosts *hosts, const struct ip *
     struct probe_host *host = find(hosts, address);
 
     if (host == NULL) {
-        host = calloc(1, sizeof *host);
-        if (host == NULL) {
-            return NULL;
-        }
+        host = xcalloc(1, sizeof *host);
         host->address = *address;
         host->hosts = hosts;
         hash_table_add(&hosts->table, &host->entry, &host->address, sizeof *address);
@@ -239,19 +234,14 @@ void probe_host_release(struct probe_host *host)
 
 struct probe_hosts *probe_hosts_new(uv_loop_t *loop)
 {
-    struct probe_hosts *hosts = calloc(1, sizeof *hosts);
+    struct probe_hosts *hosts = xcalloc(1, sizeof *hosts);
 
-    if (hosts != NULL) {
-        hosts->loop = loop;
-    }
+    hosts->loop = loop;
     return hosts;
 }
 
 void probe_hosts_free(struct probe_hosts *hosts)
 {
-    if (hosts == NULL) {
-        return;
-    }
     assert(hosts->table.n_entries == 0);
     for (size_t i = 0; i < 2; i++) {
         if (hosts->sockets[i] != NULL) {

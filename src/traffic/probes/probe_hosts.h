@@ -13,13 +13,13 @@
 struct probe_hosts;
 struct probe_host;
 
-/* Returns an empty table of probed hosts. NULL: out of memory. */
+/* Returns an empty table of probed hosts. */
 struct probe_hosts *probe_hosts_new(uv_loop_t *loop);
 
-/* All hosts must be released. The loop frees the memory. HOSTS may be NULL. */
+/* All hosts must be released. The loop frees the memory. */
 void probe_hosts_free(struct probe_hosts *hosts);
 
-/* Returns a counted reference to the host with ADDRESS, which is added if new. NULL: no memory. */
+/* Returns a counted reference to the host with ADDRESS, which is added if new. */
 struct probe_host *probe_hosts_take(struct probe_hosts *hosts, const struct ip *address);
 void probe_host_release(struct probe_host *host);
 

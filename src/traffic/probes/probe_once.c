@@ -42,16 +42,10 @@ int probe_once_start(struct prober *prober, const struct probe_once_options *opt
     settings.timeout_ms = options->timeout_ms;
     settings.connect_ms = 0;
     settings.prompt_ms = 0;
-    if (!probe_key_init(&probe->subject.key, tools, &target, options->protocol,
-                        is_direct ? options->destination : options->source, is_direct, &settings) ||
-        !probe_subject_init(&probe->subject, tools)) {
-        free(probe);
-        return error_no_memory(error);
-    }
-    if (!probe_attempt_start(&probe->subject, !options->skips_control)) {
-        probe_once_cancel(probe);
-        return error_no_memory(error);
-    }
+    probe_key_init(&probe->subject.key, tools, &target, options->protocol,
+                   is_direct ? options->destination : options->source, is_direct, &settings);
+    probe_subject_init(&probe->subject, tools);
+    probe_attempt_start(&probe->subject, !options->skips_control);
     *ret_probe = probe;
     return ERROR_NONE;
 }

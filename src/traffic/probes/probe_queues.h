@@ -38,7 +38,7 @@ void probe_queues_init(struct probe_queues *queues, size_t n_connections);
 void probe_queues_close(struct probe_queues *queues);
 
 /* Adds or removes a check with SETTINGS for its tenant. Remove a tenant's last check only after its
- * probes have ended. Without memory the process ends (base/xalloc.h). */
+ * probes have ended. */
 void probe_queues_join(struct probe_queues *queues, const struct check_settings *settings);
 void probe_queues_leave(struct probe_queues *queues, const struct check_settings *settings);
 

@@ -183,8 +183,8 @@ static void tell_probe_group(const struct probe *probe, const struct probe_resul
             (effect == PROBE_GROUP_FAILS ? CHECK_ONLINE : CHECK_OFFLINE)) {
             continue;
         }
-        if (effect == PROBE_GROUP_FAILS &&
-            probe_state_keep_reason(&other->state, other->subject.key.settings, result)) {
+        if (effect == PROBE_GROUP_FAILS) {
+            probe_state_keep_reason(&other->state, other->subject.key.settings, result);
             members->probe_group.n_members[CHECK_ONLINE]--;
             members->probe_group.n_members[CHECK_OFFLINE]++;
             other->state.count = probe->state.count;
@@ -220,9 +220,8 @@ static void count_result(struct probe *probe, const struct probe_result *result)
         wake_after(probe, REPEAT_MS, on_turn);
         return;
     }
-    if (!has_passed && !probe_state_keep_reason(&probe->state, settings, result)) {
-        count_void(probe, &(struct probe_result){.decision = PROBE_VOID, .errno_value = ENOMEM});
-        return;
+    if (!has_passed) {
+        probe_state_keep_reason(&probe->state, settings, result);
     }
     probe_state_add_to_history(&probe->state, settings, result, probe->started_ms,
                                uv_now(probe->scheduler->loop));
@@ -351,31 +350,22 @@ static void on_side_done(struct probe_subject *subject, const struct probe_resul
     }
 }
 
-static bool start_side(struct probe *probe)
+static void start_side(struct probe *probe)
 {
     struct probe_tools *tools = &probe->scheduler->tools;
     struct check_settings settings = *probe->subject.key.settings;
-    struct side_probe *side = malloc(sizeof *side);
+    struct side_probe *side = xmalloc(sizeof *side);
 
-    if (side == NULL) {
-        return false;
-    }
     *side = (struct side_probe){.subject = {.key = probe->subject.key, .done = on_side_done},
                                 .probe = probe,
                                 .started_ms = uv_now(tools->loop)};
     settings.timeout_ms = settings.prompt_ms;
     settings.connect_ms = settings.prompt_ms = 0;
     side->subject.key.settings = probe_settings_take(&tools->settings, &settings);
-    if (side->subject.key.settings == NULL || !probe_subject_init(&side->subject, tools)) {
-        free(side);
-        return false;
-    }
+    probe_subject_init(&side->subject, tools);
     probe->side = side;
     probe_queues_occupy(queues_of(probe), tenant_of(probe), QUEUE_SLOW);
-    if (!probe_attempt_start(&side->subject, false)) {
-        stop_side(probe);
-    }
-    return probe->side != NULL;
+    probe_attempt_start(&side->subject, false);
 }
 
 /* Starts a side probe, but only if the slow queue has room and no regular probe waits in it. */
@@ -387,9 +377,10 @@ static void on_side_turn(struct alarm *alarm)
         return;
     }
     if (!probe_queues_have_room(queues_of(probe), tenant_of(probe), QUEUE_SLOW) ||
-        probe_queues_have_waiting(queues_of(probe), tenant_of(probe), QUEUE_SLOW) ||
-        !start_side(probe)) {
+        probe_queues_have_waiting(queues_of(probe), tenant_of(probe), QUEUE_SLOW)) {
         wake_after(probe, interval_in_probe_group_ms(probe), on_side_turn);
+    } else {
+        start_side(probe);
     }
 }
 
@@ -437,12 +428,7 @@ static unsigned start(struct probe *probe)
                         is_source_datagram || first_queue(probe) == QUEUE_TLS,
                         uv_now(probe->scheduler->loop));
     probe_timing_begin(&probe->state.timing);
-    if (!probe_attempt_start(&probe->subject, needs_explanation(probe))) {
-        const struct probe_result result = probe_result_of_errno(ENOMEM);
-
-        count_result(probe, &result);
-        return 1;
-    }
+    probe_attempt_start(&probe->subject, needs_explanation(probe));
     probe->started_ms = uv_now(probe->scheduler->loop);
     probe_queues_occupy(queues_of(probe), tenant_of(probe), probe->queue);
     if (probe->queue == QUEUE_QUICK || probe->queue == QUEUE_TLS) {
@@ -517,9 +503,7 @@ struct probe *probe_new(struct probe_scheduler *scheduler, const struct probe_ke
         .serial = ++scheduler->last_serial,
         .state.count.status = status,
     };
-    if (!probe_subject_init(&probe->subject, &scheduler->tools)) {
-        xalloc_die();
-    }
+    probe_subject_init(&probe->subject, &scheduler->tools);
     if (key->is_direct) {
         join_probe_group(probe);
     } else if (has_source(probe)) {
@@ -590,9 +574,7 @@ static size_t connections_limit(void)
 
 void probe_scheduler_init(struct probe_scheduler *scheduler, uv_loop_t *loop)
 {
-    if (!probe_tools_init(&scheduler->tools, loop)) {
-        xalloc_die();
-    }
+    probe_tools_init(&scheduler->tools, loop);
     scheduler->loop = loop;
     probe_queues_init(&scheduler->tools.queues, connections_limit());
     queue_init(&scheduler->news);

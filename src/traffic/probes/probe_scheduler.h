@@ -53,7 +53,7 @@ struct probe {
     struct probe_group_place in_probe_group[]; /* One element with direct return, else none. */
 };
 
-/* SCHEDULER must be zeroed. Without memory the process ends (base/xalloc.h). */
+/* SCHEDULER must be zeroed. */
 void probe_scheduler_init(struct probe_scheduler *scheduler, uv_loop_t *loop);
 
 /* All probes must have been freed. CLOSED may free SCHEDULER. */

@@ -1,5 +1,7 @@
 #include "traffic/probes/probe_settings.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,7 +37,7 @@ void probe_settings_close(struct probe_settings *all)
     hash_table_close(&all->texts);
 }
 
-/* Returns a counted reference to the stored copy of TEXT. NULL: out of memory. The last text is
+/* Returns a counted reference to the stored copy of TEXT. The last text is
  * tried first: a record's targets share it, and comparing a certificate is faster than hashing. */
 static const char *take_text(struct probe_settings *all, enum check_text kind, const char *text)
 {
@@ -47,10 +49,7 @@ static const char *take_text(struct probe_settings *all, enum check_text kind, c
             hash_table_object(hash_table_find(&all->texts, text, size), struct stored_text, entry);
     }
     if (stored == NULL) {
-        stored = calloc(1, sizeof *stored + size);
-        if (stored == NULL) {
-            return NULL;
-        }
+        stored = xcalloc(1, sizeof *stored + size);
         memcpy(stored->text, text, size);
         hash_table_add(&all->texts, &stored->entry, stored->text, size);
     }
@@ -85,20 +84,12 @@ const struct check_settings *probe_settings_take(struct probe_settings *all,
     for (enum check_text i = 0; i < N_CHECK_TEXTS; i++) {
         if (settings->texts[i] != NULL) {
             key.texts[i] = take_text(all, i, settings->texts[i]);
-            if (key.texts[i] == NULL) {
-                release_texts(all, &key);
-                return NULL;
-            }
         }
     }
     stored = hash_table_object(hash_table_find(&all->settings, &key, sizeof key),
                                struct stored_settings, entry);
     if (stored == NULL) {
-        stored = calloc(1, sizeof *stored);
-        if (stored == NULL) {
-            release_texts(all, &key);
-            return NULL;
-        }
+        stored = xcalloc(1, sizeof *stored);
         stored->settings = key;
         hash_table_add(&all->settings, &stored->entry, &stored->settings, sizeof key);
     }

@@ -16,14 +16,13 @@ struct probe_settings {
 /* Frees ALL. Each probe_settings_take() must have had its probe_settings_release(). */
 void probe_settings_close(struct probe_settings *all);
 
-/* Returns a stored copy of SETTINGS and its texts, valid until probe_settings_release(). NULL: out
- * of memory. */
+/* Returns a stored copy of SETTINGS and its texts, valid until probe_settings_release(). */
 const struct check_settings *probe_settings_take(struct probe_settings *all,
                                                  const struct check_settings *settings);
 void probe_settings_release(struct probe_settings *all, const struct check_settings *settings);
 
 /* Returns the trusted CAs in CA, a PEM text of settings from probe_settings_take(). The result is
- * valid as long as those settings. NULL: out of memory. */
+ * valid as long as those settings. */
 struct tls_trust *probe_settings_trust(const char *ca);
 
 #endif

@@ -1,5 +1,7 @@
 #include "traffic/probes/probe_state.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -86,26 +88,21 @@ void probe_state_add_to_history(struct probe_state *state, const struct check_se
         result->decision == PROBE_FAILED && !probe_cause_is_role(history->cause, settings);
 }
 
-bool probe_state_keep_reason(struct probe_state *state, const struct check_settings *settings,
+void probe_state_keep_reason(struct probe_state *state, const struct check_settings *settings,
                              const struct probe_result *result)
 {
     char reason[PROBE_REASON_SIZE];
     const struct probe_reason latest = {probe_result_cause(result), reason};
     bool is_offline = state->count.status == CHECK_OFFLINE;
-    char *copy;
 
     probe_result_format(result, reason, sizeof reason);
     if (is_offline && state->reason != NULL &&
         !probe_reason_yields(&state->streak, (struct probe_reason){state->cause, state->reason},
                              latest, settings)) {
-        return true;
+        return;
     }
-    copy = strdup(reason);
-    if (copy != NULL) {
-        free(state->reason);
-        state->reason = copy;
-        state->cause = latest.cause;
-        state->has_new_reason = is_offline;
-    }
-    return copy != NULL;
+    free(state->reason);
+    state->reason = xstrdup(reason);
+    state->cause = latest.cause;
+    state->has_new_reason = is_offline;
 }

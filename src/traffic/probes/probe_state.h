@@ -115,8 +115,8 @@ void probe_state_add_to_history(struct probe_state *state, const struct check_se
                                 uint64_t now_ms);
 
 /* Stores the failure RESULT as the reason to report. An offline target keeps its old reason until
- * probe_reason_yields() is true. False: out of memory. */
-bool probe_state_keep_reason(struct probe_state *state, const struct check_settings *settings,
+ * probe_reason_yields() is true. */
+void probe_state_keep_reason(struct probe_state *state, const struct check_settings *settings,
                              const struct probe_result *result);
 
 #endif

@@ -67,19 +67,12 @@ void probe_tools_drain(struct probe_tools *tools, struct probe_connection *conne
                    probe_connection_retire(connection, on_drain_ready, draining), 0);
 }
 
-bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop)
+void probe_tools_init(struct probe_tools *tools, uv_loop_t *loop)
 {
     *tools =
         (struct probe_tools){.loop = loop, .hosts = probe_hosts_new(loop), .streams.loop = loop};
     queue_init(&tools->draining);
-    tools->udp =
-        tools->hosts == NULL
-            ? NULL
-            : udp_prober_new(loop, (struct probe_source){.translator = &tools->translator});
-    if (tools->udp == NULL) {
-        probe_hosts_free(tools->hosts);
-    }
-    return tools->udp != NULL;
+    tools->udp = udp_prober_new(loop, (struct probe_source){.translator = &tools->translator});
 }
 
 void probe_tools_close(struct probe_tools *tools)
@@ -112,17 +105,10 @@ struct probe_sender *probe_tools_take_sender(struct probe_tools *tools, const st
         hash_table_find(&tools->senders, address, sizeof *address), struct probe_sender, entry);
 
     if (sender == NULL) {
-        sender = calloc(1, sizeof *sender);
-        if (sender == NULL) {
-            return NULL;
-        }
+        sender = xcalloc(1, sizeof *sender);
         sender->source = (struct probe_source){*address, &tools->translator};
         sender->since_ms = uv_now(tools->loop);
         sender->udp = udp_prober_new(tools->loop, sender->source);
-        if (sender->udp == NULL) {
-            free(sender);
-            return NULL;
-        }
         hash_table_add(&tools->senders, &sender->entry, &sender->source.address, sizeof *address);
     }
     sender->n_users++;

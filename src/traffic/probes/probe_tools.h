@@ -40,8 +40,7 @@ struct probe_sender {
     uint64_t since_ms;
 };
 
-/* False: out of memory; TOOLS needn't be closed then. */
-bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop);
+void probe_tools_init(struct probe_tools *tools, uv_loop_t *loop);
 
 /* Ends TOOLS, after probe_subject_close() of all targets. The loop frees the memory later. */
 void probe_tools_close(struct probe_tools *tools);
@@ -53,7 +52,7 @@ void probe_tools_drain(struct probe_tools *tools, struct probe_connection *conne
 /* Opens ROUTE_LOOKUP unless it is open. False: that has failed, and the next call tries again. */
 bool probe_tools_open_route_lookup(struct probe_tools *tools);
 
-/* Returns the sender of ADDRESS, which the caller releases. NULL: out of memory. */
+/* Returns the sender of ADDRESS, which the caller releases. */
 struct probe_sender *probe_tools_take_sender(struct probe_tools *tools, const struct ip *address);
 
 /* Drops a reference from probe_tools_take_sender(). SENDER may be NULL. */

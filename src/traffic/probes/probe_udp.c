@@ -3,6 +3,7 @@
 #include "base/free_on_close.h"
 #include "base/queue.h"
 #include "base/hash_table.h"
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -266,14 +267,11 @@ static void on_silence(uv_timer_t *timer)
 
 static int open_socket(struct udp_prober *prober, bool is_ipv6)
 {
-    struct udp_socket *opened = malloc(sizeof *opened);
+    struct udp_socket *opened = xmalloc(sizeof *opened);
     const int on = 1;
     int errno_value;
     int fd;
 
-    if (opened == NULL) {
-        return ENOMEM;
-    }
     fd = socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0 ||
         setsockopt(fd, is_ipv6 ? IPPROTO_IPV6 : IPPROTO_IP, is_ipv6 ? IPV6_RECVERR : IP_RECVERR,
@@ -376,10 +374,7 @@ static struct host *get_host(struct udp_prober *prober, const struct ip *address
     if (host != NULL) {
         return host;
     }
-    host = calloc(1, sizeof *host);
-    if (host == NULL) {
-        return NULL;
-    }
+    host = xcalloc(1, sizeof *host);
     host->address = *address;
     host->prober = prober;
     queue_init(&host->waiting);
@@ -396,16 +391,9 @@ struct udp_probe *udp_probe_new(struct udp_prober *prober, const struct probe_ta
                                 void *data)
 {
     struct udp_probe *sibling = find_probe(prober, target);
-    struct udp_probe *probe = calloc(1, sizeof *probe);
+    struct udp_probe *probe = xcalloc(1, sizeof *probe);
 
-    if (probe == NULL) {
-        return NULL;
-    }
     probe->host = get_host(prober, &target->address);
-    if (probe->host == NULL) {
-        free(probe);
-        return NULL;
-    }
     probe->host->n_probes++;
     probe->target = *target;
     probe->payload = payload != NULL ? payload : "";
@@ -453,12 +441,10 @@ void udp_probe_free(struct udp_probe *probe)
 
 struct udp_prober *udp_prober_new(uv_loop_t *loop, struct probe_source source)
 {
-    struct udp_prober *prober = calloc(1, sizeof *prober);
+    struct udp_prober *prober = xcalloc(1, sizeof *prober);
 
-    if (prober != NULL) {
-        prober->loop = loop;
-        prober->source = source;
-    }
+    prober->loop = loop;
+    prober->source = source;
     return prober;
 }
 

@@ -15,7 +15,7 @@ struct udp_prober;
 struct udp_probe;
 
 /* Returns a prober whose datagrams come from SOURCE, or from the node's own address if SOURCE's
- * address has the family 0. SOURCE's translator is borrowed. NULL: out of memory. */
+ * address has the family 0. SOURCE's translator is borrowed. */
 struct udp_prober *udp_prober_new(uv_loop_t *loop, struct probe_source source);
 
 /* All probes must have been freed. The memory is freed later, by the loop. */
@@ -26,7 +26,7 @@ void udp_prober_free(struct udp_prober *prober);
 void udp_prober_note_refusal(struct udp_prober *prober, const struct probe_target *target);
 
 /* Returns an idle probe of TARGET that waits SILENCE_MS for a reply. PAYLOAD (healthcheck.send, or
- * NULL) is borrowed. ON_RESULT must not stop or free a probe. NULL: out of memory. */
+ * NULL) is borrowed. ON_RESULT must not stop or free a probe. */
 struct udp_probe *udp_probe_new(struct udp_prober *prober, const struct probe_target *target,
                                 const char *payload, uint32_t silence_ms,
                                 void (*on_result)(void *data, const struct probe_result *result),

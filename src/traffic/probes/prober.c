@@ -125,11 +125,8 @@ void prober_add(struct prober *prober, struct probe_subscriber *subscriber,
     struct probe_key key;
     struct probe *probe;
 
-    if (!probe_key_init(&key, &prober->scheduler.tools, &target, check->protocol,
-                        is_direct ? subscriber->destination : subscriber->source, is_direct,
-                        settings)) {
-        xalloc_die();
-    }
+    probe_key_init(&key, &prober->scheduler.tools, &target, check->protocol,
+                   is_direct ? subscriber->destination : subscriber->source, is_direct, settings);
     probe_queues_join(&prober->scheduler.tools.queues, key.settings);
     probe =
         hash_table_object(hash_table_find(&prober->probes, &key, sizeof key), struct probe, entry);

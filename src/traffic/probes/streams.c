@@ -3,6 +3,7 @@
 #include "base/buffer.h"
 #include "base/free_on_close.h"
 #include "base/random.h"
+#include "base/xalloc.h"
 #include "traffic/probes/wire.h"
 
 #include <assert.h>
@@ -337,11 +338,12 @@ int stream_open(struct streams *streams, const struct stream_options *options,
     struct wire **wire = &streams->wires[family == 6];
     int errno_value =
         *wire != NULL ? 0 : wire_open(streams->loop, family, on_segment, streams, wire);
-    struct stream *stream = errno_value != 0 ? NULL : malloc(sizeof *stream);
+    struct stream *stream;
 
-    if (stream == NULL) {
-        return errno_value != 0 ? errno_value : ENOMEM;
+    if (errno_value != 0) {
+        return errno_value;
     }
+    stream = xmalloc(sizeof *stream);
     *stream = (struct stream){.streams = streams,
                               .wire = *wire,
                               .ends = {.listen = options->listen, .backend = options->backend},
@@ -406,9 +408,7 @@ ssize_t stream_send(struct stream *stream, const char *data, size_t size)
         return fail(EMSGSIZE);
     }
     buffer_append(&stream->sent, data, size);
-    if (buffer_failed(&stream->sent)) {
-        return fail(ENOMEM);
-    }
+    xalloc_check_buffer(&stream->sent);
     send_data(stream, first);
     wait_again(stream, REPEAT_MS, REPEAT_MS);
     return (ssize_t)size;
@@ -421,9 +421,7 @@ ssize_t stream_receive(struct stream *stream, char *out, size_t size)
     if (stream->owes_ack) {
         send_flags(stream, TH_ACK);
     }
-    if (buffer_failed(&stream->received)) {
-        return fail(ENOMEM);
-    }
+    xalloc_check_buffer(&stream->received);
     if (n == 0) {
         return stream->has_ended ? 0 : fail(stream->is_reset ? ECONNRESET : EAGAIN);
     }

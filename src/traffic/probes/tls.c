@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/queue.h"
 #include "base/thread.h"
+#include "base/xalloc.h"
 #include "traffic/probes/exchange.h"
 
 #include <assert.h>
@@ -234,12 +235,10 @@ static void *run(void *data)
 struct tls_trust *tls_trust_new(const char *pem)
 {
     size_t size = strlen(pem) + 1;
-    struct tls_trust *trust = calloc(1, sizeof *trust + size);
+    struct tls_trust *trust = xcalloc(1, sizeof *trust + size);
 
-    if (trust != NULL) {
-        trust->n_users = 1;
-        memcpy(trust->pem, pem, size);
-    }
+    trust->n_users = 1;
+    memcpy(trust->pem, pem, size);
     return trust;
 }
 
@@ -302,10 +301,10 @@ static void on_closed(uv_handle_t *handle)
 
 struct tls_thread *tls_thread_start(uv_loop_t *loop)
 {
-    struct tls_thread *thread = calloc(1, sizeof *thread);
+    struct tls_thread *thread = xcalloc(1, sizeof *thread);
     struct error error;
 
-    if (thread == NULL || uv_async_init(loop, &thread->async, on_done) != 0) {
+    if (uv_async_init(loop, &thread->async, on_done) != 0) {
         free(thread);
         return NULL;
     }
@@ -351,11 +350,8 @@ static void take_ticket(struct tls_session *session, struct tls_ticket *ticket)
 struct tls_session *tls_session_new(struct tls_thread *thread, const struct tls_options *options)
 {
     size_t name_size = strlen(options->name) + 1;
-    struct tls_session *session = calloc(1, sizeof *session + name_size);
+    struct tls_session *session = xcalloc(1, sizeof *session + name_size);
 
-    if (session == NULL) {
-        return NULL;
-    }
     session->thread = thread;
     session->on_step = options->on_step;
     session->data = options->data;

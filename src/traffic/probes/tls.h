@@ -46,13 +46,13 @@ struct tls_options {
     void *data;
 };
 
-/* NULL: the system lacks memory or threads. */
+/* NULL: the system refuses another thread or descriptor. */
 struct tls_thread *tls_thread_start(uv_loop_t *loop);
 
 /* Ends THREAD, which may be NULL, after its current step. All sessions must be closed. */
 void tls_thread_stop(struct tls_thread *thread);
 
-/* Makes a set of trusted CAs. PEM is copied, and parsed when a step first needs it. NULL: out of memory. */
+/* Makes a set of trusted CAs. PEM is copied, and parsed when a step first needs it. */
 struct tls_trust *tls_trust_new(const char *pem);
 
 /* Drops the caller's reference; sessions have their own. TRUST may be NULL. */
@@ -60,7 +60,7 @@ void tls_trust_release(struct tls_trust *trust);
 
 void tls_ticket_close(struct tls_ticket *ticket);
 
-/* Returns a new client session. The NAME of OPTIONS is copied. NULL: out of memory. */
+/* Returns a new client session. The NAME of OPTIONS is copied. */
 struct tls_session *tls_session_new(struct tls_thread *thread, const struct tls_options *options);
 
 /* Frees SESSION, which may be NULL. Its ON_STEP isn't called again. */

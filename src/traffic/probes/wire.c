@@ -1,6 +1,7 @@
 #include "traffic/probes/wire.h"
 
 #include "base/free_on_close.h"
+#include "base/xalloc.h"
 
 #include <linux/filter.h>
 #include <linux/if_ether.h>
@@ -165,12 +166,9 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 int wire_open(uv_loop_t *loop, int family, wire_receiver *receive, void *data,
               struct wire **ret_wire)
 {
-    struct wire *wire = malloc(sizeof *wire);
+    struct wire *wire = xmalloc(sizeof *wire);
     int errno_value;
 
-    if (wire == NULL) {
-        return ENOMEM;
-    }
     *wire = (struct wire){.fd = -1,
                           .protocol = htons(family == 4 ? ETH_P_IP : ETH_P_IPV6),
                           .receive = receive,

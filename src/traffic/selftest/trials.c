@@ -306,7 +306,8 @@ static int write_payload(struct trial *trial, const struct check_settings *check
         trial->payload.size > TRIAL_PAYLOAD_MAX) {
         return error_set(error, ERROR_INVALID, PROBE_INVALID_KEY);
     }
-    return buffer_failed(&trial->payload) ? error_no_memory(error) : ERROR_NONE;
+    xalloc_check_buffer(&trial->payload);
+    return ERROR_NONE;
 }
 
 static int prepare(struct trial *trial, const struct trial_options *options, struct error *error)
@@ -326,12 +327,9 @@ static int prepare(struct trial *trial, const struct trial_options *options, str
 int trials_start(struct trials *trials, const struct trial_options *options,
                  struct trial **ret_trial, struct error *error)
 {
-    struct trial *trial = calloc(1, sizeof *trial);
+    struct trial *trial = xcalloc(1, sizeof *trial);
 
     assert(options->way.source.family == options->to.address.family);
-    if (trial == NULL) {
-        return error_no_memory(error);
-    }
     *trial = (struct trial){.trials = trials,
                             .ends = {.from = {options->way.source, choose_port(trials, options)},
                                      .to = options->to,

@@ -54,7 +54,7 @@ struct trials *trials_open(uv_loop_t *loop);
 void trials_close(struct trials *trials);
 
 /* Starts a trial. ERROR_UNAVAILABLE: all source ports are in use for that destination.
- * ERROR_INVALID: the check's request is bad. ERROR_IO: a system call failed. ERROR_NO_MEMORY. */
+ * ERROR_INVALID: the check's request is bad. ERROR_IO: a system call failed. */
 MUST_CHECK int trials_start(struct trials *trials, const struct trial_options *options,
                             struct trial **ret_trial, struct error *error);
 

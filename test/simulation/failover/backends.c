@@ -78,7 +78,7 @@ static void on_result(struct wakeup *wakeup)
     attempt.subject->done(attempt.subject, &attempt.result);
 }
 
-bool probe_attempt_start(struct probe_subject *subject, bool explains)
+void probe_attempt_start(struct probe_subject *subject, bool explains)
 {
     struct probe_attempt *attempt = allocate(sizeof *attempt);
 
@@ -86,7 +86,6 @@ bool probe_attempt_start(struct probe_subject *subject, bool explains)
     subject->attempt = attempt;
     wakeup_set(&attempt->wakeup, judge(&subject->key, &attempt->result), on_result);
     attempt->result.cause = explains ? attempt->result.cause : CAUSE_NONE;
-    return true;
 }
 
 void probe_attempt_stop(struct probe_subject *subject)
@@ -98,7 +97,7 @@ void probe_attempt_stop(struct probe_subject *subject)
     }
 }
 
-bool probe_key_init(struct probe_key *key, struct probe_tools *tools,
+void probe_key_init(struct probe_key *key, struct probe_tools *tools,
                     const struct probe_target *target, uint8_t protocol, const struct ip *listen,
                     bool is_direct, const struct check_settings *settings)
 {
@@ -107,13 +106,11 @@ bool probe_key_init(struct probe_key *key, struct probe_tools *tools,
                               .is_direct = is_direct,
                               .protocol = protocol,
                               .settings = probe_settings_take(&tools->settings, settings)};
-    return key->settings != NULL;
 }
 
-bool probe_tools_init(struct probe_tools *tools, uv_loop_t *loop)
+void probe_tools_init(struct probe_tools *tools, uv_loop_t *loop)
 {
     *tools = (struct probe_tools){.loop = loop};
-    return true;
 }
 
 void probe_tools_close(struct probe_tools *tools)
@@ -121,12 +118,11 @@ void probe_tools_close(struct probe_tools *tools)
     probe_settings_close(&tools->settings);
 }
 
-bool probe_subject_init(struct probe_subject *subject, struct probe_tools *tools)
+void probe_subject_init(struct probe_subject *subject, struct probe_tools *tools)
 {
     subject->tools = tools;
     subject->sender = allocate(sizeof *subject->sender);
     subject->sender->since_ms = world.now_ms;
-    return true;
 }
 
 void probe_subject_close(struct probe_subject *subject)

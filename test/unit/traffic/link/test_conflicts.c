@@ -91,8 +91,7 @@ static void probes_cope_with_a_dead_link(void **state)
     assert_true(blocked->conflict.is_named); /* The other address hasn't held it up. */
 
     /* Nobody answers, so the node may have lost the link, and not the conflicting host. */
-    assert_true(segments_add_route(&segments, blocked->place.interface,
-                                   &(struct ip_subnet){both[0], 32}, ""));
+    segments_add_route(&segments, blocked->place.interface, &(struct ip_subnet){both[0], 32}, "");
     for (unsigned turn = 0; turn < 30; turn++) {
         segments_turn(&segments, has_heard_all, &conflicts.outlet);
     }
@@ -124,7 +123,7 @@ static uint64_t measure_release_ms(bool has_daemon, unsigned n_answers)
     conflicts_add(&conflicts, interfaces, &route.address, NULL, true, now_us);
     blocked = conflicts_find(&conflicts, &route.address);
     answer.interface = blocked->place.interface->index;
-    assert_true(segments_add_route(&segments, blocked->place.interface, &route, ""));
+    segments_add_route(&segments, blocked->place.interface, &route, "");
     segments_hear(&segments, blocked->place.interface, has_daemon ? &hello : &answer.frame,
                   &conflicts.outlet);
     while (blocked->conflict.n_answered < n_answers) {
@@ -231,7 +230,7 @@ static void addresses_that_awaited_the_link_dont_await_the_pace(void **state)
     conflicts.outlet.send = refuse_paced_probes;
     conflicts_add(&conflicts, interfaces, &route.address, NULL, true, now_us);
     waiting = conflicts_find(&conflicts, &route.address);
-    assert_true(segments_add_route(&segments, waiting->place.interface, &route, ""));
+    segments_add_route(&segments, waiting->place.interface, &route, "");
     segments_hear(&segments, waiting->place.interface, &heard, &conflicts.outlet);
     for (unsigned i = 0; i < 20; i++) {
         segments_turn(&segments, has_heard_all, &conflicts.outlet);
@@ -331,7 +330,7 @@ static void probe_many_beside_requests_on(const char *name, enum knowledge knowl
 
     assert_non_null(asking);
     conflicts.outlet = (struct outlet){.send = send_with_pace, .data = &link};
-    assert_true(segments_add_route(&segments, asking, &route, ""));
+    segments_add_route(&segments, asking, &route, "");
     if (knowledge == HAS_HEARD_NEIGHBOURS) {
         segments_hear(&segments, asking, &link.neighbours[0], &conflicts.outlet);
         segments_hear(&segments, asking, &link.neighbours[1], &conflicts.outlet);

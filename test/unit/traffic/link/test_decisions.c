@@ -441,7 +441,7 @@ static void a_node_without_ipv6_asks_its_neighbours_by_arp(void **state)
     (void)state;
     segments_init(&segments);
     assert_true(ip_subnet_parse("192.0.2.80/28", &route));
-    assert_true(segments_add_route(&segments, &interface, &route, ""));
+    segments_add_route(&segments, &interface, &route, "");
     assert_true(ip_parse("192.0.2.1", &heard.address));
     segments_hear(&segments, &interface, &heard, &outlet);
     assert_true(ip_parse("2001:db8::1", &heard.address));

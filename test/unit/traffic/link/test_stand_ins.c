@@ -313,7 +313,7 @@ static void a_daemon_is_deaf_while_it_speaks_and_ignores_hellos(void **state)
 
     (void)state;
     segments_init(&segments);
-    assert_true(segments_add_route(&segments, &interface, &route, ""));
+    segments_add_route(&segments, &interface, &route, "");
     hear_answer(&segments, &call.speaker, 2);
     for (unsigned turn = 0; turn < 30; turn++) {
         if (turn > 10 && turn <= 20) {
@@ -337,7 +337,7 @@ static void a_daemon_is_not_deaf_when_the_link_begins_to_drop_private_frames(voi
 
     (void)state;
     segments_init(&segments);
-    assert_true(segments_add_route(&segments, &interface, &route, ""));
+    segments_add_route(&segments, &interface, &route, "");
     hear_answer(&segments, &ping.speaker, 2);
     for (unsigned turn = 0; turn < 30; turn++) {
         segments_hear(&segments, &interface, &ping, &outlet);
@@ -356,7 +356,7 @@ static void a_link_without_hellos_tells_nothing_of_other_daemons(void **state)
 
     (void)state;
     segments_init(&segments);
-    assert_true(segments_add_route(&segments, &interface, &route, ""));
+    segments_add_route(&segments, &interface, &route, "");
     hear_answer(&segments, &confirmed, 2);
     assert_true(segments_survey(&segments, 7).has_confirmed);
     segments_clear_routes(&segments);
