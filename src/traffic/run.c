@@ -21,7 +21,6 @@
 #include "traffic/output/notifier.h"
 #include "traffic/clients/client_watch.h"
 #include "traffic/output/rpcs.h"
-#include "traffic/selftest/router_test.h"
 #include "traffic/selftest/self_test.h"
 #include "traffic/balance/share_watch.h"
 #include "traffic/failover/shutdown.h"
@@ -56,7 +55,6 @@ struct run {
     struct trials *trials;
     struct client_evidence client_evidence;
     struct self_test *self_test;
-    struct router_test router_test;
     struct rpcs rpcs;
     struct floods floods;
     struct reconnect_watch reconnect_watch;
@@ -278,10 +276,10 @@ static void serve(struct run *run)
     tenant_watch_start(&run->tenant_watch, run->flow_reader, &run->vips, &run->vips.tenants);
     capacity_watch_start(&run->capacity_watch, run->flow_reader, &run->vips, &run->counters);
     share_watch_start(&run->share_watch, &run->loop, &run->vips);
-    run->self_test = self_test_open(&run->loop, &run->vips, run->trials, &run->client_evidence);
+    run->self_test = self_test_open(&run->loop, &run->vips, run->trials, &run->client_evidence,
+                                    &run->answered_ports);
     run->vips.on_report = self_test_hear;
     run->vips.report_data = run->self_test;
-    router_test_start(&run->router_test, &run->loop, &run->vips, run->trials, &run->answered_ports);
     run->prepare.data = run;
     uv_prepare_start(&run->prepare, on_prepare);
     log_event(LOG_LEVEL_INFO, "daemon", "Serving",
@@ -305,7 +303,6 @@ static void finish(struct run *run)
     metrics_stop(&run->metrics);
     rpcs_close(&run->rpcs);
     self_test_close(run->self_test);
-    router_test_stop(&run->router_test);
     client_evidence_close(&run->client_evidence);
     trials_close(run->trials);
     sync_peers_close(&run->peers);

@@ -20,7 +20,7 @@ VIP_WRITERS = ("run.c", "core/", "failover/", "floating/", "bgp/", "balance/", "
                "sources/", "direct/conn_sync.", "direct/dsr_backends.", "copies/",
                "tenants/tenants.", "session/own_copy.", "session/session.")
 # An observer may pass the members of these types to their functions. It reads all other members.
-OBSERVERS_USE = "findings|vip_notes|host_path|host_path_vip|link|prober"
+OBSERVERS_USE = "findings|vip_notes|router_test|host_path|host_path_vip|link|prober"
 
 
 def read_calls(objects):

@@ -26,7 +26,7 @@ COSTS = {
     "rules that the first connection meets": 227,
     "rules that a later connection meets": 114,
     "threads": 12,
-    "timers in the source": 36,
+    "timers in the source": 34,
 }
 
 QUIET_S = 5  # An update takes a ruleset for complete when it has stayed the same for this time.

@@ -99,6 +99,7 @@ void vip_remove(struct vip *vip)
     plan_unref(vip->plan);
     free(vip->kernel_refusal);
     free(vip->refusal);
+    free(vip->notes->router_test);
     free(vip->notes);
     free(vip);
 }

@@ -49,6 +49,8 @@ struct router_report {
 struct vip_notes {
     struct host_path_vip *host_path; /* host_path.c's diagnosis: does the host pass the packets? */
     struct router_report router_report;
+    struct router_test
+        *router_test;        /* The self-test's state for the router, for free(); or NULL. */
     uint64_t visited_ms;     /* When a round of the self-test last came to the VIP, or 0. */
     unsigned n_tried_rounds; /* The rounds that have sent it trials. Rotates ports and routers. */
     bool was_reached;        /* This node's self-test has reached the VIP. */

@@ -81,7 +81,7 @@ static bool declares(const char *text, const char *keyword, const char *name)
 
 /* A flush deletes only rules. This appends commands to delete the kernel's sets or chains that TEXT
  * doesn't declare: those of an earlier release, and optional ones that are no longer needed. */
-static int write_deletions(struct mnl_socket *socket, enum table table, enum object_kind kind,
+static int write_deletions(struct mnl_socket *socket, enum table_kind table, enum object_kind kind,
                            struct buffer *text, struct error *error)
 {
     const char *keyword = kind == OBJECT_CHAIN ? "chain" : "set";
@@ -100,7 +100,8 @@ static int write_deletions(struct mnl_socket *socket, enum table table, enum obj
     return code;
 }
 
-static int run(struct nft_ctx *context, enum table table, struct buffer *text, struct error *error)
+static int run(struct nft_ctx *context, enum table_kind table, struct buffer *text,
+               struct error *error)
 {
     int status;
 
@@ -116,8 +117,8 @@ static int run(struct nft_ctx *context, enum table table, struct buffer *text, s
 /* Runs the commands in TEXT, and deletes the sets and chains that TEXT doesn't declare. Sets go
  * first, because a map may refer to a chain. If this fails, TEXT is run again without the
  * deletions, because an error would make the caller replace the whole table. */
-static int run_with_deletions(const struct ruleset *ruleset, enum table table, struct buffer *text,
-                              struct error *error)
+static int run_with_deletions(const struct ruleset *ruleset, enum table_kind table,
+                              struct buffer *text, struct error *error)
 {
     const size_t size = text->size;
     struct error first = ERROR_INIT;
@@ -138,7 +139,7 @@ static int run_with_deletions(const struct ruleset *ruleset, enum table table, s
 }
 
 /* REMOVAL is the command for the table's old contents: "flush", "delete", or NULL for none. */
-static int load(const struct ruleset *ruleset, enum table table, const char *removal,
+static int load(const struct ruleset *ruleset, enum table_kind table, const char *removal,
                 const struct table_variant *variant, struct error *error)
 {
     const char *name = tables[table].name;

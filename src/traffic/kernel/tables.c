@@ -137,7 +137,7 @@ static void define_own_forwarding(struct buffer *values, const struct own_forwar
 
 /* Returns the only family that TABLE needs, or 0. Other nodes may send flows of any family for the
  * maps of the netdev table, so that table has both. */
-static int get_only_family(enum table table, const struct ruleset_extras *extras)
+static int get_only_family(enum table_kind table, const struct ruleset_extras *extras)
 {
     if (table != TABLE_INET || (extras->has_ipv4 && extras->has_ipv6)) {
         return 0;
@@ -145,7 +145,7 @@ static int get_only_family(enum table table, const struct ruleset_extras *extras
     return extras->has_ipv6 ? 6 : 4;
 }
 
-int tables_write(enum table table, const struct table_variant *variant, struct buffer *out,
+int tables_write(enum table_kind table, const struct table_variant *variant, struct buffer *out,
                  struct error *error)
 {
     static const char *const files[] = {[TABLE_INET] = "\"kernel/inet.nft\"",

@@ -44,7 +44,7 @@ struct ruleset_extras {
     const char *timeout_objects;     /* Borrowed. The names of the kernel's `ct timeout` objects. */
 };
 
-enum table { TABLE_INET, TABLE_NETDEV, TABLE_ARP, TABLE_FEATURES /* See features.nft. */ };
+enum table_kind { TABLE_INET, TABLE_NETDEV, TABLE_ARP, TABLE_FEATURES /* See features.nft. */ };
 
 /* Everything that the rules' text depends on. The pointers are borrowed, and may be NULL. */
 struct table_variant {
@@ -59,7 +59,7 @@ struct table_variant {
 };
 
 /* Appends the body of TABLE to OUT. The errors are those of rule_text_expand(). */
-MUST_CHECK int tables_write(enum table table, const struct table_variant *variant,
+MUST_CHECK int tables_write(enum table_kind table, const struct table_variant *variant,
                             struct buffer *out, struct error *error);
 
 #endif

@@ -205,6 +205,20 @@ bool client_evidence_lacks_excuse(const struct client_evidence *client_evidence,
                                         host_path_is_port_unused(vip)));
 }
 
+bool client_evidence_is_served(const struct client_evidence *client_evidence, const struct vip *vip,
+                               uint8_t protocol, uint16_t port, bool is_routed)
+{
+    struct error error;
+    bool is_served = false;
+
+    if (served_find_way_back(client_evidence->socket, vip->is_direct, &vip->address, protocol, port,
+                             is_routed, &is_served, &error) != ERROR_NONE) {
+        log_event(LOG_LEVEL_DEBUG, "traffic", "Can't find out whether clients are served",
+                  LOG_TEXT("error", error.message));
+    }
+    return is_served;
+}
+
 struct search {
     const struct vips *vips;
     bool is_found;

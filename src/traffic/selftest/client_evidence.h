@@ -26,9 +26,8 @@ struct client_evidence_question {
     struct queue link; /* Private. */
 };
 
-/* All members are private. */
 struct client_evidence {
-    const struct vips *vips;
+    const struct vips *vips; /* Read-only. The other members are private. */
     struct mnl_socket *socket;
     struct caller caller;
     char path[64 + IP_TEXT_SIZE];
@@ -60,6 +59,10 @@ void client_evidence_cancel(struct client_evidence *client_evidence,
  * trials there. PORT 0 means any port. */
 bool client_evidence_lacks_excuse(const struct client_evidence *client_evidence,
                                   const struct vip *vip, uint8_t protocol, uint16_t port);
+
+/* True if this node has just served a client at PORT of VIP; see served_find_way_back(). */
+bool client_evidence_is_served(const struct client_evidence *client_evidence, const struct vip *vip,
+                               uint8_t protocol, uint16_t port, bool is_routed);
 
 /* True if this node has served a client of an address of FAMILY behind BGP within AGE_MS. */
 bool client_evidence_has_bgp_client(const struct client_evidence *client_evidence, int family,

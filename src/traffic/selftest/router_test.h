@@ -1,5 +1,5 @@
-/* router_test.h - sends trials to listen addresses through the default gateway, if the gateway is
- * on their link. Runs on the loop.
+/* router_test.h - the self-test's way through the default gateway, if that is on the listen
+ * address' link. self_test.c schedules its trials, one at a time. Runs on the loop.
  *
  * The router sends the holder's trial back to the holder, unless it has a wrong ARP entry or a
  * filter. The other nodes send trials only until one has passed, so that after a failover they know
@@ -9,31 +9,31 @@
 #define LBSTATE_TRAFFIC_ROUTER_TEST_H
 
 #include "traffic/clients/answered_ports.h"
-#include "traffic/core/vips.h"
+#include "traffic/selftest/client_evidence.h"
+#include "traffic/selftest/trial_plan.h"
 #include "traffic/selftest/trials.h"
 
-/* All members are private. */
-struct router_test {
-    const struct vips *vips; /* NULL unless started. */
-    struct trials *trials;
+/* Where the self-test learns of real clients. Both are borrowed. */
+struct client_sources {
+    struct client_evidence *evidence;
     const struct answered_ports *answered_ports;
-    struct mnl_socket *socket; /* NULL until first needed. */
-    uv_timer_t timer;
-    uv_timer_t report_timer;
-    unsigned round;
-    struct hash_table ways;  /* A struct tried_address for each address with a trial. */
-    struct buffer addresses; /* The addresses (struct ip) to try in the present round. */
-    size_t next;
-    size_t next_report;
-    struct tried_address *current; /* The address with an open trial or a fault, or NULL. */
-    struct trial *trial;
 };
 
-/* VIPS, TRIALS and ANSWERED_PORTS are borrowed. */
-void router_test_start(struct router_test *test, uv_loop_t *loop, const struct vips *vips,
-                       struct trials *trials, const struct answered_ports *answered_ports);
+/* Call it when it is VIP's turn. True if VIP then needs a trial. */
+bool router_test_is_due(const struct client_sources *clients, const struct vip *vip);
 
-/* TEST may be zeroed, and must live until the loop has ended. */
-void router_test_stop(struct router_test *test);
+/* True while VIP keeps the turn, because its trials fail and real clients may, too. */
+bool router_test_is_failing(const struct vip *vip);
+
+/* Fills RET_PORT and RET_WAY for a trial of VIP. False: it must wait, or has no way any more. */
+bool router_test_begin(const struct client_sources *clients, const struct vip *vip,
+                       struct trial_port *ret_port, struct trial_way *ret_way);
+
+/* Judges the trial that router_test_begin() has described. RESULT is NULL if it wasn't sent. */
+void router_test_end(const struct client_sources *clients, const struct vip *vip,
+                     const struct trial_result *result);
+
+/* Renews and sends VIP's router report. False if there was nothing to do. */
+bool router_test_report(const struct client_sources *clients, const struct vip *vip);
 
 #endif

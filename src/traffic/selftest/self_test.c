@@ -7,7 +7,8 @@
 #include "traffic/selftest/failure_reports.h"
 #include "traffic/selftest/failure_level.h"
 #include "traffic/clients/router_reports.h"
-#include "traffic/selftest/trial_excuse.h"
+#include "traffic/selftest/router_test.h"
+#include "traffic/selftest/trial_fault.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -35,74 +36,37 @@
 #define LOOKUP_REPEAT_US   (800 * 1000)
 #define LOOKUPS_MISSED_MAX 6
 
+/* The pause between trials through the router, as each causes ARP requests of router and backend.
+ * Also the pause between router reports. The nearest run of the timer ends it. */
+#define ROUTER_PAUSE_US (1000 * 1000 - TICK_MS * 1000 / 2)
+
+#define ROUTER_CANDIDATES_MAX 256 /* The most addresses examined for one trial or report. */
+
 /* How often look_for_clients() runs, and how recently a client must have been served to show that
  * BGP works. Noticing a lost session takes longer, so the clients of that session don't count. */
 #define CLIENTS_PAUSE_US (2 * 1000 * 1000)
 #define CLIENT_AGE_MS    3000
-
-/* The pause between failure reports on the link. The holder forgets one that isn't repeated. */
-#define REPORT_PAUSE_US (4 * 1000 * 1000)
-
-/* This node is taken to be banned if none of its trials has ever passed, while the holder has said
- * this many times that it serves real clients. The failed trials then give only a warning. */
-#define LASTING_EXCUSES 8
 
 /* If a router passes some trials and loses others, it loses some real clients, too. So this many
  * failed series are then errors, even if other clients are served. That covers later series that
  * lose all trials by chance, but ends soon if the cause was just a route change. */
 #define SPLIT_SERIES 3
 
-/* If the holder doesn't answer, as during a restart, its last answer is used for this long,
- * besides the pause between two series. */
-#define LAST_ANSWER_US (30 * 1000 * 1000)
-
 /* An address isn't tested once its holder's daemon hasn't answered pings for this long. */
 #define HEARD_MS 1000
-
-/* What a member has answered about its real clients (client_evidence.h). */
-struct answer {
-    uint64_t member_id; /* 0 if no member has answered. */
-    enum clients clients;
-    bool is_guarded;
-    bool is_unused;
-    uint64_t time_us;
-};
-
-/* A port whose trials fail, or an address that doesn't answer ARP or ND. */
-struct fault {
-    bool is_set;
-    enum trial_excuse excuse; /* An excuse turns the finding into a warning. */
-    unsigned n_inexcusable;   /* For this many more failed series, excuses are ignored. */
-    bool has_other_way;       /* The trials fail, but one on another way was answered. */
-    bool has_wrong_source;
-    /* Behind BGP: the way whose source address gets no answers. Its interface is 0 if none. */
-    struct trial_way lost_way;
-    unsigned n_excuses;
-    bool is_asking;
-    struct client_evidence_question question;
-    struct answer last_answer;
-    uint64_t pause_us;  /* The pause that has come before the last failure. */
-    uint64_t report_us; /* When the failure report is to be repeated. 0: none was sent. */
-    enum finding_code code;
-    struct finding_fields fields;
-    char text[160]; /* Storage for the reason or the interface name in FIELDS. */
-};
 
 /* The test of one port. Exists only while the port has an open trial, or has lately failed. */
 struct port_test {
     struct queue link;
     struct self_test *test;
     struct ip address;
-    uint8_t protocol;
-    uint16_t number;
-    char text[TRIAL_PORT_TEXT_SIZE];
     enum failure_level failure_level;
     unsigned turn;
     unsigned n_failed_series; /* The series in a row with a failed trial. */
     uint64_t pause_us;        /* The pause after the last series. */
     uint64_t due_us;          /* When the next series may start. */
     struct trial_series series;
-    struct fault fault;
+    struct trial_fault fault; /* It also names the port. */
 };
 
 struct link_test {
@@ -112,16 +76,28 @@ struct link_test {
     uint64_t due_us;
     bool is_looking;
     struct lookup lookup;
-    struct fault fault;
+    struct trial_fault fault;
+};
+
+/* The way through the router (router_test.h) has one trial at a time. */
+struct router_turn {
+    struct ip address;
+    struct trial *trial; /* NULL unless one is open. */
+    size_t next;         /* Indexes into the addresses of the round. */
+    size_t next_report;
+    uint64_t due_us;
+    uint64_t report_us;
 };
 
 struct self_test {
     uv_timer_t timer;
     const struct vips *vips;
     struct trials *trials;
-    struct client_evidence *client_evidence;
+    struct client_sources clients;
 
-    struct buffer addresses; /* The struct ip values of the present round. */
+    struct ip *addresses; /* Those of the present round. */
+    size_t n_addresses;
+    size_t n_subjects; /* The first so many have another holder that this node tests. */
     size_t next;
     uint64_t next_round_us;
     /* Over PROBER_SOURCES_MAX addresses have traffic.source=listen, so NEIGHBOUR_COST applies. */
@@ -137,16 +113,10 @@ struct self_test {
     struct queue ports;
     size_t n_failing_ports;
     struct link_test link;
+    struct router_turn router;
     struct failure_reports failure_reports;
     uint64_t clients_due_us;
     bool has_logged;
-};
-
-/* An address that this node tests. */
-struct subject {
-    const struct vip *vip;
-    const struct catalog_record *record;
-    struct trial_plan plan;
 };
 
 /* True if the daemon that answers for VIP has loaded no records, and so runs no health checks. The
@@ -180,41 +150,31 @@ static bool is_tester(const struct vip *vip)
 
 /* Returns false if this node doesn't test ADDRESS. */
 static bool find_subject(const struct self_test *test, const struct ip *address,
-                         struct subject *ret_subject)
+                         struct trial_subject *ret_subject)
 {
-    const struct vips *vips = test->vips;
-    const struct vip *vip = vips_find(vips, address);
-    const struct catalog_record *record;
+    const struct vip *vip = vips_find(test->vips, address);
 
-    if (vip == NULL || vips->member_id == 0 || !is_tester(vip)) {
-        return false;
-    }
-    record = catalog_find(&vips->catalog, address, NULL);
-    if (record == NULL || !record->has_self_test || record->holder == 0) {
-        return false;
-    }
-    ret_subject->vip = vip;
-    ret_subject->record = record;
-    trial_plan_of_vip(vip, record, is_served_without_records(vip), &ret_subject->plan);
-    return ret_subject->plan.n_ports > 0 &&
-           (record->is_floating ? !vip->advertisement.is_bgp : vip->health != NULL);
+    return vip != NULL && test->vips->member_id != 0 && is_tester(vip) &&
+           trial_plan_find_subject(vip, is_served_without_records(vip), ret_subject) &&
+           ret_subject->record->holder != 0 && ret_subject->plan.n_ports > 0 &&
+           (ret_subject->record->is_floating ? !vip->advertisement.is_bgp : vip->health != NULL);
 }
 
-static bool has_listen_source(const struct subject *subject)
+static bool has_listen_source(const struct trial_subject *subject)
 {
     const struct service *service = subject->record->service;
 
     return service != NULL && !service->is_direct && service->source == SOURCE_LISTEN;
 }
 
-static bool is_excused(const struct fault *fault)
+static bool is_excused(const struct trial_fault *fault)
 {
     return fault->excuse != EXCUSE_NONE;
 }
 
-static const struct fault *find_worst(const struct self_test *test, const struct ip *address)
+static const struct trial_fault *find_worst(const struct self_test *test, const struct ip *address)
 {
-    const struct fault *worst =
+    const struct trial_fault *worst =
         test->link.fault.is_set && ip_compare(&test->link.address, address) == 0 ? &test->link.fault
                                                                                  : NULL;
     const char *worst_port = "";
@@ -224,18 +184,19 @@ static const struct fault *find_worst(const struct self_test *test, const struct
         if (port->fault.is_set && ip_compare(&port->address, address) == 0 &&
             (worst == NULL || (is_excused(worst) != is_excused(&port->fault)
                                    ? is_excused(worst)
-                                   : strcmp(port->text, worst_port) < 0))) {
+                                   : strcmp(port->fault.port_text, worst_port) < 0))) {
             worst = &port->fault;
-            worst_port = port->text;
+            worst_port = port->fault.port_text;
         }
     }
     return worst;
 }
 
-static void publish(struct self_test *test, const struct ip *address)
+static void publish(void *data, const struct ip *address)
 {
+    const struct self_test *test = data;
     const struct vip *vip = vips_find(test->vips, address);
-    const struct fault *fault = find_worst(test, address);
+    const struct trial_fault *fault = find_worst(test, address);
     struct finding_fields fields;
     struct finding_text text;
 
@@ -254,96 +215,6 @@ static void publish(struct self_test *test, const struct ip *address)
     findings_put(vip->findings, OWNER_SELF_TEST, &text);
 }
 
-static void end_fault(struct self_test *test, struct fault *fault, const struct ip *address)
-{
-    if (fault->is_asking) {
-        client_evidence_cancel(test->client_evidence, &fault->question);
-        fault->is_asking = false;
-    }
-    if (fault->is_set) {
-        fault->is_set = false;
-        fault->n_excuses = 0;
-        fault->report_us = 0;
-        fault->last_answer = (struct answer){0};
-        publish(test, address);
-    }
-}
-
-/* True if routed clients get through, as the extra trial on the other way was answered. Behind BGP
- * it's false if the holder's default gateway, which carries replies, is on the bad uplink. */
-static bool passes_routed_clients(const struct fault *fault, const struct vip *vip)
-{
-    const struct ip *gateway = &fault->question.gateway;
-
-    return fault->has_other_way &&
-           (fault->lost_way.interface == 0 || gateway->family == 0 || vip == NULL ||
-            !trial_ways_share_link(vip, &fault->lost_way, gateway));
-}
-
-static enum trial_excuse find_excuse(const struct fault *fault, const struct vip *vip,
-                                     const struct answer *answer)
-{
-    return trial_excuse_find(
-        &(struct trial_evidence){.clients = answer->clients,
-                                 .is_guarded = answer->is_guarded,
-                                 .is_unused = answer->is_unused,
-                                 .has_wrong_source = fault->has_wrong_source,
-                                 .has_other_way = passes_routed_clients(fault, vip),
-                                 .was_singled_out = fault->n_excuses == LASTING_EXCUSES &&
-                                                    vip != NULL && !vip->notes->was_reached,
-                                 .hits_clients = fault->n_inexcusable > 0});
-}
-
-static void report_failure(struct fault *fault, const struct vip *vip, uint8_t protocol,
-                           uint16_t port)
-{
-    trial_ways_report_failure(vip, protocol, port);
-    fault->report_us = clock_monotonic_us() + REPORT_PAUSE_US;
-}
-
-/* Sets FAULT's finding after the holder was asked whether it serves real clients. PORT is 0 for a
- * fault of ARP or ND. If the holder hasn't answered, this uses its previous answer, and sends it a
- * failure report on the link (failure_reports.h), so that the holder can show the fault itself. */
-static void take_testimony(struct self_test *test, struct fault *fault, enum clients clients,
-                           uint8_t protocol, uint16_t port)
-{
-    const struct client_evidence_question *question = &fault->question;
-    const struct ip *address = &question->address;
-    const struct vip *vip = vips_find(test->vips, address);
-    const struct answer answer = {question->member_id, clients, question->is_guarded,
-                                  question->is_unused, clock_monotonic_us()};
-    bool lacks_answer;
-
-    fault->is_asking = false;
-    fault->is_set = true;
-    fault->n_excuses = MIN(fault->n_excuses + (clients == CLIENTS_SERVED), LASTING_EXCUSES);
-    fault->excuse = find_excuse(fault, vip, &answer);
-    lacks_answer = !is_excused(fault) && !question->is_answered;
-    if (question->is_answered) {
-        fault->last_answer = answer;
-    } else if (lacks_answer && fault->last_answer.member_id == question->member_id &&
-               answer.time_us - fault->last_answer.time_us < LAST_ANSWER_US + fault->pause_us) {
-        fault->excuse = find_excuse(fault, vip, &fault->last_answer);
-    }
-    publish(test, address);
-    fault->report_us = 0;
-    if (lacks_answer && vip != NULL) {
-        report_failure(fault, vip, protocol, port);
-    }
-}
-
-/* Asks the holder whether real clients are served. The question's DONE then sets the finding. */
-static void ask_for_client_evidence(struct self_test *test, struct fault *fault,
-                                    const struct subject *subject)
-{
-    if (!fault->is_asking) {
-        fault->is_asking = true;
-        fault->question.address = subject->vip->address;
-        fault->question.member_id = client_evidence_choose_member(subject->vip, subject->record);
-        client_evidence_ask(test->client_evidence, &fault->question);
-    }
-}
-
 static void set_failure_level(struct port_test *port, enum failure_level failure_level)
 {
     port->test->n_failing_ports -= port->failure_level != FAILURE_LEVEL_NONE;
@@ -354,7 +225,7 @@ static void set_failure_level(struct port_test *port, enum failure_level failure
 static void end_port(struct port_test *port)
 {
     trial_series_cancel(&port->series);
-    end_fault(port->test, &port->fault, &port->address);
+    trial_fault_end(&port->fault);
     set_failure_level(port, FAILURE_LEVEL_NONE);
     queue_remove(&port->link);
     free(port);
@@ -362,18 +233,11 @@ static void end_port(struct port_test *port)
 
 /* Returns how to send trials to PORT under the current record, or NULL if it gets none any more. */
 static const struct trial_port *find_planned(const struct port_test *port,
-                                             struct subject *ret_subject)
+                                             struct trial_subject *ret_subject)
 {
     return find_subject(port->test, &port->address, ret_subject)
-               ? trial_plan_find(&ret_subject->plan, port->protocol, port->number)
+               ? trial_plan_find(&ret_subject->plan, port->fault.protocol, port->fault.port)
                : NULL;
-}
-
-static void on_port_testimony(void *data, enum clients clients)
-{
-    struct port_test *port = data;
-
-    take_testimony(port->test, &port->fault, clients, port->protocol, port->number);
 }
 
 /* False if a backend may have banned this node, which would explain failed trials. That needs a
@@ -401,7 +265,7 @@ static bool is_suspected(const struct vip *vip)
            (move->code == CODE_MOVE_UNCONFIRMED || move->code == CODE_MOVED_FOR_CLIENTS);
 }
 
-static void blame_port(struct port_test *port, const struct subject *subject)
+static void blame_port(struct port_test *port, const struct trial_subject *subject)
 {
     const struct trial_tally *tally = &port->series.tally;
 
@@ -409,7 +273,7 @@ static void blame_port(struct port_test *port, const struct subject *subject)
     port->fault.code = port->failure_level == FAILURE_LEVEL_TOTAL ? CODE_SELF_TEST_FAILS
                                                                   : CODE_SELF_TEST_FAILS_PARTLY;
     port->fault.fields =
-        (struct finding_fields){.port = port->text,
+        (struct finding_fields){.port = port->fault.port_text,
                                 .reason = port->fault.text,
                                 .advice = failure_level_advise(tally, subject->record->service)};
     port->fault.has_other_way = trial_tally_has_other_way(tally);
@@ -422,7 +286,7 @@ static void blame_port(struct port_test *port, const struct subject *subject)
     } else if (port->fault.n_inexcusable > 0) {
         port->fault.n_inexcusable--;
     }
-    ask_for_client_evidence(port->test, &port->fault, subject);
+    trial_fault_raise(&port->fault, subject);
 }
 
 /* If FAILING_PORTS_MAX ports fail, makes room for another one: stops testing a port whose failure
@@ -472,7 +336,7 @@ static void on_series_done(void *data)
     const struct trial_tally *tally = &port->series.tally;
     enum failure_level next = failure_level_advance(port->failure_level, tally);
     const struct vip *vip = vips_find(test->vips, &port->address);
-    struct subject subject;
+    struct trial_subject subject;
     const struct trial_port *planned;
 
     note_delivery(test, &port->series);
@@ -497,7 +361,7 @@ static void on_series_done(void *data)
 }
 
 /* Starts PORT's next series, and returns the number of its trials. Frees PORT after an error. */
-static int begin_series(struct port_test *port, const struct subject *subject,
+static int begin_series(struct port_test *port, const struct trial_subject *subject,
                         const struct trial_port *planned)
 {
     struct self_test *test = port->test;
@@ -527,7 +391,7 @@ static int begin_series(struct port_test *port, const struct subject *subject,
 static void follow_failing_ports(struct self_test *test, uint64_t now_us)
 {
     QUEUE_FOR_EACH_SAFE(struct port_test, port, &test->ports, link) {
-        struct subject subject;
+        struct trial_subject subject;
         const struct trial_port *planned;
 
         if (port->failure_level == FAILURE_LEVEL_NONE) {
@@ -539,7 +403,7 @@ static void follow_failing_ports(struct self_test *test, uint64_t now_us)
             continue;
         }
         if (port->fault.report_us != 0 && now_us >= port->fault.report_us) {
-            report_failure(&port->fault, subject.vip, port->protocol, port->number);
+            trial_fault_report(&port->fault, subject.vip);
         }
         if (port->series.n_open == 0 && now_us >= port->due_us && test->series_credit > 0) {
             test->series_credit -= begin_series(port, &subject, planned);
@@ -551,7 +415,7 @@ static bool is_under_test(const struct self_test *test, const struct ip *address
                           const struct trial_port *planned)
 {
     QUEUE_FOR_EACH(struct port_test, port, &test->ports, link) {
-        if (port->number == planned->number && port->protocol == planned->protocol &&
+        if (port->fault.port == planned->number && port->fault.protocol == planned->protocol &&
             ip_compare(&port->address, address) == 0) {
             return true;
         }
@@ -561,7 +425,8 @@ static bool is_under_test(const struct self_test *test, const struct ip *address
 
 /* Starts one trial of each port that is due, and returns false if none is. If a trial fails, a series
  * follows only TRIAL_LIMIT_MS after its start, so that a brief refusal is over by then. */
-static bool trial_address(struct self_test *test, const struct subject *subject, uint64_t now_us)
+static bool trial_address(struct self_test *test, const struct trial_subject *subject,
+                          uint64_t now_us)
 {
     struct vip_notes *notes = subject->vip->notes;
     bool has_tried = false;
@@ -577,16 +442,17 @@ static bool trial_address(struct self_test *test, const struct subject *subject,
         }
         has_tried = true;
         port = xcalloc(1, sizeof *port);
-        *port = (struct port_test){
-            .test = test,
-            .address = subject->vip->address,
-            .protocol = planned->protocol,
-            .number = planned->number,
-            .turn = notes->n_tried_rounds,
-            .due_us = now_us + TRIAL_LIMIT_MS * UINT64_C(1000),
-            .series = {.data = port, .done = on_series_done},
-            .fault.question = {.port = port->text, .data = port, .done = on_port_testimony}};
-        trial_port_format(port->protocol, port->number, port->text);
+        *port = (struct port_test){.test = test,
+                                   .address = subject->vip->address,
+                                   .turn = notes->n_tried_rounds,
+                                   .due_us = now_us + TRIAL_LIMIT_MS * UINT64_C(1000),
+                                   .series = {.data = port, .done = on_series_done},
+                                   .fault = {.client_evidence = test->clients.evidence,
+                                             .data = test,
+                                             .on_changed = publish,
+                                             .protocol = planned->protocol,
+                                             .port = planned->number}};
+        trial_port_format(planned->protocol, planned->number, port->fault.port_text);
         queue_push(&test->ports, &port->link);
         test->round_credit -= begin_series(port, subject, planned);
     }
@@ -595,30 +461,27 @@ static bool trial_address(struct self_test *test, const struct subject *subject,
     return has_tried;
 }
 
-static size_t count_addresses(const struct self_test *test)
-{
-    return test->addresses.size / sizeof(struct ip);
-}
-
-static const struct ip *get_address(const struct self_test *test, size_t i)
-{
-    return (const struct ip *)(const void *)test->addresses.data + i;
-}
-
+/* Lists all VIPs, first those that this node tests as another holder's client. */
 static void begin_round(struct self_test *test, uint64_t now_us)
 {
     size_t n_listen_sources = 0;
+    size_t first_other = test->vips->table.n_entries;
 
-    buffer_reset(&test->addresses);
+    free(test->addresses);
+    test->addresses = xcalloc(first_other, sizeof *test->addresses);
+    test->n_addresses = first_other;
+    test->n_subjects = 0;
     HASH_TABLE_FOR_EACH(const struct vip, vip, &test->vips->table, entry) {
-        struct subject subject;
+        struct trial_subject subject;
 
         if (is_tester(vip) && find_subject(test, &vip->address, &subject)) {
-            buffer_append(&test->addresses, &vip->address, sizeof vip->address);
+            test->addresses[test->n_subjects++] = vip->address;
             n_listen_sources += has_listen_source(&subject);
+        } else {
+            test->addresses[--first_other] = vip->address;
         }
     }
-    xalloc_check_buffer(&test->addresses);
+    assert(first_other == test->n_subjects);
     test->lacks_neighbours = n_listen_sources > PROBER_SOURCES_MAX;
     test->next = 0;
     test->next_round_us = now_us + ROUND_US - TICK_MS * 1000 / 2;
@@ -626,14 +489,13 @@ static void begin_round(struct self_test *test, uint64_t now_us)
 
 static void continue_round(struct self_test *test, uint64_t now_us)
 {
-    if (test->next == count_addresses(test) && now_us >= test->next_round_us) {
+    if (test->next == test->n_subjects && now_us >= test->next_round_us) {
         begin_round(test, now_us);
     }
-    while (test->next < count_addresses(test) && test->address_credit > 0 &&
-           test->round_credit > 0) {
-        struct subject subject;
+    while (test->next < test->n_subjects && test->address_credit > 0 && test->round_credit > 0) {
+        struct trial_subject subject;
 
-        if (find_subject(test, get_address(test, test->next++), &subject)) {
+        if (find_subject(test, &test->addresses[test->next++], &subject)) {
             const bool has_tried = trial_address(test, &subject, now_us);
 
             test->address_credit -=
@@ -643,24 +505,17 @@ static void continue_round(struct self_test *test, uint64_t now_us)
     }
 }
 
-static void on_link_testimony(void *data, enum clients clients)
-{
-    struct self_test *test = data;
-
-    take_testimony(test, &test->link.fault, clients, 0, 0);
-}
-
 static void end_link_fault(struct self_test *test)
 {
     test->link.n_missed = 0;
-    end_fault(test, &test->link.fault, &test->link.address);
+    trial_fault_end(&test->link.fault);
 }
 
 static void on_looked_up(struct lookup *lookup)
 {
     struct self_test *test = lookup->data;
     struct link_test *link = &test->link;
-    struct subject subject;
+    struct trial_subject subject;
 
     link->is_looking = false;
     if (lookup->n_macs > 0 || !lookup_has_link(lookup) ||
@@ -676,7 +531,7 @@ static void on_looked_up(struct lookup *lookup)
         link->fault.fields = (struct finding_fields){
             .protocol = link->address.family == 4 ? "ARP" : "neighbour discovery",
             .interface = link->fault.text};
-        ask_for_client_evidence(test, &link->fault, &subject);
+        trial_fault_raise(&link->fault, &subject);
     }
 }
 
@@ -684,7 +539,7 @@ static void on_looked_up(struct lookup *lookup)
 static void test_link(struct self_test *test, uint64_t now_us)
 {
     struct link_test *link = &test->link;
-    struct subject subject;
+    struct trial_subject subject;
 
     if (link->n_missed > 0 && !find_subject(test, &link->address, &subject)) {
         end_link_fault(test);
@@ -693,10 +548,10 @@ static void test_link(struct self_test *test, uint64_t now_us)
         return;
     }
     link->due_us = now_us + LOOKUP_PAUSE_US;
-    for (size_t i = 0; i < count_addresses(test) && link->n_missed == 0; i++) {
+    for (size_t i = 0; i < test->n_subjects && link->n_missed == 0; i++) {
         const struct vip *vip;
 
-        link->address = *get_address(test, link->next++ % count_addresses(test));
+        link->address = test->addresses[link->next++ % test->n_subjects];
         vip = vips_find(test->vips, &link->address);
         if (vip != NULL && !vip->advertisement.is_bgp) {
             break;
@@ -707,6 +562,66 @@ static void test_link(struct self_test *test, uint64_t now_us)
         link->lookup = (struct lookup){.data = test, .done = on_looked_up, .is_routine = true};
         link_look_up(test->vips->link, &link->lookup, &link->address,
                      route_parent(&subject.vip->monitored.facts.route));
+    }
+}
+
+/* Moves *NEXT through the addresses of the round, and returns the first VIP that TAKES, or NULL. */
+static const struct vip *take_turn(const struct self_test *test, size_t *next,
+                                   bool (*takes)(const struct client_sources *clients,
+                                                 const struct vip *vip))
+{
+    for (size_t n = 0; n < MIN(test->n_addresses, ROUTER_CANDIDATES_MAX); n++) {
+        const struct vip *vip;
+
+        *next = (*next + 1) % test->n_addresses;
+        vip = vips_find(test->vips, &test->addresses[*next]);
+        if (vip != NULL && takes(&test->clients, vip)) {
+            return vip;
+        }
+    }
+    return NULL;
+}
+
+static void on_router_result(void *data, const struct trial_result *result)
+{
+    struct self_test *test = data;
+    const struct vip *vip = vips_find(test->vips, &test->router.address);
+
+    test->router.trial = NULL;
+    test->router.due_us = clock_monotonic_us() + ROUTER_PAUSE_US;
+    if (vip != NULL) {
+        router_test_end(&test->clients, vip, result);
+    }
+}
+
+/* Starts the next trial through the router. An address keeps the turn while it fails. */
+static void test_router(struct self_test *test, uint64_t now_us)
+{
+    struct router_turn *router = &test->router;
+    const struct vip *vip = vips_find(test->vips, &router->address);
+    struct trial_options options = {
+        .turn = (unsigned)(now_us / ROUTER_PAUSE_US), .data = test, .done = on_router_result};
+    struct trial_port port;
+    struct error error;
+
+    if (router->trial != NULL || now_us < router->due_us) {
+        return;
+    }
+    router->due_us = now_us + ROUTER_PAUSE_US;
+    if (vip == NULL || !router_test_is_failing(vip)) {
+        vip = take_turn(test, &router->next, router_test_is_due);
+    }
+    if (vip == NULL || !router_test_begin(&test->clients, vip, &port, &options.way)) {
+        return;
+    }
+    router->address = vip->address;
+    options.to = (struct probe_target){vip->address, port.number};
+    options.protocol = port.protocol;
+    options.check = port.check.type == CHECK_DEFAULT ? NULL : &port.check;
+    if (trials_start(test->trials, &options, &router->trial, &error) != ERROR_NONE) {
+        log_event(LOG_LEVEL_DEBUG, "traffic", "Can't try an address through the router",
+                  LOG_TEXT("error", error.message));
+        on_router_result(test, NULL);
     }
 }
 
@@ -721,7 +636,7 @@ static void look_for_clients(struct self_test *test, uint64_t now_us)
     test->clients_due_us = now_us + CLIENTS_PAUSE_US;
     for (int family = 4; family <= 6; family += 2) {
         if (uplinks_await_delivery(uplinks, family) &&
-            client_evidence_has_bgp_client(test->client_evidence, family, CLIENT_AGE_MS)) {
+            client_evidence_has_bgp_client(test->clients.evidence, family, CLIENT_AGE_MS)) {
             uplinks_note_delivery(uplinks, family);
         }
     }
@@ -738,20 +653,26 @@ static void on_tick(uv_timer_t *timer)
     follow_failing_ports(test, now_us);
     continue_round(test, now_us);
     test_link(test, now_us);
+    test_router(test, now_us);
+    if (now_us >= test->router.report_us) {
+        test->router.report_us = now_us + ROUTER_PAUSE_US;
+        (void)take_turn(test, &test->router.next_report, router_test_report);
+    }
     look_for_clients(test, now_us);
     failure_reports_expire(&test->failure_reports, now_us);
 }
 
 struct self_test *self_test_open(uv_loop_t *loop, const struct vips *vips, struct trials *trials,
-                                 struct client_evidence *client_evidence)
+                                 struct client_evidence *client_evidence,
+                                 const struct answered_ports *answered_ports)
 {
     struct self_test *test = xcalloc(1, sizeof *test);
 
     test->vips = vips;
     test->trials = trials;
-    test->client_evidence = client_evidence;
-    test->link.fault.question =
-        (struct client_evidence_question){.data = test, .done = on_link_testimony};
+    test->clients = (struct client_sources){client_evidence, answered_ports};
+    test->link.fault = (struct trial_fault){
+        .client_evidence = client_evidence, .data = test, .on_changed = publish};
     queue_init(&test->ports);
     test->failure_reports =
         (struct failure_reports){.vips = vips, .client_evidence = client_evidence};
@@ -785,6 +706,7 @@ void self_test_close(struct self_test *test)
     if (test->link.is_looking) {
         link_cancel_lookup(&test->link.lookup);
     }
-    buffer_close(&test->addresses);
+    trials_cancel(test->router.trial);
+    free(test->addresses);
     uv_close((uv_handle_t *)&test->timer, free_on_close);
 }

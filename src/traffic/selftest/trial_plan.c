@@ -90,6 +90,20 @@ void trial_plan_of_vip(const struct vip *vip, const struct catalog_record *recor
     plan_unref(plan);
 }
 
+bool trial_plan_find_subject(const struct vip *vip, bool with_closed,
+                             struct trial_subject *ret_subject)
+{
+    const struct catalog_record *record = catalog_find(&vip->vips->catalog, &vip->address, NULL);
+
+    if (record == NULL || !record->has_self_test) {
+        return false;
+    }
+    ret_subject->vip = vip;
+    ret_subject->record = record;
+    trial_plan_of_vip(vip, record, with_closed, &ret_subject->plan);
+    return true;
+}
+
 struct trial_pace trial_plan_get_pace(const struct vip *vip, const struct trial_port *port)
 {
     const struct link_survey survey =

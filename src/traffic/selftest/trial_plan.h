@@ -41,6 +41,17 @@ void trial_plan_make(const struct catalog_record *record, const struct plan *pla
 void trial_plan_of_vip(const struct vip *vip, const struct catalog_record *record, bool with_closed,
                        struct trial_plan *ret_plan);
 
+/* An address with a self-test. It is valid until the records or the VIPs change. */
+struct trial_subject {
+    const struct vip *vip;
+    const struct catalog_record *record;
+    struct trial_plan plan;
+};
+
+/* False: VIP has no record with a self-test. WITH_CLOSED is for trial_plan_make(). */
+bool trial_plan_find_subject(const struct vip *vip, bool with_closed,
+                             struct trial_subject *ret_subject);
+
 /* Returns what bounds the trials of PORT, a port of VIP. */
 struct trial_pace trial_plan_get_pace(const struct vip *vip, const struct trial_port *port);
 

@@ -133,7 +133,8 @@ void lbtrafficd_start(struct node *node)
     must(session_open(&own()->session, &running->loop, "", &own()->vips, &error), &error);
     must(client_evidence_open(&own()->client_evidence, &running->loop, "", &own()->vips, &error),
          &error);
-    own()->self_test = self_test_open(&running->loop, &own()->vips, NULL, &own()->client_evidence);
+    own()->self_test =
+        self_test_open(&running->loop, &own()->vips, NULL, &own()->client_evidence, NULL);
     own()->vips.on_report = self_test_hear;
     own()->vips.report_data = own()->self_test;
     advance(node);

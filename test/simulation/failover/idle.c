@@ -7,6 +7,7 @@
 #include "traffic/health/second_try.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/nfnetlink.h"
+#include "traffic/clients/answered_ports.h"
 #include "traffic/clients/served.h"
 #include "traffic/kernel/sets.h"
 #include "traffic/link/multicast.h"
@@ -68,6 +69,9 @@ void host_path_forget(const struct vip *vip) {}
 const struct host_readings *host_path_get_readings(const struct host_path *host_path) { static const struct host_readings none; return &none; }
 struct route_lookup *host_path_get_routes(const struct host_path *host_path) { return NULL; }
 bool route_lookup_lacks_neighbour(struct route_lookup *route_lookup, const struct ip *address) { return false; }
+bool route_lookup_recheck_neighbour(struct route_lookup *route_lookup, const struct ip *address) { return false; }
+bool route_lookup_awaits_neighbour(struct route_lookup *route_lookup, const struct ip *address) { return false; }
+const struct interface *host_path_get_front(const struct vip *vip) { return NULL; }
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port) { return false; }
 bool host_path_is_port_unused(const struct vip *vip) { return false; }
 void host_path_close(struct host_path *host_path) {}
@@ -86,6 +90,9 @@ void nfnetlink_close(struct mnl_socket *socket) {}
 int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *address, uint8_t protocol,
                 uint16_t port, enum clients *ret_clients, struct error *error)
                 { *ret_clients = CLIENTS_UNKNOWN; return ERROR_NONE; }
+int served_find_way_back(struct mnl_socket *socket, bool is_direct, const struct ip *address, uint8_t protocol,
+                         uint16_t port, bool is_routed, bool *ret_is_served, struct error *error) { return ERROR_NONE; }
+struct answered_port *answered_ports_find(const struct answered_ports *ports, const struct answered_port_key *key) { return NULL; }
 int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,
                  void (*visit)(void *data, const struct ip *address), void *data,
                  struct error *error) { return ERROR_NONE; }

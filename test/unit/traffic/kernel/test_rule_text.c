@@ -114,7 +114,7 @@ static void an_unknown_name_fails_also_where_nothing_is_written(void **state)
 static void no_table_has_an_unknown_name_or_a_comment(void **state)
 {
     (void)state;
-    for (enum table table = TABLE_INET; table <= TABLE_FEATURES; table++) {
+    for (enum table_kind table = TABLE_INET; table <= TABLE_FEATURES; table++) {
         struct error error = ERROR_INIT;
         struct buffer text = {0};
 
