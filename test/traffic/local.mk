@@ -9,9 +9,16 @@ test_traffic_failing_lbtrafficd_SOURCES = src/traffic/main.c test/traffic/failin
 test_traffic_failing_lbtrafficd_LINK = $(LINK) -Wl,--wrap=xcalloc
 test_traffic_failing_lbtrafficd_LDADD = $(traffic_libraries)
 
+test_tools += test/traffic/slow-lbtrafficd
+test_traffic_slow_lbtrafficd_SOURCES = src/traffic/main.c test/traffic/slow_loads.c
+test_traffic_slow_lbtrafficd_LINK = $(LINK) -Wl,--wrap=ruleset_job_run
+test_traffic_slow_lbtrafficd_LDADD = $(traffic_libraries)
+$(test_traffic_slow_lbtrafficd_OBJECTS): $(client_header)
+
 test_tools += test/traffic/read-hints
 test_traffic_read_hints_SOURCES = test/traffic/read_hints.c
 test_traffic_read_hints_LDADD = $(traffic_libraries)
+$(test_traffic_read_hints_OBJECTS): $(client_header)
 
 # make traffic-torture SEED=7 TIME=1800 TORTURE_FLAGS='--keep-going'
 traffic-torture: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT)

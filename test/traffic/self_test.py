@@ -11,10 +11,11 @@ import pytest
 
 import direct_lab
 from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend, dropping, running_site
-from holders import await_only
+from holders import await_only, gather
 from lab import Failure, wait_for
 from needs import require_bridge_netfilter
-from peers import TCP, UDP, Server, ask, await_answer, outcome, send_segment, start_thread
+from peers import (TCP, UDP, Server, ask, await_answer, await_outcomes, outcome, send_segment,
+                   start_thread)
 
 # The first probe sets a target's status for the whole test. The interval allows frequent tries.
 PATIENT = {"healthcheck": "true", "healthcheck.interval": "1", "healthcheck.timeout": "30",
@@ -188,6 +189,50 @@ def test_tries_reach_no_server_and_are_not_counted(site):
             row = wait_for("the figures", read_figures, COMMAND_PAUSE_S)
             assert (row["open_connections"], row["total_connections"]) == (0, 0), address
         await_problems(site.node, {})
+
+
+@contextlib.contextmanager
+def running_slow_loads(site, node):
+    """Gives a file. While it exists, NODE loads no rules."""
+    def restart(command):
+        node.traffic.stop()
+        node.traffic.command = command
+        node.traffic.start()
+        site.lab.await_serving()
+
+    usual, build, pause = node.traffic.command, site.lab.build, site.lab.folder / "no-loads"
+    at = list(usual).index(build / "lbtrafficd")
+    restart([*usual[:at], "env", f"LBSTATE_NO_LOADS={pause}",
+             build / "test/traffic/slow-lbtrafficd", *usual[at + 1:]])
+    try:
+        yield pause
+    finally:
+        pause.unlink(missing_ok=True)
+        restart(usual)
+
+
+def test_tries_wait_for_the_rules_that_drop_their_answers(site):
+    """The tester's kernel would refuse an answer of UDP, and for that resolve the address."""
+    holder, tester = site.nodes
+    hosts = site.backends[:1]
+    with running_slow_loads(site, tester) as pause:
+        clock, edited = addresses = [create(site, hosts, family) for family in FAMILIES]
+        for address in addresses:
+            await_answer(site.client, address, 80)
+        gather(site, addresses, holder)
+        with site.without_moves(), counting(
+                site, clock=f"{to(clock)} {OF_TRIES} {SYN}",
+                answers=f"{origin(edited)} udp dport 61000-61063") as read:
+            pause.touch()
+            site.write("PATCH", f"networks/lan/load-balancers/{edited}", {
+                "config": EXPECTING, **site.targets([backend(hosts[0], "ipv6")])})
+            await_outcomes(site.client, edited, 80, {"b1"}, UDP)
+            n_before = read()["clock"]
+            wait_for("three rounds", lambda: read()["clock"] >= n_before + 3, COMMAND_PAUSE_S)
+            assert not list_neighbours(site, addresses)
+            pause.unlink()
+            wait_for("two answers", lambda: read()["answers"] >= 2, COMMAND_PAUSE_S)
+            assert not list_neighbours(site, addresses)
 
 
 def test_a_try_for_an_address_that_the_node_lacks_causes_no_arp(site):
@@ -652,6 +697,10 @@ def test_testers_on_a_bridge_with_br_netfilter(site):
     addresses = [site.create(site.backends[:1], family, config=EXPECTING) for family in FAMILIES]
     addresses.append(direct_lab.create(site, site.backends[:1], config=PATIENT))
 
+    # Unlike the self-test, a check doesn't wait for the rules that drop its answers.
+    for node, (name, address) in itertools.product(site.nodes, zip(("ip", "ip6"), addresses)):
+        await_text("the tried port", lambda: node.attempt(
+            "nft", f"list set inet lbstate tried_{name}").stdout, f"{address} . ")
     with site.without_moves():
         for address in addresses:
             await_check(site.node, address, 0, r"ok +connection tcp/")

@@ -486,6 +486,16 @@ void forwarding_clamp(struct forwarding *forwarding, bool clamps)
     }
 }
 
+bool forwarding_is_loading(const struct forwarding *forwarding, const struct ip *address)
+{
+    const struct ruleset_entry *entry = ruleset_queue_find(&forwarding->queue, address);
+
+    return entry != NULL && entry->noted.plan != NULL && !entry->is_refused &&
+           !forwarding->has_failed &&
+           (entry->loaded.plan == NULL ||
+            entry->loaded.plan->version != entry->noted.plan->version);
+}
+
 bool forwarding_lacks_bridges(const struct forwarding *forwarding)
 {
     return forwarding->lacks_bridges;

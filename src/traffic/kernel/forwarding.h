@@ -111,6 +111,9 @@ void forwarding_follow_interfaces(struct forwarding *forwarding,
  * (too_big.h). The call has no effect without a service behind BGP. */
 void forwarding_clamp(struct forwarding *forwarding, bool clamps);
 
+/* True: the kernel hasn't got ADDRESS' latest version yet, and hasn't refused it or the table. */
+bool forwarding_is_loading(const struct forwarding *forwarding, const struct ip *address);
+
 /* True: the kernel has refused the rules for the bridges. The log says why. */
 bool forwarding_lacks_bridges(const struct forwarding *forwarding);
 

@@ -4,6 +4,7 @@
 #include "base/free_on_close.h"
 #include "base/log.h"
 #include "base/xalloc.h"
+#include "traffic/kernel/forwarding.h"
 #include "traffic/selftest/failure_reports.h"
 #include "traffic/selftest/failure_level.h"
 #include "traffic/clients/router_reports.h"
@@ -158,6 +159,13 @@ static bool find_subject(const struct self_test *test, const struct ip *address,
            trial_plan_find_subject(vip, is_served_without_records(vip), ret_subject) &&
            ret_subject->record->holder != 0 && ret_subject->plan.n_ports > 0 &&
            (ret_subject->record->is_floating ? !vip->advertisement.is_bgp : vip->health != NULL);
+}
+
+/* True while the rules that drop the answers to VIP's trials are still on their way to the kernel.
+ * The kernel would refuse an answer of UDP, and for that ask by ARP or ND for the address. */
+static bool lacks_rules(const struct vip *vip)
+{
+    return forwarding_is_loading(vip->vips->forwarding, &vip->address);
 }
 
 static bool has_listen_source(const struct trial_subject *subject)
@@ -431,6 +439,9 @@ static bool trial_address(struct self_test *test, const struct trial_subject *su
     struct vip_notes *notes = subject->vip->notes;
     bool has_tried = false;
 
+    if (lacks_rules(subject->vip)) {
+        return false;
+    }
     for (size_t i = 0; i < subject->plan.n_ports; i++) {
         const struct trial_port *planned = &subject->plan.ports[i];
         struct port_test *port;
@@ -611,7 +622,8 @@ static void test_router(struct self_test *test, uint64_t now_us)
     if (vip == NULL || !router_test_is_failing(vip)) {
         vip = take_turn(test, &router->next, router_test_is_due);
     }
-    if (vip == NULL || !router_test_begin(&test->clients, vip, &port, &options.way)) {
+    if (vip == NULL || lacks_rules(vip) ||
+        !router_test_begin(&test->clients, vip, &port, &options.way)) {
         return;
     }
     router->address = vip->address;

@@ -49,6 +49,7 @@ void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges 
 void forwarding_set_entrances(struct forwarding *forwarding, const struct entrances *entrances) {}
 void forwarding_expect_floating(struct forwarding *forwarding) {}
 void forwarding_distrust_adopted(struct forwarding *forwarding) {}
+bool forwarding_is_loading(const struct forwarding *forwarding, const struct ip *address) { return false; }
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address) {}
 
 int protected_addresses_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
