@@ -1,5 +1,6 @@
 #include "traffic/direct/removed_targets.h"
 
+#include "base/xalloc.h"
 #include "traffic/direct/direct.h"
 
 #include <stdlib.h>
@@ -50,18 +51,15 @@ void removed_targets_close(struct removed_targets *removed_targets)
     hash_table_close(&removed_targets->table);
 }
 
-/* Adds TARGET of the listen ADDRESS. IS_NEW: the kernel lacks its elements. False: no memory. */
-static bool add(struct removed_targets *removed_targets, const struct ip *address,
+/* Adds TARGET of the listen ADDRESS. IS_NEW: the kernel lacks its elements. */
+static void add(struct removed_targets *removed_targets, const struct ip *address,
                 const struct ip *target, bool is_new, int64_t now_s)
 {
     const struct orphan name = {*address, direct_target_id(target)};
     struct removed_target *removed = find(removed_targets, &name);
 
     if (removed == NULL) {
-        removed = malloc(sizeof *removed);
-        if (removed == NULL) {
-            return false;
-        }
+        removed = xmalloc(sizeof *removed);
         *removed = (struct removed_target){
             .name = name, .target = *target, .is_new = is_new, .renew_s = now_s + RENEW_S};
         removed_targets->n_new += is_new;
@@ -69,8 +67,6 @@ static bool add(struct removed_targets *removed_targets, const struct ip *addres
                        sizeof removed->name);
     }
     removed->used_s = now_s;
-    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the hash table owns REMOVED. */
-    return true;
 }
 
 bool removed_targets_note_change(struct removed_targets *removed_targets,
@@ -97,7 +93,7 @@ bool removed_targets_note_change(struct removed_targets *removed_targets,
 
             if (n == 0 ||
                 bsearch(target, staying.data, n, sizeof *target, ip_compare_leading) == NULL) {
-                ok = add(removed_targets, &before->address, target, false, now_s);
+                add(removed_targets, &before->address, target, false, now_s);
             }
         }
     }
@@ -164,9 +160,7 @@ int removed_targets_read(struct removed_targets *removed_targets, const json_t *
             address.family != target.family) {
             return error_set(error, ERROR_INVALID, "Removed target %zu is malformed", i + 1);
         }
-        if (!add(removed_targets, &address, &target, true, now_s)) {
-            return error_no_memory(error);
-        }
+        add(removed_targets, &address, &target, true, now_s);
     }
     return ERROR_NONE;
 }

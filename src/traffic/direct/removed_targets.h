@@ -40,7 +40,7 @@ const struct ip *removed_targets_find(const struct removed_targets *removed_targ
 /* Writes a JSON array of the removed targets that have connections. */
 void removed_targets_write(const struct removed_targets *removed_targets, struct json_writer *w);
 
-/* Adds a peer's LIST from removed_targets_write(), or NULL. ERROR_INVALID, ERROR_NO_MEMORY. */
+/* Adds a peer's LIST from removed_targets_write(), or NULL. ERROR_INVALID: malformed. */
 MUST_CHECK int removed_targets_read(struct removed_targets *removed_targets, const json_t *list,
                                     int64_t now_s, struct error *error);
 

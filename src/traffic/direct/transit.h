@@ -1,4 +1,4 @@
-/* transit.h - the map transit_lost, of the DSR replies that this node drops as the backends' gateway.
+/* transit.h - the map transit_lost: DSR replies that this node drops as the backends' gateway.
  *
  * The rules add an entry when a backend's SYN-ACK arrives to be routed, unless one from that listen
  * address has just left. A SYN-ACK that leaves deletes the entry, so an entry that stays is a

@@ -47,7 +47,7 @@ struct reset_queue {
 void reset_queue_close(struct reset_queue *queue);
 
 /* Queues the ENDS of the TCP connection RECORD, except RESET_SILENT_TARGET. HEARS_TARGET: the
- * target's answer comes to this node. Without memory the process ends (base/xalloc.h). Beyond
+ * target's answer comes to this node. Beyond
  * FLOW_TABLE_MAX waiting resets, it does nothing. So do the next two. */
 void reset_queue_add(struct reset_queue *queue, const struct flow_record *record,
                      enum reset_ends ends, bool hears_target);

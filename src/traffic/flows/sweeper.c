@@ -273,7 +273,6 @@ void sweeper_resume(struct sweeper *sweeper, const struct ip *address, const str
     task->has_entries |= has_entries;
     task->n_backends = n_backends;
     task->is_awaited = is_awaited;
-    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the hash table owns TASK. */
     note_news(sweeper, task->is_urgent ? START_DELAY_MS : plan_later_sweep(sweeper));
 }
 

@@ -33,8 +33,6 @@ enum trial_outcome {
     TRIAL_WRONG_SOURCE, /* The answer comes from another address, so a client would drop it. */
 };
 
-#define TRIAL_OUTCOMES (TRIAL_WRONG_SOURCE + 1)
-
 struct trial_result {
     enum trial_outcome outcome;
     struct ip sender; /* The source of the deciding packet. Its family is 0 if none has come. */
