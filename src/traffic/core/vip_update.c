@@ -77,6 +77,7 @@ void vip_remove(struct vip *vip)
     queue_remove(&vip->in_marked); /* The calls above may have marked VIP again. */
     hash_table_remove(&vip->vips->table, &vip->entry);
     free(vip->refusal);
+    free(vip->notes->router_test);
     free(vip->notes);
     free(vip);
 }

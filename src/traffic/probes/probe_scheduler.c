@@ -33,6 +33,13 @@ struct side_probe {
     uint64_t started_ms;
 };
 
+struct probe_group_members {
+    struct hash_entry entry;
+    struct probe_key key; /* The members' key, without their listen address. */
+    struct probe_group probe_group;
+    struct queue probes;
+};
+
 static void on_work(uv_timer_t *timer);
 
 static void want_work(struct probe_scheduler *scheduler)
@@ -176,8 +183,8 @@ static void tell_probe_group(const struct probe *probe, const struct probe_resul
             (effect == PROBE_GROUP_FAILS ? CHECK_ONLINE : CHECK_OFFLINE)) {
             continue;
         }
-        if (effect == PROBE_GROUP_FAILS &&
-            probe_state_keep_reason(&other->state, other->subject.key.settings, result)) {
+        if (effect == PROBE_GROUP_FAILS) {
+            probe_state_keep_reason(&other->state, other->subject.key.settings, result);
             members->probe_group.n_members[CHECK_ONLINE]--;
             members->probe_group.n_members[CHECK_OFFLINE]++;
             other->state.count = probe->state.count;
@@ -213,9 +220,8 @@ static void count_result(struct probe *probe, const struct probe_result *result)
         wake_after(probe, REPEAT_MS, on_turn);
         return;
     }
-    if (!has_passed && !probe_state_keep_reason(&probe->state, settings, result)) {
-        count_void(probe, &(struct probe_result){.decision = PROBE_VOID, .errno_value = ENOMEM});
-        return;
+    if (!has_passed) {
+        probe_state_keep_reason(&probe->state, settings, result);
     }
     probe_state_add_to_history(&probe->state, settings, result, probe->started_ms,
                                uv_now(probe->scheduler->loop));
@@ -344,31 +350,22 @@ static void on_side_done(struct probe_subject *subject, const struct probe_resul
     }
 }
 
-static bool start_side(struct probe *probe)
+static void start_side(struct probe *probe)
 {
     struct probe_tools *tools = &probe->scheduler->tools;
     struct check_settings settings = *probe->subject.key.settings;
-    struct side_probe *side = malloc(sizeof *side);
+    struct side_probe *side = xmalloc(sizeof *side);
 
-    if (side == NULL) {
-        return false;
-    }
     *side = (struct side_probe){.subject = {.key = probe->subject.key, .done = on_side_done},
                                 .probe = probe,
                                 .started_ms = uv_now(tools->loop)};
     settings.timeout_ms = settings.prompt_ms;
     settings.connect_ms = settings.prompt_ms = 0;
     side->subject.key.settings = probe_settings_take(&tools->settings, &settings);
-    if (side->subject.key.settings == NULL || !probe_subject_init(&side->subject, tools)) {
-        free(side);
-        return false;
-    }
+    probe_subject_init(&side->subject, tools);
     probe->side = side;
     probe_queues_occupy(queues_of(probe), tenant_of(probe), QUEUE_SLOW);
-    if (!probe_attempt_start(&side->subject, false)) {
-        stop_side(probe);
-    }
-    return probe->side != NULL;
+    probe_attempt_start(&side->subject, false);
 }
 
 /* Starts a side probe, but only if the slow queue has room and no regular probe waits in it. */
@@ -380,9 +377,10 @@ static void on_side_turn(struct alarm *alarm)
         return;
     }
     if (!probe_queues_have_room(queues_of(probe), tenant_of(probe), QUEUE_SLOW) ||
-        probe_queues_have_waiting(queues_of(probe), tenant_of(probe), QUEUE_SLOW) ||
-        !start_side(probe)) {
+        probe_queues_have_waiting(queues_of(probe), tenant_of(probe), QUEUE_SLOW)) {
         wake_after(probe, interval_in_probe_group_ms(probe), on_side_turn);
+    } else {
+        start_side(probe);
     }
 }
 
@@ -430,12 +428,7 @@ static unsigned start(struct probe *probe)
                         is_source_datagram || first_queue(probe) == QUEUE_TLS,
                         uv_now(probe->scheduler->loop));
     probe_timing_begin(&probe->state.timing);
-    if (!probe_attempt_start(&probe->subject, needs_explanation(probe))) {
-        const struct probe_result result = probe_result_of_errno(ENOMEM);
-
-        count_result(probe, &result);
-        return 1;
-    }
+    probe_attempt_start(&probe->subject, needs_explanation(probe));
     probe->started_ms = uv_now(probe->scheduler->loop);
     probe_queues_occupy(queues_of(probe), tenant_of(probe), probe->queue);
     if (probe->queue == QUEUE_QUICK || probe->queue == QUEUE_TLS) {
@@ -466,6 +459,38 @@ static void on_work(uv_timer_t *timer)
     }
 }
 
+static void join_probe_group(struct probe *probe)
+{
+    struct hash_table *table = &probe->scheduler->probe_groups;
+    struct probe_key key = probe->subject.key;
+    struct probe_group_members *members;
+
+    key.listen = (struct ip){0};
+    members = hash_table_object(hash_table_find(table, &key, sizeof key),
+                                struct probe_group_members, entry);
+    if (members == NULL) {
+        members = xcalloc(1, sizeof *members);
+        members->key = key;
+        queue_init(&members->probes);
+        hash_table_add(table, &members->entry, &members->key, sizeof key);
+    }
+    probe->in_probe_group->members = members;
+    members->probe_group.n_members[probe->state.count.status]++;
+    queue_push(&members->probes, &probe->in_probe_group->link);
+}
+
+static void leave_probe_group(struct probe *probe)
+{
+    struct probe_group_members *members = probe->in_probe_group->members;
+
+    members->probe_group.n_members[probe->state.count.status]--;
+    queue_remove(&probe->in_probe_group->link);
+    if (queue_empty(&members->probes)) {
+        hash_table_remove(&probe->scheduler->probe_groups, &members->entry);
+        free(members);
+    }
+}
+
 struct probe *probe_new(struct probe_scheduler *scheduler, const struct probe_key *key,
                         enum check_status status)
 {
@@ -478,11 +503,9 @@ struct probe *probe_new(struct probe_scheduler *scheduler, const struct probe_ke
         .serial = ++scheduler->last_serial,
         .state.count.status = status,
     };
-    if (!probe_subject_init(&probe->subject, &scheduler->tools)) {
-        xalloc_die();
-    }
+    probe_subject_init(&probe->subject, &scheduler->tools);
     if (key->is_direct) {
-        probe_group_table_join(&scheduler->probe_groups, probe->in_probe_group, *key, status);
+        join_probe_group(probe);
     } else if (has_source(probe)) {
         probe_queues_add_source(queues_of(probe), tenant_of(probe), &key->listen);
     }
@@ -516,8 +539,7 @@ void probe_free(struct probe *probe)
         leave_queue(probe);
     }
     if (probe->subject.key.is_direct) {
-        probe_group_table_leave(&probe->scheduler->probe_groups, probe->in_probe_group,
-                                probe->state.count.status);
+        leave_probe_group(probe);
     } else if (has_source(probe)) {
         probe_queues_remove_source(queues_of(probe), tenant_of(probe), &probe->subject.key.listen);
     }
@@ -552,9 +574,7 @@ static size_t connections_limit(void)
 
 void probe_scheduler_init(struct probe_scheduler *scheduler, uv_loop_t *loop)
 {
-    if (!probe_tools_init(&scheduler->tools, loop)) {
-        xalloc_die();
-    }
+    probe_tools_init(&scheduler->tools, loop);
     scheduler->loop = loop;
     probe_queues_init(&scheduler->tools.queues, connections_limit());
     queue_init(&scheduler->news);

@@ -6,6 +6,7 @@
 #include "traffic/health/second_try.h"
 #include "traffic/kernel/forwarding.h"
 #include "traffic/kernel/nfnetlink.h"
+#include "traffic/clients/answered_ports.h"
 #include "traffic/clients/served.h"
 #include "traffic/kernel/sets.h"
 #include "traffic/link/multicast.h"
@@ -47,6 +48,7 @@ void forwarding_set_bridges(struct forwarding *forwarding, const struct bridges 
 void forwarding_set_entrances(struct forwarding *forwarding, const struct entrances *entrances) {}
 void forwarding_expect_floating(struct forwarding *forwarding) {}
 void forwarding_distrust_adopted(struct forwarding *forwarding) {}
+bool forwarding_is_loading(const struct forwarding *forwarding, const struct ip *address) { return false; }
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address) {}
 
 int protected_addresses_open(uv_loop_t *loop, void (*on_changed)(void *data), void *data,
@@ -61,6 +63,9 @@ bool protected_addresses_has_port(const struct protected_addresses *protected_ad
 void protected_addresses_close(struct protected_addresses *protected_addresses) {}
 
 bool route_lookup_lacks_neighbour(struct route_lookup *route_lookup, const struct ip *address) { return false; }
+bool route_lookup_recheck_neighbour(struct route_lookup *route_lookup, const struct ip *address) { return false; }
+bool route_lookup_awaits_neighbour(struct route_lookup *route_lookup, const struct ip *address) { return false; }
+const struct interface *host_path_get_front(const struct vip *vip) { return NULL; }
 bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16_t port) { return false; }
 bool host_path_is_port_unused(const struct vip *vip) { return false; }
 int second_try_open(struct vips *vips, struct second_try **ret_second_try, struct error *error) { return ERROR_NONE; }
@@ -78,6 +83,9 @@ void nfnetlink_close(struct mnl_socket *socket) {}
 int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *address, uint8_t protocol,
                 uint16_t port, enum clients *ret_clients, struct error *error)
                 { *ret_clients = CLIENTS_UNKNOWN; return ERROR_NONE; }
+int served_find_way_back(struct mnl_socket *socket, bool is_direct, const struct ip *address, uint8_t protocol,
+                         uint16_t port, bool is_routed, bool *ret_is_served, struct error *error) { return ERROR_NONE; }
+struct answered_port *answered_ports_find(const struct answered_ports *ports, const struct answered_port_key *key) { return NULL; }
 int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,
                  void (*visit)(void *data, const struct ip *address), void *data,
                  struct error *error) { return ERROR_NONE; }

@@ -4,6 +4,7 @@
 #include "test/lib/cmocka_all.h"
 #include "test/lib/simulated_clock.h"
 #include "test/unit/traffic/traffic_watch.h"
+#include "traffic/bgp/advertisement.h"
 #include "traffic/core/controller.h"
 
 #include <stdio.h>

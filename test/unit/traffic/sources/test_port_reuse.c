@@ -1,4 +1,6 @@
 #include "test/lib/cmocka_all.h"
+#include "traffic/flows/timeouts.h"
+#include "traffic/kernel/nat.h"
 #include "traffic/sources/port_reuse.h"
 
 #include <linux/netfilter/nf_conntrack_tcp.h>
@@ -66,7 +68,7 @@ static void lost_data_and_long_connections_keep_their_ports(void **state)
                                   .has_unacknowledged = rows[i].has_unacknowledged,
                                   .is_closed_by_target = rows[i].is_closed_by_target};
 
-        assert_int_equal(port_reuse_is_too_early(&flow, rows[i].age_s), rows[i].is_too_early);
+        assert_int_equal(timeouts_is_reuse_too_early(&flow, rows[i].age_s), rows[i].is_too_early);
     }
 }
 
