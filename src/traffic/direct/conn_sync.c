@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/traffic_rpc.h"
+#include "base/xalloc.h"
 #include "traffic/bgp/advertisement.h"
 #include "traffic/core/vip_rules.h"
 #include "traffic/direct/direct.h"
@@ -122,8 +123,7 @@ static void on_loading(void *data, const struct ip *address)
     }
 }
 
-static int on_loaded(void *data, const struct ip *address, const struct plan *plan, bool is_held,
-                     struct error *error)
+static void on_loaded(void *data, const struct ip *address, const struct plan *plan, bool is_held)
 {
     struct conn_sync *conn_sync = data;
     struct version *version = find_version(conn_sync, address);
@@ -134,18 +134,14 @@ static int on_loaded(void *data, const struct ip *address, const struct plan *pl
         retire(conn_sync, version);
     }
     if (plan == NULL || !plan->service->is_direct) {
-        return ERROR_NONE;
+        return;
     }
-    if (version != NULL && version->audited.plan->version != plan->version &&
-        !removed_targets_note_change(&conn_sync->removed_targets, version->audited.plan->service,
-                                     plan->service, note_clock_s())) {
-        return error_no_memory(error);
+    if (version != NULL && version->audited.plan->version != plan->version) {
+        removed_targets_note_change(&conn_sync->removed_targets, version->audited.plan->service,
+                                    plan->service, note_clock_s());
     }
     n_backends = nat_count_backends(plan->service);
-    version = calloc(1, sizeof *version + n_backends * sizeof(bool));
-    if (version == NULL) {
-        return error_no_memory(error);
-    }
+    version = xcalloc(1, sizeof *version + n_backends * sizeof(bool));
     version->address = *address;
     version->audited.plan = plan_ref(plan);
     version->audited.family = (uint8_t)address->family;
@@ -159,7 +155,6 @@ static int on_loaded(void *data, const struct ip *address, const struct plan *pl
     if (!uv_is_active((uv_handle_t *)&conn_sync->timer) && !conn_sync->is_running) {
         uv_timer_start(&conn_sync->timer, on_timer, 0, 0);
     }
-    return ERROR_NONE;
 }
 
 static void on_direct_rules(void *data)

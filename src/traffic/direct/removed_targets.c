@@ -69,26 +69,25 @@ static void add(struct removed_targets *removed_targets, const struct ip *addres
     removed->used_s = now_s;
 }
 
-bool removed_targets_note_change(struct removed_targets *removed_targets,
+void removed_targets_note_change(struct removed_targets *removed_targets,
                                  const struct service *before, const struct service *after,
                                  int64_t now_s)
 {
     struct buffer staying = {0};
     size_t n;
-    bool ok;
 
     for (size_t i = 0; i < after->n_ports; i++) {
         for (size_t j = 0; j < after->ports[i].n_targets; j++) {
             buffer_append(&staying, &after->ports[i].targets[j].address, sizeof(struct ip));
         }
     }
-    ok = !buffer_failed(&staying);
+    xalloc_check_buffer(&staying);
     n = staying.size / sizeof(struct ip);
     if (n > 0) {
         qsort(staying.data, n, sizeof(struct ip), ip_compare_leading);
     }
     for (size_t i = 0; i < before->n_ports; i++) {
-        for (size_t j = 0; j < before->ports[i].n_targets && ok; j++) {
+        for (size_t j = 0; j < before->ports[i].n_targets; j++) {
             const struct ip *target = &before->ports[i].targets[j].address;
 
             if (n == 0 ||
@@ -98,7 +97,6 @@ bool removed_targets_note_change(struct removed_targets *removed_targets,
         }
     }
     buffer_close(&staying);
-    return ok;
 }
 
 void removed_targets_note_use(struct removed_targets *removed_targets, const struct buffer *orphans,

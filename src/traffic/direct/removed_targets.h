@@ -23,8 +23,8 @@ struct removed_targets {
 void removed_targets_close(struct removed_targets *removed_targets);
 
 /* Adds the targets of BEFORE that AFTER lacks. The loader has already added their set elements, so
- * they don't count in N_NEW. False: out of memory. */
-bool removed_targets_note_change(struct removed_targets *removed_targets,
+ * they don't count in N_NEW. */
+void removed_targets_note_change(struct removed_targets *removed_targets,
                                  const struct service *before, const struct service *after,
                                  int64_t now_s);
 

@@ -18,13 +18,12 @@ static struct target_place place(const struct target *target, bool is_own, struc
     uint32_t index = interface != NULL && !has_odd_links
                          ? 0
                          : target_routes_find_link(target_routes, &target->address);
-    bool is_cut_off;
 
     if (index == 0 && interface != NULL) {
         index = (uint32_t)interface->index;
     }
     if (is_own && interface != NULL) {
-        link_check_backends(link, interface->index, &is_cut_off);
+        link_check_backends(link, interface->index);
     }
     return (struct target_place){index, is_own};
 }

@@ -1,10 +1,59 @@
 #include "traffic/health/health_report.h"
 
-#include "traffic/balance/single_target_report.h"
-
 #include <assert.h>
 #include <netinet/in.h>
 #include <string.h>
+
+static bool has_chosen(const struct plan *plan, const struct service_port *port,
+                       const struct service_check *check)
+{
+    const struct target *target = port->continues ? NULL : plan_choice(plan, port)->target;
+
+    return target != NULL && service_check_of(plan->service, target) == check;
+}
+
+/* Writes the member "choices" for the target of CHECK, if a port has chosen that target. */
+static void write_choices(const struct plan *plan, const struct service_check *check,
+                          struct json_writer *w)
+{
+    if (!plan->checks[check - plan->service->checks].is_chosen) {
+        return;
+    }
+    json_write_key(w, "choices");
+    json_write_array_begin(w);
+    for (size_t i = 0; i < plan->service->n_ports; i++) {
+        if (has_chosen(plan, &plan->service->ports[i], check)) {
+            json_write_object_begin(w);
+            json_write_integer_member(w, "listen_port", plan->service->ports[i].first);
+            json_write_integer_member(w, "generation", plan->ports[i].choice.generation);
+            json_write_object_end(w);
+        }
+    }
+    json_write_array_end(w);
+}
+
+/* True: the ports that have chosen CHECK's target differ between PLAN and STORED, of HEALTH. */
+static bool choices_differ(const struct plan *plan, const struct service_check *check,
+                           const struct stored_health *health, const struct stored_target *stored)
+{
+    size_t at = stored->first_choice;
+    const size_t end = at + stored->n_choices;
+
+    for (size_t i = 0;
+         plan->checks[check - plan->service->checks].is_chosen && i < plan->service->n_ports; i++) {
+        const struct service_port *port = &plan->service->ports[i];
+
+        if (!has_chosen(plan, port, check)) {
+            continue;
+        }
+        if (at == end || health->choices[at].listen_port != port->first ||
+            health->choices[at].generation != plan_choice(plan, port)->generation) {
+            return true;
+        }
+        at++;
+    }
+    return at != end;
+}
 
 static bool drained_differs(const struct health *health, const struct catalog_record *record)
 {
@@ -65,7 +114,7 @@ bool health_report_differs(const struct health *health, const struct plan *plan,
         const struct stored_target *stored = &record->health->targets[i];
         const struct service_check *check = service_find_check(service, &stored->check);
 
-        if (check == NULL || single_target_report_differs(plan, check, record->health, stored) ||
+        if (check == NULL || choices_differ(plan, check, record->health, stored) ||
             target_differs(health, (size_t)(check - service->checks), stored)) {
             return true;
         }
@@ -102,7 +151,7 @@ static void write_target(const struct health *health, const struct plan *plan, s
     if (health_is_late(health, index)) {
         json_write_bool_member(w, "late", true);
     }
-    single_target_report_write(plan, check, w);
+    write_choices(plan, check, w);
     json_write_object_end(w);
 }
 

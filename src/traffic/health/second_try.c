@@ -432,16 +432,11 @@ static void start_probe(struct lane *lane, struct suspected_target *suspected)
         .data = suspected,
         .done = on_probed,
     };
-    struct error error;
 
     suspected->has_control = has_control;
     lane->n_started++;
-    if (probe_once_start(health->prober, &options, &suspected->probe, &error) == ERROR_NONE) {
-        lane->n_running++;
-    } else {
-        /* Out of memory: go on without a result. The regular probes log that fault. */
-        take_result(suspected, PROBE_UNKNOWN, CAUSE_NONE);
-    }
+    lane->n_running++;
+    suspected->probe = probe_once_start(health->prober, &options);
 }
 
 static void start_from(struct lane *lane, struct queue *queue, unsigned starts_max,

@@ -14,7 +14,6 @@
 #define START_DELAY_MS 50
 #define SLICE_LOOKUPS  128
 #define SLICE_PAUSE_MS 10
-#define RETRY_MS       1000
 
 #define MEMO_SIZE 256
 
@@ -109,12 +108,11 @@ void target_routes_expect_gateway(struct target_routes *target_routes, int famil
     }
 }
 
-/* Classifies the route to TARGET as an enum way in *RET_WAY. False: out of memory. If TARGET has a
- * health check (IS_CHECKED), this looks up the route of the probes, which notice a dead link
- * themselves. Otherwise it looks up the route of forwarded packets, and has link/ test the link. */
-static bool find_way(struct target_routes *target_routes, const struct service *service,
-                     const struct ip *target, bool is_checked, uint32_t listen_interface,
-                     uint8_t *ret_way)
+/* Classifies the route to TARGET as an enum way. If TARGET has a health check (IS_CHECKED), this
+ * looks up the route of the probes, which notice a dead link themselves.
+ * Otherwise it looks up the route of forwarded packets, and has link/ test the link. */
+static uint8_t find_way(struct target_routes *target_routes, const struct service *service,
+                        const struct ip *target, bool is_checked, uint32_t listen_interface)
 {
     struct memo *memo =
         look_up(target_routes, target, &service->address, is_checked ? 0 : listen_interface);
@@ -123,23 +121,20 @@ static bool find_way(struct target_routes *target_routes, const struct service *
         link_expect_neighbour(target_routes->link, (int)listen_interface, &memo->next_hop);
     }
     if (service->is_direct && memo->way == WAY_USUAL && ip_compare(&memo->next_hop, target) != 0) {
-        *ret_way = WAY_ROUTED;
-        return true;
+        return WAY_ROUTED;
     }
     if (memo->way != WAY_USUAL || memo->interface == 0 || listen_interface == 0 ||
         memo->interface == listen_interface) {
-        *ret_way = (uint8_t)memo->way;
-        return true;
+        return (uint8_t)memo->way;
     }
     if (is_checked) {
-        *ret_way = WAY_OTHER_LINK;
-        return true;
+        return WAY_OTHER_LINK;
     }
-    memo->is_checked =
-        memo->is_checked ||
-        link_check_backends(target_routes->link, (int)memo->interface, &memo->is_cut_off);
-    *ret_way = memo->is_cut_off ? WAY_CUT_OFF : WAY_OTHER_LINK;
-    return memo->is_checked;
+    if (!memo->is_checked) {
+        memo->is_checked = true;
+        memo->is_cut_off = link_check_backends(target_routes->link, (int)memo->interface);
+    }
+    return memo->is_cut_off ? WAY_CUT_OFF : WAY_OTHER_LINK;
 }
 
 uint32_t target_routes_find_link(struct target_routes *target_routes, const struct ip *target)
@@ -198,56 +193,46 @@ static uint64_t hash_odd_links(struct target_routes *target_routes, const struct
     return hash - FNV_START;
 }
 
-/* Looks up the ways to all targets of a service. False: out of memory. */
-static bool find_ways(struct target_routes *target_routes, struct service_routes *service_routes,
-                      bool *ret_has_changed)
+/* Looks up the ways to all targets of a service. True: they have changed. */
+static bool find_ways(struct target_routes *target_routes, struct service_routes *service_routes)
 {
     const struct service *service = service_routes->service;
     uint32_t interface = find_listen_interface(target_routes, service_routes);
     uint64_t odd_links = hash_odd_links(target_routes, service);
     bool is_usual = true;
-    bool has_memory = true;
+    bool has_changed;
     uint8_t *ways;
     size_t n = 1;
 
     for (size_t i = 0; i < service->n_ports; i++) {
         n += service->ports[i].n_targets;
     }
-    ways = calloc(n, 1);
-    if (ways == NULL) {
-        return false;
-    }
+    ways = xcalloc(n, 1);
     for (size_t i = 0, at = 0; i < service->n_ports; i++) {
         for (size_t k = 0; k < service->ports[i].n_targets; k++) {
-            has_memory &= find_way(target_routes, service, &service->ports[i].targets[k].address,
-                                   service_port_is_checked(service, &service->ports[i]), interface,
-                                   &ways[at++]);
+            ways[at++] = find_way(target_routes, service, &service->ports[i].targets[k].address,
+                                  service_port_is_checked(service, &service->ports[i]), interface);
         }
     }
     if (service->has_default) {
-        has_memory &= find_way(target_routes, service, &service->default_target, false, interface,
-                               &ways[n - 1]);
+        ways[n - 1] = find_way(target_routes, service, &service->default_target, false, interface);
     }
     /* Add the gateway last: link/ keeps only the last four neighbours added for a link's test. */
     target_routes_expect_gateway(target_routes, service->address.family, interface);
-    if (!has_memory) {
-        free(ways);
-        return false;
-    }
     for (size_t i = 0; i < n; i++) {
         is_usual &= ways[i] == WAY_USUAL;
     }
-    *ret_has_changed =
+    has_changed =
         service_routes->ways == NULL ? !is_usual : memcmp(ways, service_routes->ways, n) != 0;
-    *ret_has_changed |= odd_links != service_routes->odd_links;
-    *ret_has_changed |= note_lent_source(target_routes, service_routes);
+    has_changed |= odd_links != service_routes->odd_links;
+    has_changed |= note_lent_source(target_routes, service_routes);
     service_routes->odd_links = odd_links;
     free(service_routes->ways);
     service_routes->ways = is_usual ? NULL : ways;
     if (is_usual) {
         free(ways);
     }
-    return true;
+    return has_changed;
 }
 
 static void on_slice(uv_timer_t *timer)
@@ -263,12 +248,8 @@ static void on_slice(uv_timer_t *timer)
          target_routes->n_lookups++) {
         struct service_routes *service_routes =
             queue_object(target_routes->due.next, struct service_routes, link);
-        bool has_changed;
+        const bool has_changed = find_ways(target_routes, service_routes);
 
-        if (!find_ways(target_routes, service_routes, &has_changed)) {
-            uv_timer_start(timer, on_slice, RETRY_MS, 0);
-            return;
-        }
         queue_push(&target_routes->done, queue_pop(&target_routes->due));
         if (has_changed) {
             service_routes->on_changed(service_routes->data);
@@ -315,7 +296,6 @@ void target_routes_set(struct target_routes *target_routes, struct service_route
 {
     bool was_usual = service_routes->ways == NULL;
     uint64_t odd_links = service_routes->odd_links;
-    bool has_changed;
 
     target_routes_remove(service_routes);
     service_routes->service = service;
@@ -331,9 +311,7 @@ void target_routes_set(struct target_routes *target_routes, struct service_route
     /* The record's previous version had a route other than WAY_USUAL, which may have caused a
      * finding. Look the routes up now, not from the timer, or that finding would vanish briefly. */
     queue_push(&target_routes->done, &service_routes->link);
-    if (!find_ways(target_routes, service_routes, &has_changed)) {
-        xalloc_die();
-    }
+    find_ways(target_routes, service_routes);
     if (service_routes->odd_links != odd_links) {
         service_routes->on_changed(service_routes->data);
     }

@@ -570,16 +570,14 @@ static void run_job(uv_work_t *work)
     ruleset_job_run(&forwarding->job, forwarding->loader, &forwarding->barriers);
 }
 
-static int finish_change(struct forwarding *forwarding, const struct load_change *change,
-                         struct error *error)
+static void finish_change(struct forwarding *forwarding, const struct load_change *change)
 {
     struct ruleset_entry *entry = ruleset_queue_find(&forwarding->queue, &change->address);
     bool was_refused = entry->is_refused;
-    int code = ERROR_NONE;
 
     if (entry->loads_weights && change->refusal == NULL) {
         ruleset_queue_assign(&entry->loaded, entry->loading);
-        return ERROR_NONE;
+        return;
     }
     entry->is_refused = change->refusal != NULL;
     if (entry->is_refused) {
@@ -603,19 +601,18 @@ static int finish_change(struct forwarding *forwarding, const struct load_change
         sweeper_note_takeover(forwarding->sweepers[SWEEPER_GENERAL], &entry->address);
     }
     if (forwarding->observer.on_loaded != NULL) {
-        code = forwarding->observer.on_loaded(forwarding->observer.data, &entry->address,
-                                              entry->loading.plan, entry->loading.is_held, error);
+        forwarding->observer.on_loaded(forwarding->observer.data, &entry->address,
+                                       entry->loading.plan, entry->loading.is_held);
     }
     ruleset_queue_assign(&entry->loaded,
                          entry->is_refused ? (struct address_state){0} : entry->loading);
     if ((entry->is_refused || was_refused) && change->new_plan != NULL) {
         forwarding->options.on_refused(forwarding->options.data, &entry->address, change->refusal);
     }
-    if (code == ERROR_NONE && entry->committed.plan == NULL && entry->loaded.plan == NULL &&
+    if (entry->committed.plan == NULL && entry->loaded.plan == NULL &&
         queue_empty(&entry->noted_link) && queue_empty(&entry->committed_link)) {
         ruleset_queue_remove(&forwarding->queue, entry);
     }
-    return code;
 }
 
 static void note_barriers(struct forwarding *forwarding)
@@ -638,7 +635,7 @@ static void finish_job(uv_work_t *work, int status)
     assert(status == 0);
     for (size_t i = 0; i < job->n_changes; i++) {
         if (!has_failed && !forwarding->is_closing) {
-            has_failed = finish_change(forwarding, &job->changes[i], &job->error) != ERROR_NONE;
+            finish_change(forwarding, &job->changes[i]);
         }
         free(job->changes[i].refusal);
     }

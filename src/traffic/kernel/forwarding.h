@@ -155,9 +155,8 @@ uint64_t forwarding_commit(struct forwarding *forwarding);
 struct forwarding_observer {
     void *data;
     void (*on_loading)(void *data, const struct ip *address);
-    /* PLAN is NULL if ADDRESS has no rules any more. The callback may return ERROR_NO_MEMORY. */
-    int (*on_loaded)(void *data, const struct ip *address, const struct plan *plan, bool is_held,
-                     struct error *error);
+    /* PLAN is NULL if ADDRESS has no rules any more. */
+    void (*on_loaded)(void *data, const struct ip *address, const struct plan *plan, bool is_held);
     /* Called after ON_LOADED if the table for direct return was loaded, and may have lost its
      * flows. It drops TCP packets of unknown flows until the observer has put the flows back. */
     void (*on_direct_rules)(void *data);

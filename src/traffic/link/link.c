@@ -457,16 +457,16 @@ int link_check_route(struct link *link, const struct ip_subnet *route, const cha
     return ERROR_NONE;
 }
 
-bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off)
+bool link_check_backends(struct link *link, int index)
 {
     const struct interface *interface = interfaces_get(link->interfaces, index);
     const struct ip_subnet *subnet = interfaces_get_subnet(link->interfaces, index);
+    const bool is_cut_off = segments_fault(&link->segments, index) == SEGMENT_CUT_OFF;
 
-    *ret_is_cut_off = segments_fault(&link->segments, index) == SEGMENT_CUT_OFF;
     if (interface != NULL && interface_may_be_chosen(interface) && subnet != NULL) {
         segments_add_backends(&link->segments, interface, subnet);
     }
-    return true;
+    return is_cut_off;
 }
 
 void link_write_segments(const struct link *link, struct json_writer *w)

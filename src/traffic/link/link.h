@@ -115,9 +115,9 @@ const struct interfaces *link_get_interfaces(const struct link *link);
 /* Returns what is known of the other daemons on each link. Valid until link_close(). */
 struct segments *link_get_segments(struct link *link);
 
-/* Starts hellos on the interface with INDEX, which leads to backends. *RET_IS_CUT_OFF: its link has
- * the fault SEGMENT_CUT_OFF. Always returns true. */
-bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off);
+/* Starts hellos on the interface with INDEX, which leads to backends. True: its link has the fault
+ * SEGMENT_CUT_OFF. */
+bool link_check_backends(struct link *link, int index);
 
 /* link_write_segments() writes whom this node hears on each link, as the array "links" of a lease.
  * link_judge() stores the leader's reply: whether the link with NAME works (segments_judge()). */

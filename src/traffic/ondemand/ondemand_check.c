@@ -4,6 +4,7 @@
 #include "base/free_on_close.h"
 #include "base/xalloc.h"
 #include "traffic/bgp/advertisement.h"
+#include "traffic/failover/vip_failover.h"
 #include "traffic/floating/floats.h"
 #include "traffic/host/host_path.h"
 #include "traffic/ondemand/steps.h"
@@ -219,7 +220,6 @@ static void start_attempt(struct ondemand_check *e, struct ondemand_probe *probe
                                          .timeout_ms = PROBE_MS,
                                          .data = attempt,
                                          .done = on_probed};
-    struct error error;
 
     if (service != NULL && !e->is_held_back) {
         options.source = service->source == SOURCE_LISTEN ? &service->address : NULL;
@@ -228,9 +228,7 @@ static void start_attempt(struct ondemand_check *e, struct ondemand_probe *probe
     *attempt = (struct attempt){.ondemand_check = e, .probe = probe};
     e->n_attempts++;
     e->n_pending++;
-    if (probe_once_start(e->options.vips->prober, &options, &attempt->once, &error) != ERROR_NONE) {
-        xalloc_die();
-    }
+    attempt->once = probe_once_start(e->options.vips->prober, &options);
 }
 
 /* Probes the targets if this node serves the address; other nodes' results don't affect clients. */

@@ -1,5 +1,6 @@
 #include "traffic/probes/probe_once.h"
 
+#include "base/xalloc.h"
 #include "traffic/probes/probe_attempt.h"
 
 #include <stdlib.h>
@@ -23,19 +24,15 @@ static void on_done(struct probe_subject *subject, const struct probe_result *re
          (struct probe_reason){probe_result_cause(result), reason});
 }
 
-int probe_once_start(struct prober *prober, const struct probe_once_options *options,
-                     struct probe_once **ret_probe, struct error *error)
+struct probe_once *probe_once_start(struct prober *prober, const struct probe_once_options *options)
 {
     struct check_settings settings =
         options->settings != NULL ? *options->settings : (struct check_settings){0};
     const struct probe_target target = {options->address, options->port};
     struct probe_tools *tools = prober_get_tools(prober);
     bool is_direct = options->destination != NULL;
-    struct probe_once *probe = calloc(1, sizeof *probe);
+    struct probe_once *probe = xcalloc(1, sizeof *probe);
 
-    if (probe == NULL) {
-        return error_no_memory(error);
-    }
     probe->data = options->data;
     probe->done = options->done;
     probe->subject.done = on_done;
@@ -46,8 +43,7 @@ int probe_once_start(struct prober *prober, const struct probe_once_options *opt
                    is_direct ? options->destination : options->source, is_direct, &settings);
     probe_subject_init(&probe->subject, tools);
     probe_attempt_start(&probe->subject, !options->skips_control);
-    *ret_probe = probe;
-    return ERROR_NONE;
+    return probe;
 }
 
 void probe_once_cancel(struct probe_once *probe)

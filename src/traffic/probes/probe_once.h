@@ -27,9 +27,9 @@ struct probe_once_options {
 };
 
 /* OPTIONS are copied, with what they point to. The caller limits the number of probes: each takes a
- * descriptor. All must have ended before prober_close(). Fails with ERROR_NO_MEMORY. */
-MUST_CHECK int probe_once_start(struct prober *prober, const struct probe_once_options *options,
-                                struct probe_once **ret_probe, struct error *error);
+ * descriptor. All must have ended before prober_close(). */
+struct probe_once *probe_once_start(struct prober *prober,
+                                    const struct probe_once_options *options);
 
 /* Ends and frees a probe whose DONE hasn't been called yet. DONE won't be called. */
 void probe_once_cancel(struct probe_once *probe);

@@ -229,12 +229,11 @@ const struct interface *link_next_interface(const struct link *link,
     return NULL;
 }
 
-bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off)
+bool link_check_backends(struct link *link, int index)
 {
     (void)link;
     (void)index;
-    *ret_is_cut_off = false;
-    return true;
+    return false;
 }
 
 bool link_is_own_address(const struct link *link, const struct ip *address)

@@ -51,8 +51,8 @@ int __wrap_nfnetlink_open(struct mnl_socket **ret_socket, struct error *error);
 int __wrap_waiting_targets_read(struct mnl_socket *socket, bool is_direct,
                                 void (*visit)(void *data, const struct waiting_target *waiting),
                                 void *data, struct error *error);
-int __wrap_probe_once_start(struct prober *prober, const struct probe_once_options *options,
-                            struct probe_once **ret_probe, struct error *error);
+struct probe_once *__wrap_probe_once_start(struct prober *prober,
+                                           const struct probe_once_options *options);
 void __wrap_probe_once_cancel(struct probe_once *probe);
 void __wrap_health_set_verdict(struct health *health, size_t check, enum quick_probe_state verdict,
                                bool blames_listen);
@@ -92,21 +92,19 @@ int __wrap_waiting_targets_read(struct mnl_socket *socket, bool is_direct,
     return ERROR_NONE;
 }
 
-int __wrap_probe_once_start(struct prober *prober, const struct probe_once_options *options,
-                            struct probe_once **ret_probe, struct error *error)
+struct probe_once *__wrap_probe_once_start(struct prober *prober,
+                                           const struct probe_once_options *options)
 {
     const uint8_t *bytes = options->address.bytes;
     struct probe_once *backend = &balancers[bytes[1]].backends[bytes[2] << 8 | bytes[3]];
 
     (void)prober;
-    (void)error;
     assert_true(backend->options.done == NULL);
     backend->options = *options;
     backend->met = backend->conduct;
     backend->end_ms = now_ms + (backend->conduct == DROPS ? options->timeout_ms : connect_ms);
     backend->n_probes++;
-    *ret_probe = backend;
-    return ERROR_NONE;
+    return backend;
 }
 
 void __wrap_probe_once_cancel(struct probe_once *probe)

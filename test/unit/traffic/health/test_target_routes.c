@@ -77,10 +77,9 @@ const struct interfaces *link_get_interfaces(const struct link *link)
     return NULL;
 }
 
-bool link_check_backends(struct link *link, int index, bool *ret_is_cut_off)
+bool link_check_backends(struct link *link, int index)
 {
-    *ret_is_cut_off = false;
-    return true;
+    return false;
 }
 
 struct segments *link_get_segments(struct link *link)

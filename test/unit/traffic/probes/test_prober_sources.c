@@ -32,12 +32,10 @@ static int probe_from(const char *source, const char *target, uint8_t protocol, 
                                                    .timeout_ms = 200,
                                                    .data = &outcome,
                                                    .done = on_once};
-        struct probe_once *probe;
-        struct error error;
 
         outcome = -1;
         wire_enter(&node);
-        assert_int_equal(probe_once_start(prober, &options, &probe, &error), 0);
+        probe_once_start(prober, &options);
         WIRE_WAIT(outcome >= 0);
     }
     return outcome;
