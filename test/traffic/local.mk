@@ -12,6 +12,7 @@ test_traffic_failing_lbtrafficd_LDADD = $(traffic_libraries)
 test_tools += test/traffic/read-hints
 test_traffic_read_hints_SOURCES = test/traffic/read_hints.c
 test_traffic_read_hints_LDADD = $(traffic_libraries)
+$(test_traffic_read_hints_OBJECTS): $(client_header)
 
 # make traffic-torture SEED=7 TIME=1800 TORTURE_FLAGS='--keep-going'
 traffic-torture: lbstated$(EXEEXT) lbtrafficd$(EXEEXT) lbctl$(EXEEXT)
