@@ -120,7 +120,7 @@ static void emit_layout(struct emitter *e, const struct entity *entity, const st
         [TYPE_INTEGER] = "INTEGER", [TYPE_BOOL] = "BOOL",       [TYPE_DOUBLE] = "DOUBLE",
         [TYPE_TEXT] = "TEXT",       [TYPE_BYTES] = "BYTES",     [TYPE_ENUM] = "ENUM",
         [TYPE_OBJECTS] = "OBJECTS", [TYPE_STRINGS] = "STRINGS", [TYPE_MAP] = "MAP",
-        [TYPE_CUSTOM] = "CUSTOM",
+        [TYPE_CUSTOM] = "CUSTOM",   [TYPE_OBJECT] = "OBJECT",
     };
 
     buffer_printf(e->out, "%*s    .name = \"%s\",\n", indent, "", name);
@@ -186,6 +186,17 @@ static void emit_member(struct emitter *e, const struct entity *entity, const st
 {
     buffer_append_string(e->out, "    {\n");
     emit_layout(e, entity, member, member_json_name(member), 4);
+    if (member->kind == TYPE_OBJECT) {
+        buffer_printf(e->out, "        .items = &%s_json,\n", member->tag);
+    }
+    if (member->flag.text != NULL) {
+        const struct member *flag = record_find_member(entity->record, member->flag.text);
+
+        buffer_printf(e->out,
+                      "        .has_flag = true,\n"
+                      "        .flag_offset = offsetof(struct %s, %s%s),\n",
+                      entity->name, flag->prefix, flag->name);
+    }
     if (member->n_values > 0) {
         buffer_printf(e->out, "        .names = %s_%s_names,\n", entity->name, member->name);
     }
@@ -249,6 +260,11 @@ static void emit_json_types(struct emitter *e, const struct entity *entity)
     for (size_t i = 0; i < entity->n_json; i++) {
         if (entity->json[i]->n_values > 0) {
             emit_names(e, entity, entity->json[i]);
+        }
+        /* It may be in another mapper. */
+        if (entity->json[i]->kind == TYPE_OBJECT) {
+            buffer_printf(e->out, "\nextern const struct json_type %s_json;\n",
+                          entity->json[i]->tag);
         }
     }
     emit_json_type(e, entity, entity->json, entity->n_json);

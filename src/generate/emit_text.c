@@ -146,6 +146,7 @@ const char *emit_argument(struct arena *arena, const struct member *member)
         return memory_printf(arena, "enum %s %s", member->tag, member->name);
     case TYPE_TEXT:
     case TYPE_BYTES:
+    case TYPE_OBJECT:
     case TYPE_OBJECTS:
     case TYPE_STRINGS:
     case TYPE_MAP:

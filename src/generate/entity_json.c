@@ -177,6 +177,53 @@ static void check_versions(struct generator *generator, struct source *source,
     }
 }
 
+/* True: SOURCE declares the JSON of the struct NAME before LINE, or an earlier header does. */
+static bool has_earlier_json(struct generator *generator, struct source *source, const char *name,
+                             unsigned line)
+{
+    const struct directive *json = find_json(source, name);
+
+    for (struct source *other = generator->sources; json == NULL && other < source; other++) {
+        if (find_json(other, name) != NULL) {
+            return true;
+        }
+    }
+    return json != NULL && json->at.line < line;
+}
+
+/* Checks a nested object and if=. Only messages between the programs have them, because the
+ * library, OpenAPI and the merging of records know neither. */
+static void check_message_member(struct generator *generator, struct source *source,
+                                 struct entity *entity, const struct member *member, unsigned line)
+{
+    struct diagnostics *diagnostics = &generator->diagnostics;
+    const struct entity *items =
+        member->kind == TYPE_OBJECTS ? source_find_entity(source, member->tag) : NULL;
+
+    if (member->kind == TYPE_OBJECT && !has_earlier_json(generator, source, member->tag, line)) {
+        report(diagnostics, member->at, "no JSON of `struct %s` precedes that of `struct %s`",
+               member->tag, entity->name);
+        report_note(diagnostics, "declare it in an earlier line, or in an earlier header");
+    }
+    if (member->flag.text != NULL) {
+        const struct member *flag = record_find_member(entity->record, member->flag.text);
+
+        if (flag == NULL || flag->kind != TYPE_BOOL || flag->optional || !flag->is_hidden) {
+            report(diagnostics, member->flag.at, "`%s` is not a bool with json=no",
+                   member->flag.text);
+        }
+    }
+    if (member->kind != TYPE_OBJECT && member->flag.text == NULL &&
+        (items == NULL || !items->is_message)) {
+        return;
+    }
+    entity->is_message = true;
+    if (entity->table != NULL || entity->n_versions > 0) {
+        report(diagnostics, member->at, "`%s` needs a nested object or if=", member->name);
+        report_note(diagnostics, "both are for structs without a table and without versions");
+    }
+}
+
 static void add_member(struct generator *generator, struct source *source, struct entity *entity,
                        const struct directive *directive, struct location at, struct member *member)
 {
@@ -195,6 +242,7 @@ static void add_member(struct generator *generator, struct source *source, struc
                                      : "a struct with marshal=yes can be stored in a column only");
     }
     entity_json_check_items(generator, source, member, at, directive->at.line);
+    check_message_member(generator, source, entity, member, directive->at.line);
     *MEMORY_APPEND(&generator->arena, entity->json, entity->n_json) = member;
 }
 

@@ -180,6 +180,10 @@ void member_check_tags(struct generator *generator, const struct member *member)
         report_note(diagnostics,
                     "use marshal=json for arrays and maps only, and without references=X");
     }
+    if (member->kind == TYPE_OBJECT && !member->is_ignored) {
+        report(diagnostics, member->at, "`%s` does not fit into a column", member->name);
+        report_note(diagnostics, "tag it with ignore");
+    }
     if (member_is_array_or_map(member) && !member->is_marshalled && !member->is_ignored &&
         member->references.text == NULL) {
         report(diagnostics, member->at, "`%s` does not fit into a column", member->name);

@@ -219,6 +219,7 @@ const char *member_column_type(const struct member *member)
     case TYPE_BYTES:
         return "BLOB";
     case TYPE_TEXT:
+    case TYPE_OBJECT:
     case TYPE_OBJECTS:
     case TYPE_STRINGS:
     case TYPE_MAP:

@@ -23,6 +23,7 @@ enum type_kind {
     TYPE_TEXT,    /* const char * */
     TYPE_BYTES,   /* struct bytes */
     TYPE_ENUM,    /* enum TAG */
+    TYPE_OBJECT,  /* const struct TAG * */
     TYPE_OBJECTS, /* struct TAG *xs; size_t n_xs; */
     TYPE_STRINGS, /* const char **xs; size_t n_xs; */
     TYPE_MAP,     /* struct string_map */
@@ -48,7 +49,7 @@ struct member {
     const char *prefix; /* "common." if the field is in an embedded struct; else "". */
     enum type_kind kind;
     bool optional;   /* struct opt_x. */
-    const char *tag; /* TYPE_ENUM, TYPE_OBJECTS, TYPE_CUSTOM. */
+    const char *tag; /* TYPE_ENUM, TYPE_OBJECT, TYPE_OBJECTS, TYPE_CUSTOM. */
     bool is_primary; /* From here on: the //db: tag. A word whose tag is missing has TEXT NULL. */
     bool is_ignored;
     bool is_embedded;          /* The parser replaces this member by the fields of its struct. */
@@ -82,6 +83,7 @@ struct member {
     struct word until;     /* The first later version without it. */
     bool is_read_only;     /* The daemon sets it; its value in a request is ignored. */
     bool omits_empty;      /* A response lacks the member while it has its default. */
+    struct word flag;      /* if=: the bool that says whether the object has the member. */
     struct word max;       /* Maximum number of bytes, items or pairs, as digits. */
     bool has_range;        /* TYPE_INTEGER: requests may have MINIMUM to MAXIMUM. */
     int64_t minimum;
@@ -273,6 +275,7 @@ struct entity {
     size_t n_statements;
     struct method *methods;
     size_t n_methods;
+    bool is_message;      /* Its JSON, or that of its items, has TYPE_OBJECT or if=. */
     struct member **json; /* The members of all versions; see entity_json_members(). */
     size_t n_json;
     struct member *json_first;      /* first-V=: the member that comes first in one version. */

@@ -54,10 +54,11 @@ static json_t *describe_type(const struct schemas *s, const struct member *membe
         return json_pack("{ss s{so}}", "type", "object", "additionalProperties", "type",
                          s->is_input ? json_pack("[ss]", "string", "null") : json_string("string"));
     case TYPE_BYTES:
+    case TYPE_OBJECT:
     case TYPE_CUSTOM:
         break;
     }
-    abort(); /* entity_json_resolve() refuses both. */
+    abort(); /* entity_json_resolve() refuses these. */
 }
 
 /* Only for requests: a stored record may be older than a limit. */

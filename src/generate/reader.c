@@ -77,10 +77,12 @@ static bool unsupported(struct reader *reader, const struct token *token, const 
             return false;
         }
     }
-    report_note(diagnostics, "the types are: int64_t, bool, double, const char *, enum E, "
-                             "struct bytes, struct string_map, struct opt_i64, opt_bool, "
-                             "opt_double, opt_str, and arrays `struct T *xs; size_t n_xs;`, "
-                             "`const char **xs; size_t n_xs;`; and any struct with marshal=yes");
+    report_note(diagnostics,
+                "the types are: int64_t, bool, double, const char *, enum E, "
+                "struct bytes, struct string_map, struct opt_i64, opt_bool, "
+                "opt_double, opt_str, and arrays `struct T *xs; size_t n_xs;`, "
+                "`const char **xs; size_t n_xs;`; `const struct T *`; and any struct with "
+                "marshal=yes");
     return false;
 }
 
@@ -127,6 +129,13 @@ static bool read_type(struct reader *reader, struct member *member)
         type = take(reader);
         if (token_is(type, "char") && take_if(reader, "*")) {
             member->kind = take_if(reader, "*") ? TYPE_STRINGS : TYPE_TEXT;
+            return true;
+        }
+        if (token_is(type, "struct") && reader->next->kind == TOKEN_NAME &&
+            token_is(reader->next + 1, "*")) {
+            member->kind = TYPE_OBJECT;
+            member->tag = take(reader)->text;
+            take(reader);
             return true;
         }
         return unsupported(reader, type,

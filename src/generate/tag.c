@@ -187,8 +187,8 @@ static bool read_pair(struct generator *generator, struct location at, const cha
         "the tags are: primary=yes, order=yes, marshal=json, marshal=yes, sql=T.C, join=T.C, "
         "leftjoin=T.C, joinon=T.C, jointo=C, joinas=NAME, coalesce=LITERAL, omit=KINDS, "
         "references=X, embed=yes, schema=N, since=VERSION, until=VERSION, "
-        "json=NAME, json=no, readonly=yes, omitempty=yes, max=N, range=A..B, values=WORDS, "
-        "default=VALUE, create_timestamp, update_timestamp, ignore");
+        "json=NAME, json=no, readonly=yes, omitempty=yes, if=FIELD, max=N, range=A..B, "
+        "values=WORDS, default=VALUE, create_timestamp, update_timestamp, ignore");
     return false;
 }
 

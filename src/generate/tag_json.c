@@ -59,6 +59,13 @@ static bool read_until(struct generator *generator, const struct tag *tag, struc
     return true;
 }
 
+static bool read_flag(struct generator *generator, const struct tag *tag, struct member *member)
+{
+    (void)generator;
+    member->flag = (struct word){.at = tag->at, .text = tag->value};
+    return true;
+}
+
 static bool read_name(struct generator *generator, const struct tag *tag, struct member *member)
 {
     if (!naming_is_snake(tag->value)) {
@@ -175,9 +182,16 @@ static const struct tag_reader {
     const char *key;
     bool (*read)(struct generator *generator, const struct tag *tag, struct member *member);
 } readers[] = {
-    {"since", read_since},        {"until", read_until},     {"json", read_name},
-    {"readonly", read_read_only}, {"max", read_max},         {"range", read_range},
-    {"values", read_values},      {"default", read_default}, {"omitempty", read_omit_empty},
+    {"since", read_since},
+    {"until", read_until},
+    {"json", read_name},
+    {"readonly", read_read_only},
+    {"max", read_max},
+    {"range", read_range},
+    {"values", read_values},
+    {"default", read_default},
+    {"omitempty", read_omit_empty},
+    {"if", read_flag},
 };
 
 static const struct tag_reader *find_reader(const char *key)

@@ -20,6 +20,7 @@ static size_t size_of(const struct field *field)
         return field->optional ? sizeof(struct opt_str) : sizeof(const char *);
     case FIELD_ENUM:
         return sizeof(int);
+    case FIELD_OBJECT:
     case FIELD_OBJECTS:
     case FIELD_STRINGS:
         return sizeof(void *);
@@ -122,6 +123,8 @@ bool field_is_default(const struct field *field, const void *object)
         return *(const double *)value == 0;
     case FIELD_TEXT:
         return same_text(*(const char *const *)value, "");
+    case FIELD_OBJECT:
+        return *(const void *const *)value == NULL;
     case FIELD_MAP:
         return ((const struct string_map *)value)->n_pairs == 0;
     default:

@@ -16,6 +16,7 @@ enum field_kind {
     FIELD_TEXT,    /* const char *, or struct opt_str. */
     FIELD_BYTES,   /* struct bytes. */
     FIELD_ENUM,    /* An enum of the size of an int. */
+    FIELD_OBJECT,  /* const T *, where T has a json_type. NULL is null. Not a column. */
     FIELD_OBJECTS, /* T *xs; size_t n_xs; where T has a json_type. */
     FIELD_STRINGS, /* const char **xs; size_t n_xs; */
     FIELD_MAP,     /* struct string_map. */
@@ -53,7 +54,7 @@ struct field {
     bool optional;                 /* The member is a struct opt_x, so NULL and null are allowed. */
     size_t offset;                 /* Of the field in its struct. */
     size_t count_offset;           /* FIELD_OBJECTS, FIELD_STRINGS: of n_xs. */
-    const struct json_type *items; /* FIELD_OBJECTS. */
+    const struct json_type *items; /* FIELD_OBJECT, FIELD_OBJECTS. */
     const struct field_enum *enumeration; /* FIELD_ENUM. */
     const struct field_codec *codec;      /* FIELD_CUSTOM. */
     unsigned omit;                        /* Bits of enum field_omission, of columns. */
@@ -65,7 +66,9 @@ struct field {
     bool is_read_only; /* The daemon sets it; its value in a request is ignored. */
     bool omits_empty;  /* It isn't written while it has its default. */
     bool is_added;     /* The table has all versions, and the first one lacks this member. */
-    bool has_range;    /* FIELD_INTEGER: requests may have MINIMUM to MAXIMUM. */
+    bool has_flag;     /* The bool at FLAG_OFFSET says whether the object has the member. */
+    size_t flag_offset;
+    bool has_range; /* FIELD_INTEGER: requests may have MINIMUM to MAXIMUM. */
     int64_t minimum;
     int64_t maximum;
     size_t max;               /* Limit of bytes, items or pairs in requests; 0: none. */
@@ -121,7 +124,7 @@ bool field_is_default(const struct field *field, const void *object);
 /* Copies the field of the struct FROM to the struct TO. Both then share text, items and pairs. */
 void field_copy(const struct field *field, void *to, const void *from);
 
-/* Compares a field that JSON can have. NULL text equals "". */
+/* Compares a field that the JSON of a record can have. NULL text equals "". */
 bool field_equal(const struct field *field, const void *a, const void *b);
 
 #endif

@@ -21,7 +21,7 @@ struct json_t; /* jansson's. */
  * of its text, and filling a sorted map takes quadratic time. */
 #define JSON_ITEMS_MAX 4096
 
-/* JSON_MODE_LENIENT: the value of an enum whose text isn't known. */
+/* JSON_MODE_LENIENT, JSON_MODE_MESSAGE: the value of an enum whose text isn't known. */
 #define JSON_ENUM_UNKNOWN (-1)
 
 struct json_type {
@@ -42,6 +42,9 @@ enum json_mode {
     /* A column. As JSON_MODE_STRICT, but without limits, which may have been higher when it was
      * written, and without null in maps. */
     JSON_MODE_STORED,
+    /* A message from a daemon, which may be of another release. There are no limits. Unknown
+     * members are ignored, and an enum's text may be unknown. null is a member's default. */
+    JSON_MODE_MESSAGE,
 };
 
 /* Write an object with the members in the table's order, and the value of one member. NULL text

@@ -28,6 +28,16 @@ struct path {
     size_t index;
 };
 
+static bool is_request(const struct reader *r)
+{
+    return r->mode == JSON_MODE_STRICT || r->mode == JSON_MODE_LENIENT;
+}
+
+static bool accepts_unknown(const struct reader *r)
+{
+    return r->mode == JSON_MODE_LENIENT || r->mode == JSON_MODE_MESSAGE;
+}
+
 /* -- Errors ---------------------------------------------------------------- */
 
 /* Returns the length of the text. */
@@ -55,7 +65,7 @@ refuse(const struct reader *r, const struct path *path, const char *format, ...)
     if (path != NULL) {
         format_path(path, where);
     }
-    if (path != NULL && r->mode != JSON_MODE_STORED) {
+    if (path != NULL && is_request(r)) {
         error_in_field(r->error, "%s", where);
     }
     return error_prefix(r->error, "%s: ", where);
@@ -77,7 +87,7 @@ static int wrong_type(const struct reader *r, const struct path *path, const cha
 static int check_max(const struct reader *r, const struct field *field, size_t size,
                      const char *units, const struct path *path)
 {
-    if (field->max == 0 || size <= field->max || r->mode == JSON_MODE_STORED) {
+    if (field->max == 0 || size <= field->max || !is_request(r)) {
         return ERROR_NONE;
     }
     return refuse(r, path, "more than %zu %s", field->max, units);
@@ -89,7 +99,7 @@ static int check_count(const struct reader *r, const struct field *field, size_t
 {
     bool is_map = field->kind == FIELD_MAP;
 
-    if (n > JSON_ITEMS_MAX && r->mode != JSON_MODE_STORED) {
+    if (n > JSON_ITEMS_MAX && is_request(r)) {
         return refuse(r, path, "too many %s: %zu, at most %d", is_map ? "keys" : "items", n,
                       JSON_ITEMS_MAX);
     }
@@ -137,8 +147,7 @@ static int read_integer(const struct reader *r, const struct field *field, const
     if (!json_is_integer(json)) {
         return wrong_type(r, path, "an integer", json);
     }
-    if (field->has_range && r->mode != JSON_MODE_STORED &&
-        (value < field->minimum || value > field->maximum)) {
+    if (field->has_range && is_request(r) && (value < field->minimum || value > field->maximum)) {
         return refuse(r, path, "expected %" PRId64 " to %" PRId64 ", found %" PRId64,
                       field->minimum, field->maximum, value);
     }
@@ -174,7 +183,7 @@ static int read_enum_name(const struct reader *r, const struct field *field, con
         field_enum_parse(field, json_string_value(json), json_string_length(json), ret_value)) {
         return rv;
     }
-    if (r->mode == JSON_MODE_LENIENT) {
+    if (accepts_unknown(r)) {
         *ret_value = JSON_ENUM_UNKNOWN;
         return ERROR_NONE;
     }
@@ -282,6 +291,21 @@ static int read_array(struct reader *r, const struct field *field, json_t *json,
 
 /* -- Objects --------------------------------------------------------------- */
 
+static int read_nested(struct reader *r, const struct field *field, json_t *json,
+                       const struct path *path, const void **ret_object)
+{
+    void *object;
+
+    if (json_is_null(json)) {
+        *ret_object = NULL;
+        return ERROR_NONE;
+    }
+    object = arena_calloc(r->arena, 1, field->items->size);
+    *ret_object = object;
+    return object == NULL ? error_no_memory(r->error)
+                          : read_object(r, field->items, json, path, object, NULL);
+}
+
 static int read_field(struct reader *r, const struct field *field, json_t *json,
                       const struct path *path, void *object)
 {
@@ -310,6 +334,8 @@ static int read_field(struct reader *r, const struct field *field, json_t *json,
     case FIELD_ENUM:
         return field->names == NULL ? read_enum_number(r, field, json, path, value)
                                     : read_enum_name(r, field, json, path, value);
+    case FIELD_OBJECT:
+        return read_nested(r, field, json, path, value);
     case FIELD_OBJECTS:
     case FIELD_STRINGS:
         return read_array(r, field, json, path, object);
@@ -374,14 +400,17 @@ static int read_object(struct reader *r, const struct json_type *type, json_t *j
     if (r->depth == JSON_TYPE_DEPTH_MAX) {
         return refuse(r, path, "nested deeper than %d objects", JSON_TYPE_DEPTH_MAX);
     }
-    rv = r->mode == JSON_MODE_LENIENT ? ERROR_NONE : check_unknown(r, type, json, path);
+    rv = accepts_unknown(r) ? ERROR_NONE : check_unknown(r, type, json, path);
     r->depth++;
     for (size_t i = 0; rv == ERROR_NONE && i < type->n_fields; i++) {
         const struct field *field = &type->fields[i];
         const struct path at = {.parent = path, .name = field->name};
         json_t *member = find_member(r, field, json);
 
-        if (member == NULL) {
+        if (field->has_flag) {
+            *(bool *)((char *)object + field->flag_offset) = member != NULL;
+        }
+        if (member == NULL || (r->mode == JSON_MODE_MESSAGE && json_is_null(member))) {
             field_set_default(field, object);
             continue;
         }

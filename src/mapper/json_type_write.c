@@ -35,6 +35,13 @@ void json_field_write(struct json_writer *w, const struct field *field, const vo
     case FIELD_ENUM:
         write_enum(w, field, *(const int *)value);
         break;
+    case FIELD_OBJECT:
+        if (*(const void *const *)value == NULL) {
+            json_write_null(w);
+        } else {
+            json_type_write(w, field->items, *(const void *const *)value);
+        }
+        break;
     case FIELD_OBJECTS: {
         const char *items = *(const char *const *)value;
 
@@ -63,6 +70,9 @@ void json_field_write(struct json_writer *w, const struct field *field, const vo
 
 static bool is_written(const struct field *field, const void *object)
 {
+    if (field->has_flag) {
+        return *(const bool *)((const char *)object + field->flag_offset);
+    }
     if (field->is_added && field->is_read_only) {
         return false;
     }

@@ -4,6 +4,7 @@
 #include "mapper/json_type.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 static struct db_value text_or_empty(const char *text)
@@ -95,6 +96,8 @@ int row_encode_field(const struct field *field, const void *object, struct arena
         return encode_json(field, object, arena, ret_value, error);
     case FIELD_CUSTOM:
         return encode_custom(field, value, arena, ret_value, error);
+    case FIELD_OBJECT: /* generate-database refuses such a column. */
+        abort();
     }
     return ERROR_NONE;
 }
@@ -260,6 +263,8 @@ int row_decode_field(const struct field *field, const struct db_value *value, st
         return decode_json(field, value, arena, object, error);
     case FIELD_CUSTOM:
         return decode_custom(field, value, arena, place, error);
+    case FIELD_OBJECT: /* generate-database refuses such a column. */
+        abort();
     }
     return ERROR_NONE;
 }

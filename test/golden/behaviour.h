@@ -26,7 +26,7 @@ void golden_fails(int rv, enum error_code code, const char *message);
 int64_t golden_integer(const char *sql);
 
 #define GOLDEN_CASES(DO)                                                                           \
-    DO(added) \
+    DO(added)                                                                                      \
     DO(association)                                                                                \
     DO(coalesce)                                                                                   \
     DO(column)                                                                                     \
@@ -45,10 +45,11 @@ int64_t golden_integer(const char *sql);
     DO(label)                                                                                      \
     DO(left_join)                                                                                  \
     DO(marshal)                                                                                    \
+    DO(message)                                                                                    \
     DO(minimal)                                                                                    \
     DO(named)                                                                                      \
     DO(names)                                                                                      \
-    DO(no_id) \
+    DO(no_id)                                                                                      \
     DO(omit)                                                                                       \
     DO(order)                                                                                      \
     DO(references)                                                                                 \

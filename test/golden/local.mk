@@ -11,6 +11,7 @@ test_golden_behaviour_SOURCES = test/golden/behaviour.c test/golden/behaviour.h 
 	test/golden/right/key/behaviour.c test/golden/right/key/expect.mapper.c \
 	test/golden/right/label/behaviour.c test/golden/right/label/expect.mapper.c \
 	test/golden/right/marshal/behaviour.c test/golden/right/marshal/expect.mapper.c \
+	test/golden/right/message/behaviour.c test/golden/right/message/expect.mapper.c \
 	test/golden/right/minimal/behaviour.c test/golden/right/minimal/expect.mapper.c \
 	test/golden/right/references/behaviour.c test/golden/right/references/expect.mapper.c \
 	test/golden/right/selectors/behaviour.c test/golden/right/selectors/expect.mapper.c \
@@ -77,6 +78,7 @@ EXTRA_DIST += \
 	test/golden/right/label/expect.mapper.h \
 	test/golden/right/marshal/input.h test/golden/right/marshal/schema.sql \
 	test/golden/right/marshal/expect.mapper.h \
+	test/golden/right/message/input.h test/golden/right/message/expect.mapper.h \
 	test/golden/right/minimal/input.h test/golden/right/minimal/schema.sql \
 	test/golden/right/minimal/expect.mapper.h \
 	test/golden/right/references/input.h test/golden/right/references/schema.sql \
