@@ -107,10 +107,10 @@ void ctl_print_error(const struct ctl *ctl, const char *name, const struct lbsta
     struct buffer line = {0};
 
     if (name != NULL) {
-        text_escape(&line, name, strlen(name));
+        text_escape_string(&line, name);
         buffer_append_string(&line, ": ");
     }
-    text_escape(&line, error->message, strlen(error->message));
+    text_escape_string(&line, error->message);
     hint_append(&line, ctl, name, error);
     fprintf(ctl->err, "Error: %s\n", buffer_string(&line) != NULL ? line.data : "Out of memory");
     buffer_close(&line);

@@ -143,11 +143,11 @@ static void append_filled(struct buffer *out, const struct arguments *arguments,
         if (*p == '@' || *p == '#') {
             const char *text = *p == '#' && name != NULL ? name : first != NULL ? first : "NAME";
 
-            text_escape(out, text, strlen(text));
+            text_escape_string(out, text);
         } else if (*p == '%') {
             if (project != NULL) {
                 buffer_append_string(out, " --project ");
-                text_escape(out, project, strlen(project));
+                text_escape_string(out, project);
             }
         } else if (*p == '^') {
             char path[128];

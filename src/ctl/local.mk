@@ -5,7 +5,7 @@ noinst_LIBRARIES += libctl.a
 ctl_libraries = libctl.a libconvert.a librules.a libentity.a libmapper.a libdb.a libhttp.a \
 	$(llhttp_libraries) $(SQLITE_LIBS) $(YAML_LIBS) $(client_libraries)
 libctl_a_SOURCES = $(ctl_sources)
-$(libctl_a_OBJECTS): $(client_header) $(entity_kinds)
+$(libctl_a_OBJECTS): $(client_header) $(entity_mappers)
 
 bin_PROGRAMS += lbctl
 lbctl_SOURCES = src/ctl/main.c

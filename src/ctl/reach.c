@@ -65,7 +65,7 @@ void reach_warn(const struct ctl *ctl, const char *address)
     if (host[0] == '\0' || !find_loopback(host, numeric, sizeof numeric)) {
         return;
     }
-    text_escape(&text, host, strlen(host));
+    text_escape_string(&text, host);
     if (strcmp(host, numeric) != 0) {
         buffer_printf(&text, " is %s here (see /etc/hosts), which", numeric);
     }

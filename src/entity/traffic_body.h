@@ -30,6 +30,7 @@
 //generate-database:mapper json -e lease_offer_route *
 //generate-database:mapper json -e lease_offer *
 //generate-database:mapper json -e lease_body *
+//generate-database:mapper json -e aged_lease *
 
 /* What an lbtrafficd understands. Release 0.6.0 has the level 4, and lacks rules/keys/additions.h. A
  * daemon below LEASE_LEVEL_MIN may misread any record. */
@@ -227,6 +228,13 @@ struct lease_body {
     struct lease_offer *offer_exceptions; //db: max=256
     size_t n_offer_exceptions;
     bool omits_exceptions; /* So the ranks of the other addresses are unknown. */
+};
+
+/* A lease as lbstated shows it to other members and to lbctl. */
+struct aged_lease {
+    struct lease_body body; //db: embed=yes
+    int64_t age_ms;
+    bool fresh;
 };
 
 #endif

@@ -1,5 +1,7 @@
 #include "status/problem_list.h"
 
+#include "entity/traffic_status.mapper.h"
+
 #include <assert.h>
 #include <string.h>
 
@@ -115,53 +117,7 @@ const char *problem_first_member(const struct traffic_problem *problem)
 
 const char *problem_severity_name(enum problem_severity severity)
 {
-    static const char *const names[PROBLEM_SEVERITIES] = {"error", "unknown", "warning"};
-
-    return names[severity];
-}
-
-static void write_names(struct json_writer *w, const char *key, const char *const *names, size_t n)
-{
-    json_write_key(w, key);
-    json_write_array_begin(w);
-    for (size_t i = 0; i < n; i++) {
-        json_write_string(w, names[i]);
-    }
-    json_write_array_end(w);
-}
-
-static void write_problem(struct json_writer *w, enum problem_severity severity,
-                          const struct traffic_problem *problem)
-{
-    json_write_object_begin(w);
-    json_write_member(w, "severity", problem_severity_name(severity));
-    json_write_member(w, "code", problem->text.code);
-    json_write_member(w, "topic", problem->text.topic);
-    json_write_member(w, "member", problem_first_member(problem));
-    write_names(w, "members", problem->members, problem->n_members);
-    if (problem->n_holders > 0) {
-        write_names(w, "holders", problem->holders, problem->n_holders);
-    }
-    json_write_integer_member(w, "addresses", problem->n_addresses);
-    json_write_key(w, "places");
-    json_write_array_begin(w);
-    for (size_t i = 0; i < problem->n_places; i++) {
-        json_write_object_begin(w);
-        json_write_member(w, "project", problem->places[i].project);
-        json_write_member(w, "network", problem->places[i].network);
-        json_write_member(w, "listen_address", problem->places[i].address);
-        json_write_object_end(w);
-    }
-    json_write_array_end(w);
-    if (problem_has_backend(problem)) {
-        json_write_member(w, "backend", problem->text.backend);
-    }
-    json_write_member(w, "cause", problem->text.cause);
-    json_write_member(w, "remedy", problem->text.remedy);
-    if (problem->since_s != 0) {
-        json_write_integer_member(w, "since", problem->since_s);
-    }
-    json_write_object_end(w);
+    return json_type_find(&status_problem_json, "severity")->names[severity];
 }
 
 enum problem_severity problems_verdict(const struct traffic_problems *problems)
@@ -172,22 +128,35 @@ enum problem_severity problems_verdict(const struct traffic_problems *problems)
     return problems->lists[PROBLEM_UNKNOWN].n_listed > 0 ? PROBLEM_UNKNOWN : PROBLEM_WARNING;
 }
 
-void problems_write(struct json_writer *w, const struct traffic_problems *problems)
+void problems_show(struct traffic_problems *problems,
+                   struct status_problem rows[PROBLEM_SEVERITIES * PROBLEMS_LISTED_MAX],
+                   struct traffic_status *status)
 {
-    static const char *const verdicts[PROBLEM_SEVERITIES] = {"unserved", "unknown", "served"};
-    int64_t n_omitted = 0;
-
-    json_write_member(w, "verdict", verdicts[problems_verdict(problems)]);
-    json_write_key(w, "problems");
-    json_write_array_begin(w);
+    status->verdict = problems_verdict(problems);
+    status->problems = rows;
     for (enum problem_severity severity = 0; severity < PROBLEM_SEVERITIES; severity++) {
         const struct problem_list *list = &problems->lists[severity];
 
         for (size_t i = 0; i < list->n_listed; i++) {
-            write_problem(w, severity, list->listed[i]);
+            struct traffic_problem *problem = list->listed[i];
+
+            rows[status->n_problems++] =
+                (struct status_problem){.severity = severity,
+                                        .code = problem->text.code,
+                                        .topic = problem->text.topic,
+                                        .member = problem_first_member(problem),
+                                        .members = problem->members,
+                                        .n_members = problem->n_members,
+                                        .holders = problem->holders,
+                                        .n_holders = problem->n_holders,
+                                        .n_addresses = problem->n_addresses,
+                                        .places = problem->places,
+                                        .n_places = problem->n_places,
+                                        .backend = problem->text.backend,
+                                        .cause = problem->text.cause,
+                                        .remedy = problem->text.remedy,
+                                        .since_s = problem->since_s};
         }
-        n_omitted += list->n_omitted;
+        status->omitted_problems += list->n_omitted;
     }
-    json_write_array_end(w);
-    json_write_integer_member(w, "omitted_problems", n_omitted);
 }

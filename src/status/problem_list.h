@@ -3,18 +3,9 @@
 #ifndef LBSTATE_STATUS_PROBLEM_LIST_H
 #define LBSTATE_STATUS_PROBLEM_LIST_H
 
-#include "base/json_writer.h"
 #include "status/facts.h"
 
 #define PROBLEMS_LISTED_MAX 100 /* Of each severity. */
-
-enum problem_severity {
-    PROBLEM_ERROR,   /* Clients fail. */
-    PROBLEM_UNKNOWN, /* This member can't tell whether they do. */
-    PROBLEM_WARNING, /* It doesn't keep clients from being served. */
-};
-
-#define PROBLEM_SEVERITIES (PROBLEM_WARNING + 1)
 
 struct problem_text {
     const char *code; /* "": the sender of a lease has named none. */
@@ -87,8 +78,10 @@ const char *problem_first_member(const struct traffic_problem *problem);
 /* Returns the severity of the worst problem. PROBLEM_WARNING: clients are served. */
 enum problem_severity problems_verdict(const struct traffic_problems *problems);
 
-/* Writes the members "verdict", "problems" and "omitted_problems". */
-void problems_write(struct json_writer *w, const struct traffic_problems *problems);
+/* Sets the verdict and the problems of STATUS, which borrows from PROBLEMS and uses ROWS. */
+void problems_show(struct traffic_problems *problems,
+                   struct status_problem rows[PROBLEM_SEVERITIES * PROBLEMS_LISTED_MAX],
+                   struct traffic_status *status);
 
 const char *problem_severity_name(enum problem_severity severity);
 

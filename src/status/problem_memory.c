@@ -1,5 +1,6 @@
 #include "status/problem_memory.h"
 
+#include "base/json_writer.h"
 #include "rules/traffic/finding.h"
 
 #include <stdlib.h>

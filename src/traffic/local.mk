@@ -4,7 +4,7 @@ traffic_libraries = libtraffic.a libtunnel.a $(SSL_LIBS) $(rules_libraries) $(cl
 	$(NFTABLES_LIBS) $(CONNTRACK_LIBS) $(MNL_LIBS)
 libtraffic_a_SOURCES = $(traffic_sources)
 nodist_libtraffic_a_SOURCES = src/traffic_rules.c
-$(libtraffic_a_OBJECTS): $(client_header)
+$(libtraffic_a_OBJECTS): $(client_header) $(entity_mappers)
 
 # The script finds the headers that define the numbers of the rules.
 src/traffic_rules.c: $(srcdir)/src/traffic/kernel/embed_rules.sh $(nft_files) $(traffic_sources)

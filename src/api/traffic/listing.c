@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/json_read.h"
 #include "base/traffic_rpc.h"
+#include "entity/rpc_body.mapper.h"
 #include "records/frontends/frontends.h"
 #include "records/traffic/traffic_records.h"
 #include "rules/keys/config_key.h"
@@ -108,17 +109,20 @@ static unsigned get_wait_ms(const struct listing *listing)
     return listing->is_urgent ? LISTING_ADMIN_WAIT_MS : LISTING_WAIT_MS;
 }
 
-static void write_filter(void *data, struct json_writer *w)
+static int ask_own(struct listing *listing, void (*done)(void *data, const char *text, size_t size),
+                   struct error *error)
 {
-    const struct filter *filter = &((const struct listing *)data)->filter;
+    const struct filter *filter = &listing->filter;
+    const struct rpc_question question = {.name = RPC_LISTING,
+                                          .address = filter->address,
+                                          .project = filter->project,
+                                          .network = filter->network,
+                                          .client = filter->client,
+                                          .backend = filter->backend,
+                                          .limit = (int64_t)filter->n_max,
+                                          .wait_ms = get_wait_ms(listing)};
 
-    json_write_member(w, "project", filter->project);
-    json_write_member(w, "network", filter->network);
-    json_write_member(w, "address", filter->address);
-    json_write_member(w, "client", filter->client);
-    json_write_member(w, "backend", filter->backend);
-    json_write_integer_member(w, "limit", (int64_t)filter->n_max);
-    json_write_integer_member(w, "wait_ms", get_wait_ms(data));
+    return rpcs_ask_listing(listing->call, &question, listing, done, &listing->own_rpc, error);
 }
 
 /* -- The member that the client asks ---------------------------------------- */
@@ -167,7 +171,7 @@ static void stop_waiting(struct listing *listing)
 /* On a link one member serves the address, so a dead member needn't delay the response. */
 static void count_answer(struct listing *listing, const struct listing_answer *answer)
 {
-    if (!listing->is_bgp && listing_answer_serves(answer) && listing->call->api->cluster != NULL) {
+    if (!listing->is_bgp && answer->head.serves.value && listing->call->api->cluster != NULL) {
         stop_waiting(listing);
     }
     if (--listing->n_open == 0) {
@@ -192,7 +196,7 @@ static void on_own_answer(void *data, const char *text, size_t size)
     if (text == NULL) {
         answer->cause = get_silence_cause(listing);
     } else {
-        answer->json = json_read(text, size, 0, NULL);
+        listing_answer_take(answer, json_read(text, size, 0, NULL), &listing->call->http->arena);
     }
     listing->own_rpc = NULL;
     count_answer(listing, answer);
@@ -213,7 +217,8 @@ static void on_member_answer(struct peer_request *done)
     } else {
         json_t *envelope = json_read(done->response_body, done->response_size, 0, NULL);
 
-        answer->json = json_incref(json_object_get(envelope, "metadata"));
+        listing_answer_take(answer, json_incref(json_object_get(envelope, "metadata")),
+                            &listing->call->http->arena);
         json_decref(envelope);
     }
     arena_close(&done->arena);
@@ -286,10 +291,8 @@ static int prepare_questions(struct listing *listing, struct error *error)
     listing->answers[0].cause = "Its answer can't be read";
     listing->n_members = 1;
     listing->n_open = 1;
-    return listing->answers[0].member == NULL
-               ? error_no_memory(error)
-               : rpcs_ask_listing(listing->call, get_wait_ms(listing), listing, write_filter,
-                                  on_own_answer, &listing->own_rpc, error);
+    return listing->answers[0].member == NULL ? error_no_memory(error)
+                                              : ask_own(listing, on_own_answer, error);
 }
 
 static void on_found(struct api_call *call, struct store_request *done)
@@ -404,9 +407,8 @@ static void pass_on(void *data, const char *text, size_t size)
     if (text != NULL) {
         json_write_raw(&response.json, text, size);
     } else {
-        json_write_object_begin(&response.json);
-        json_write_member(&response.json, "unanswered", get_silence_cause(listing));
-        json_write_object_end(&response.json);
+        rpc_refusal_to_json(&response.json,
+                            &(struct rpc_refusal){.cause = get_silence_cause(listing)});
     }
     response_send(&response, listing->call, NULL, 0);
 }
@@ -420,8 +422,7 @@ void handle_traffic_listing_get(struct api_call *call)
         return;
     }
     listing->is_urgent = http_query_get(call->http, "urgent") != NULL;
-    if (rpcs_ask_listing(call, get_wait_ms(listing), listing, write_filter, pass_on,
-                         &listing->own_rpc, &error) != ERROR_NONE) {
+    if (ask_own(listing, pass_on, &error) != ERROR_NONE) {
         response_error(call, &error);
     }
 }

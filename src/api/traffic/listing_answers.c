@@ -1,42 +1,44 @@
 #include "api/traffic/listing_answers.h"
 
 #include "api/query.h"
+#include "entity/rpc_body.mapper.h"
 #include "rules/traffic/connection_row.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#define MALFORMED "Its answer is malformed"
+
 struct listed {
     struct connection_row row;
     const char *member;
 };
 
-bool listing_answer_serves(const struct listing_answer *answer)
+void listing_answer_take(struct listing_answer *answer, json_t *json, struct arena *arena)
 {
-    return json_is_true(json_object_get(answer->json, "serves"));
+    struct rpc_refusal refusal;
+    struct error error;
+
+    answer->json = json;
+    if (json == NULL) {
+        return;
+    }
+    if (json_type_read(&rpc_refusal_json, json, JSON_MODE_MESSAGE, arena, &refusal, NULL, &error) !=
+            ERROR_NONE ||
+        json_type_read(&rpc_listing_json, json, JSON_MODE_MESSAGE, arena, &answer->head, NULL,
+                       &error) != ERROR_NONE) {
+        answer->cause = error.code == ERROR_INVALID ? MALFORMED : "Its answer can't be read";
+    } else if (refusal.cause[0] != '\0') {
+        answer->cause = refusal.cause;
+    } else {
+        answer->cause = answer->head.serves.set ? NULL : MALFORMED;
+    }
 }
 
-static const char *get_text(const struct listing_answer *answer, const char *key)
+static int64_t clamp(int64_t count)
 {
-    return json_string_value(json_object_get(answer->json, key));
-}
-
-static int64_t get_count(const struct listing_answer *answer, const char *key)
-{
-    const json_int_t count = json_integer_value(json_object_get(answer->json, key));
-
     return MIN(MAX(count, 0), INT32_MAX);
-}
-
-/* NULL: the member has answered. */
-static const char *get_cause(const struct listing_answer *answer)
-{
-    const char *cause = answer->json == NULL ? answer->cause : get_text(answer, "unanswered");
-
-    return cause != NULL || json_is_boolean(json_object_get(answer->json, "serves"))
-               ? cause
-               : "Its answer is malformed";
 }
 
 /* An empty list would be wrong if a member that hasn't answered serves the address. */
@@ -47,13 +49,12 @@ static int check_answers(const struct listing_answer *answers, size_t n, struct 
     int rv = ERROR_NONE;
 
     for (size_t i = 0; i < n && rv == ERROR_NONE; i++) {
-        const char *filter = get_text(&answers[i], "refused");
-        const char *reason = get_text(&answers[i], "reason");
-        const char *cause = get_cause(&answers[i]);
+        const struct rpc_listing *head = &answers[i].head;
+        const char *cause = answers[i].cause;
 
-        is_served |= listing_answer_serves(&answers[i]);
-        if (filter != NULL && reason != NULL) {
-            rv = query_refuse(error, filter, reason);
+        is_served |= answers[i].head.serves.value;
+        if (head->serves.set && head->refused[0] != '\0') {
+            rv = query_refuse(error, head->refused, head->reason);
         } else if (cause != NULL) {
             buffer_printf(
                 &causes, ". %s: %s",
@@ -125,10 +126,10 @@ static int64_t count_unsent(const struct listing_answer *answers, size_t n, size
     for (size_t i = 0; i < n; i++) {
         const size_t n_sent = json_array_size(json_object_get(answers[i].json, "connections"));
 
-        n_translated += get_count(&answers[i], "translated");
-        n_direct = MAX(n_direct, get_count(&answers[i], "direct"));
-        is_cut |= get_count(&answers[i], "translated") + get_count(&answers[i], "direct") >
-                  (int64_t)n_sent;
+        n_translated += clamp(answers[i].head.translated);
+        n_direct = MAX(n_direct, clamp(answers[i].head.direct));
+        is_cut |=
+            clamp(answers[i].head.translated) + clamp(answers[i].head.direct) > (int64_t)n_sent;
     }
     return is_cut ? MAX(n_translated + n_direct - (int64_t)n_distinct, 0) : 0;
 }
@@ -152,7 +153,7 @@ static void write_members(const struct listing_answer *answers, size_t n, bool i
     json_write_key(w, "served_by");
     json_write_array_begin(w);
     for (size_t i = 0; i < n; i++) {
-        if (listing_answer_serves(&answers[i])) {
+        if (answers[i].head.serves.value) {
             json_write_string(w, answers[i].member);
         }
     }
@@ -162,10 +163,10 @@ static void write_members(const struct listing_answer *answers, size_t n, bool i
     json_write_key(w, "unanswered");
     json_write_array_begin(w);
     for (size_t i = 0; i < n && is_bgp; i++) {
-        if (get_cause(&answers[i]) != NULL) {
+        if (answers[i].cause != NULL) {
             json_write_object_begin(w);
             json_write_member(w, "member", answers[i].member);
-            json_write_member(w, "cause", get_cause(&answers[i]));
+            json_write_member(w, "cause", answers[i].cause);
             json_write_object_end(w);
         }
     }

@@ -1,21 +1,25 @@
 /* listing_answers.h - merges the members' answers to the RPC `listing` into one list of
- * connections. src/traffic/output/listing.h describes an answer. No I/O. */
+ * connections. No I/O. */
 #ifndef LBSTATE_API_TRAFFIC_LISTING_ANSWERS_H
 #define LBSTATE_API_TRAFFIC_LISTING_ANSWERS_H
 
+#include "base/arena.h"
 #include "base/error.h"
 #include "base/json_writer.h"
+#include "entity/rpc_body.h"
 
 #include <jansson.h>
 
 struct listing_answer {
     const char *member;
-    json_t *json;      /* NULL: the member hasn't answered. */
-    const char *cause; /* Why JSON is NULL. */
+    json_t *json;            /* NULL: the member hasn't answered. */
+    struct rpc_listing head; /* Of JSON; otherwise zeroed. */
+    const char *cause;       /* Why the member gives no list; NULL: it has answered. */
 };
 
-/* True: the member has answered that it serves the address. */
-bool listing_answer_serves(const struct listing_answer *answer);
+/* Gives ANSWER the JSON that its member has sent. Its texts are in ARENA. If JSON is NULL, the cause
+ * stays. */
+void listing_answer_take(struct listing_answer *answer, json_t *json, struct arena *arena);
 
 /* Writes the response of the API, with the first LIMIT connections of the N ANSWERS. IS_BGP:
  * several members may serve the address at once.

@@ -21,23 +21,15 @@
 
 /* -- Leases in JSON -------------------------------------------------------- */
 
-void roster_write_lease(struct json_writer *w, const struct roster_member *member, int64_t fresh_ms)
+const struct aged_lease *roster_show_lease(const struct roster_member *member, int64_t fresh_ms,
+                                           struct aged_lease *out)
 {
-    if (!member->is_lease_known) {
-        return;
-    }
-    json_write_key(w, "lease");
     if (member->lease == NULL) {
-        json_write_null(w);
-        return;
+        return NULL;
     }
-    json_write_object_begin(w);
-    json_type_write_members(w, &lease_body_json, &member->lease->body);
-    json_write_key(w, "age_ms");
-    json_write_integer(w, member->age_ms);
-    json_write_key(w, "fresh");
-    json_write_bool(w, member->age_ms < fresh_ms);
-    json_write_object_end(w);
+    *out = (struct aged_lease){
+        .body = member->lease->body, .age_ms = member->age_ms, .fresh = member->age_ms < fresh_ms};
+    return out;
 }
 
 static bool is_newer(const struct roster_member *member, int64_t age_ms)
@@ -59,7 +51,7 @@ static void take_text(struct roster_member *member, const char *text, size_t siz
     }
 }
 
-/* Takes what roster_write_lease() has written into OBJECT, which it changes. */
+/* Takes the lease that handle_traffic_lease_get() has written into OBJECT, which it changes. */
 static void take_json(struct roster_member *member, json_t *object, struct arena *arena)
 {
     json_t *lease = json_object_get(object, "lease");
@@ -144,6 +136,7 @@ static void take_local(struct roster_member *member, struct api_call *call)
 void handle_traffic_lease_get(struct api_call *call)
 {
     struct roster_member own = {0};
+    struct aged_lease lease;
     struct response response;
 
     call->http->is_routine = true;
@@ -153,7 +146,13 @@ void handle_traffic_lease_get(struct api_call *call)
     json_write_member(&response.json, "copy", copy_trouble_name(own.copy_trouble));
     json_write_bool_member(&response.json, "never_had_traffic", own.never_had_traffic);
     member_faults_write(&own.faults, &response.json);
-    roster_write_lease(&response.json, &own, STATUS_SILENT_MS);
+    if (roster_show_lease(&own, STATUS_SILENT_MS, &lease) != NULL) {
+        json_write_key(&response.json, "lease");
+        aged_lease_to_json(&response.json, &lease);
+    } else if (own.is_lease_known) {
+        json_write_key(&response.json, "lease");
+        json_write_null(&response.json);
+    }
     json_write_object_end(&response.json);
     response_send(&response, call, NULL, 0);
 }

@@ -79,8 +79,8 @@ static inline const struct roster_member *roster_find(const struct roster *roste
     return &unknown;
 }
 
-/* Writes the member "lease", unless it is unknown. It is fresh below an age of FRESH_MS. */
-void roster_write_lease(struct json_writer *w, const struct roster_member *member,
-                        int64_t fresh_ms);
+/* Returns OUT with the lease of MEMBER, which is fresh below an age of FRESH_MS. NULL: it has none. */
+const struct aged_lease *roster_show_lease(const struct roster_member *member, int64_t fresh_ms,
+                                           struct aged_lease *out);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/free_on_close.h"
 #include "base/json_read.h"
 #include "base/traffic_rpc.h"
+#include "entity/rpc_body.mapper.h"
 #include "http/peers.h"
 #include "records/addresses/served.h"
 #include "rules/ip.h"
@@ -29,20 +30,14 @@
 struct rpc {
     struct queue link;
     struct api_call *call;
-    const char *question;
-    char address[IP_TEXT_SIZE];
-    const char *project; /* Of RPC_CONNECTIONS; NULL: all. */
-    int64_t cursor;      /* Of RPC_FLOWS, which has no address. */
-    const char *copies;  /* Of RPC_FLOWS; may be NULL. */
-    int64_t id;          /* 0: lbtrafficd hasn't got it yet. */
-    size_t *n_open;      /* The counter of its kind. */
+    struct rpc_question question; /* Its id is 0 until lbtrafficd has got it. */
+    char address[IP_TEXT_SIZE];   /* Of QUESTION, unless that is RPC_LISTING. */
+    size_t *n_open;               /* The counter of its kind. */
     uint64_t deadline_us;
-    unsigned wait_ms;            /* Of RPC_LISTING: prolongs the time for the answer. */
     struct peer_request request; /* If it is for another member. */
 
     /* Of RPC_HEALTH and RPC_LISTING, whose answers aren't the response to CALL. */
     void *data;
-    void (*write_subject)(void *data, struct json_writer *w); /* Only of RPC_LISTING. */
     void (*done)(void *data, const char *answer, size_t size);
 };
 
@@ -64,11 +59,7 @@ static void respond_unanswered(struct api_call *call, const char *code, const ch
     struct response response;
 
     response_begin(&response);
-    json_write_object_begin(&response.json);
-    json_write_member(&response.json, "unanswered", cause);
-    json_write_member(&response.json, "code", code);
-    json_write_member(&response.json, "remedy", remedy);
-    json_write_object_end(&response.json);
+    rpc_refusal_to_json(&response.json, &(struct rpc_refusal){cause, code, remedy});
     response_send(&response, call, NULL, 0);
 }
 
@@ -92,28 +83,13 @@ static void respond_to_poll(struct rpcs *rpcs, uint64_t now_us)
     for (struct queue *i = rpcs->own.next; i != &rpcs->own; i = i->next) {
         struct rpc *rpc = queue_object(i, struct rpc, link);
 
-        if (rpc->id == 0) {
-            rpc->id = ++rpcs->last_id;
-            if (strcmp(rpc->question, RPC_HEALTH) != 0) {
-                rpc->deadline_us = now_us + (RPC_ANSWER_MS + rpc->wait_ms) * UINT64_C(1000);
+        if (rpc->question.id == 0) {
+            rpc->question.id = ++rpcs->last_id;
+            if (strcmp(rpc->question.name, RPC_HEALTH) != 0) {
+                rpc->deadline_us =
+                    now_us + (uint64_t)(RPC_ANSWER_MS + rpc->question.wait_ms) * 1000;
             }
-            json_write_object_begin(w);
-            json_write_integer_member(w, "id", rpc->id);
-            json_write_member(w, "question", rpc->question);
-            if (rpc->project != NULL) {
-                json_write_member(w, "project", rpc->project);
-            }
-            if (rpc->copies != NULL) {
-                json_write_member(w, "copies", rpc->copies);
-            }
-            if (rpc->write_subject != NULL) {
-                rpc->write_subject(rpc->data, w);
-            } else if (rpc->address[0] != '\0') {
-                json_write_member(w, "address", rpc->address);
-            } else {
-                json_write_integer_member(w, "cursor", rpc->cursor);
-            }
-            json_write_object_end(w);
+            rpc_question_to_json(w, &rpc->question);
         }
     }
     json_write_array_end(w);
@@ -131,7 +107,8 @@ static void on_timer(uv_timer_t *timer);
 static void advance(struct rpcs *rpcs)
 {
     struct queue *own = &rpcs->own;
-    bool has_news = !queue_empty(own) && queue_object(own->previous, struct rpc, link)->id == 0;
+    bool has_news =
+        !queue_empty(own) && queue_object(own->previous, struct rpc, link)->question.id == 0;
     uint64_t now_us = clock_monotonic_us();
     uint64_t due_us;
 
@@ -147,7 +124,7 @@ static void advance(struct rpcs *rpcs)
         } else if (rpc->done != NULL) {
             take(rpc);
             rpc->done(rpc->data, NULL, 0);
-        } else if (rpc->id == 0) {
+        } else if (rpc->question.id == 0) {
             respond_unanswered(take(rpc), RPC_CODE_NO_DAEMON, RPC_NO_DAEMON,
                                "See `systemctl status lbtrafficd` there, or upgrade it");
         } else {
@@ -227,12 +204,12 @@ void handle_traffic_answers_post(struct api_call *call)
     for (struct queue *i = rpcs->own.next; i != &rpcs->own; i = i->next) {
         struct rpc *rpc = queue_object(i, struct rpc, link);
 
-        if (rpc->id == id && rpc->done != NULL) {
+        if (rpc->question.id == id && rpc->done != NULL) {
             take(rpc);
             rpc->done(rpc->data, call->http->body, call->http->body_size);
             break;
         }
-        if (rpc->id == id) {
+        if (rpc->question.id == id) {
             response_begin(&response);
             json_write_raw(&response.json, call->http->body, call->http->body_size);
             response_send(&response, take(rpc), NULL, 0);
@@ -275,9 +252,10 @@ static void relay(struct rpc *rpc, uint64_t member_id)
     request->data = rpc;
     request->member_id = member_id;
     request->method = http->method;
-    request->target = strcmp(rpc->question, RPC_CONNECTIONS) == 0 || rpc->copies != NULL
-                          ? http->target
-                          : http->path;
+    request->target =
+        strcmp(rpc->question.name, RPC_CONNECTIONS) == 0 || rpc->question.copies != NULL
+            ? http->target
+            : http->path;
     request->deadline_us = http->received_us + (RPC_ANSWER_MS + RELAY_MS) * UINT64_C(1000);
     request->done = on_relayed;
     peers_submit(cluster_peers(rpc->call->api->cluster), request);
@@ -307,8 +285,8 @@ static void submit(struct api_call *call, uint64_t member_id, const struct rpc *
     size_t max = call->caller == CALLER_READER || call->http->peer.kind == HTTP_PEER_REMOTE
                      ? READERS_RPCS_MAX
                      : RPCS_MAX;
-    bool is_of_partner =
-        strcmp(wanted->question, RPC_FLOWS) == 0 || strcmp(wanted->question, RPC_SERVED) == 0;
+    bool is_of_partner = strcmp(wanted->question.name, RPC_FLOWS) == 0 ||
+                         strcmp(wanted->question.name, RPC_SERVED) == 0;
     size_t *n_open = is_of_partner ? &rpcs->n_flows_open : &rpcs->n_open;
     struct rpc *rpc;
 
@@ -327,6 +305,7 @@ static void submit(struct api_call *call, uint64_t member_id, const struct rpc *
     }
     ++*n_open;
     *rpc = *wanted;
+    rpc->question.address = rpc->address;
     rpc->n_open = n_open;
     rpc->call = call;
     if (member_id != cluster_own_id(call->api->cluster)) {
@@ -348,7 +327,8 @@ static bool wants_all_projects(const struct api_call *call)
 static void ask(struct api_call *call, const char *question)
 {
     const bool has_project = strcmp(question, RPC_CONNECTIONS) == 0 && !wants_all_projects(call);
-    struct rpc rpc = {.question = question, .project = has_project ? call->project : NULL};
+    struct rpc rpc = {
+        .question = {.name = question, .project = has_project ? call->project : NULL}};
     struct ip address;
 
     if (get_rpcs(call) == NULL) {
@@ -477,7 +457,7 @@ void rpcs_ask_health(struct api_call *call, unsigned wait_ms, void *data,
         return;
     }
     *rpc = (struct rpc){.call = call,
-                        .question = RPC_HEALTH,
+                        .question.name = RPC_HEALTH,
                         .n_open = &rpcs->n_health_open,
                         .deadline_us = clock_monotonic_us() + wait_ms * UINT64_C(1000),
                         .data = data,
@@ -489,8 +469,7 @@ void rpcs_ask_health(struct api_call *call, unsigned wait_ms, void *data,
 
 /* -- The side of a listing -------------------------------------------------- */
 
-int rpcs_ask_listing(struct api_call *call, unsigned wait_ms, void *data,
-                     void (*write_subject)(void *data, struct json_writer *w),
+int rpcs_ask_listing(struct api_call *call, const struct rpc_question *question, void *data,
                      void (*done)(void *data, const char *answer, size_t size),
                      struct rpc **ret_rpc, struct error *error)
 {
@@ -509,12 +488,10 @@ int rpcs_ask_listing(struct api_call *call, unsigned wait_ms, void *data,
         return error_no_memory(error);
     }
     *rpc = (struct rpc){.call = call,
-                        .question = RPC_LISTING,
-                        .wait_ms = wait_ms,
+                        .question = *question,
                         .n_open = &rpcs->n_listings_open,
                         .deadline_us = clock_monotonic_us() + PICK_UP_MS * UINT64_C(1000),
                         .data = data,
-                        .write_subject = write_subject,
                         .done = done};
     rpcs->n_listings_open++;
     queue_push(&rpcs->own, &rpc->link);
@@ -526,7 +503,7 @@ int rpcs_ask_listing(struct api_call *call, unsigned wait_ms, void *data,
 
 bool rpcs_was_delivered(const struct rpc *rpc)
 {
-    return rpc->id != 0;
+    return rpc->question.id != 0;
 }
 
 void rpcs_cancel(struct rpc *rpc)
@@ -554,20 +531,22 @@ static void ask_partner(struct api_call *call, int64_t member_id, const struct r
 
 void handle_traffic_partner_flows_get(struct api_call *call)
 {
-    struct rpc rpc = {.question = RPC_FLOWS};
+    struct rpc rpc = {.question = {.name = RPC_FLOWS, .cursor.set = true}};
+    const char *copies = http_query_get(call->http, "copies");
     int64_t member_id;
 
     call->http->is_routine = true;
     if (get_rpcs(call) == NULL) {
         return;
     }
-    if (!parse_number(call->params[0], &member_id) || !parse_number(call->params[1], &rpc.cursor)) {
+    if (!parse_number(call->params[0], &member_id) ||
+        !parse_number(call->params[1], &rpc.question.cursor.value)) {
         api_fail(call, ERROR_INVALID, "The member's id and the cursor must be numbers below 2^63");
         return;
     }
-    rpc.copies = http_query_get(call->http, "copies");
-    if (rpc.copies != NULL && (strlen(rpc.copies) >= RPC_COPIES_QUESTION_SIZE ||
-                               rpc.copies[strspn(rpc.copies, "0123456789.")] != '\0')) {
+    rpc.question.copies = copies;
+    if (copies != NULL && (strlen(copies) >= RPC_COPIES_QUESTION_SIZE ||
+                           copies[strspn(copies, "0123456789.")] != '\0')) {
         api_fail(call, ERROR_INVALID, "The parameter copies must be up to %d digits and dots",
                  RPC_COPIES_QUESTION_SIZE - 1);
         return;
@@ -577,7 +556,7 @@ void handle_traffic_partner_flows_get(struct api_call *call)
 
 void handle_traffic_partner_served_get(struct api_call *call)
 {
-    struct rpc rpc = {.question = RPC_SERVED};
+    struct rpc rpc = {.question.name = RPC_SERVED};
     struct ip address;
     int64_t member_id;
 

@@ -4,6 +4,7 @@
 #define LBSTATE_API_TRAFFIC_RPCS_H
 
 #include "api/api.h"
+#include "entity/rpc_body.h"
 
 /* Sets api->rpcs. ERROR_NO_MEMORY. */
 MUST_CHECK int rpcs_open(struct api *api, struct error *error);
@@ -21,12 +22,12 @@ void rpcs_ask_health(struct api_call *call, unsigned wait_ms, void *data,
 /* Lives in the memory of its call. */
 struct rpc;
 
-/* Asks this member's lbtrafficd for a list of connections. WRITE_SUBJECT adds the address and the
- * filters to the question's object. lbtrafficd gets WAIT_MS more than for other answers. DONE is
- * called as above, but only after this function has returned.
+/* Asks this member's lbtrafficd for a list of connections. QUESTION is copied, and its texts
+ * must live as long as CALL. lbtrafficd gets its WAIT_MS more than for other answers. DONE is called
+ * as above, but only after this function has returned.
  * ERROR_UNAVAILABLE: too many are open, or the daemon stops. ERROR_NO_MEMORY. */
-MUST_CHECK int rpcs_ask_listing(struct api_call *call, unsigned wait_ms, void *data,
-                                void (*write_subject)(void *data, struct json_writer *w),
+MUST_CHECK int rpcs_ask_listing(struct api_call *call, const struct rpc_question *question,
+                                void *data,
                                 void (*done)(void *data, const char *answer, size_t size),
                                 struct rpc **ret_rpc, struct error *error);
 

@@ -5,7 +5,7 @@
 #include "api/response.h"
 #include "api/traffic/recorder.h"
 #include "api/traffic/status_read.h"
-#include "entity/traffic.mapper.h"
+#include "entity/traffic_status.mapper.h"
 #include "records/cluster/member_records.h"
 #include "records/frontends/frontends.h"
 #include "records/traffic/marked_backends.h"
@@ -35,6 +35,19 @@ struct status_request {
     struct store_request locating;
 };
 
+/* The response, and the memory of its lists. Its texts are those of the request. */
+struct shown_status {
+    struct traffic_status body;
+    struct status_problem problems[PROBLEM_SEVERITIES * PROBLEMS_LISTED_MAX];
+    struct status_node members[MEMBERS_MAX];
+    struct aged_lease leases[MEMBERS_MAX];
+    struct status_address addresses[TRAFFIC_LISTED_MAX];
+    struct status_offer offers[TRAFFIC_LISTED_MAX][MEMBERS_MAX];
+    struct status_target offline[TRAFFIC_LISTED_MAX];
+    struct status_host hosts[TRAFFIC_LISTED_MAX];
+    struct status_database database;
+};
+
 static int read_all(struct store_request *request, struct store_tx *tx, struct error *error)
 {
     struct status_request *r = (struct status_request *)request;
@@ -44,218 +57,160 @@ static int read_all(struct store_request *request, struct store_tx *tx, struct e
     return rv != ERROR_NONE ? rv : store_marked_backends(tx, r->marked, error);
 }
 
-static void write_members(struct json_writer *w, const struct problems_request *found)
+static void show_members(struct shown_status *shown, const struct problems_request *found)
 {
     const struct traffic_members *members = &found->summary.summary.members;
     const struct roster *roster = &found->roster;
+    const int64_t fresh_ms = roster->is_confirmed ? LEASE_FRESH_MS : STATUS_SILENT_MS;
 
-    json_write_array_begin(w);
     for (size_t i = 0; i < members->n; i++) {
         const struct traffic_member *member = &members->all[i];
+        const struct judged_member *judged = &found->result.members[i];
         const struct roster_member *seen = roster_find(roster, member->id);
 
-        json_write_object_begin(w);
-        json_write_integer_member(w, "id", member->id);
-        json_write_member(w, "name", member->name);
-        json_write_bool_member(w, "evacuated", member->is_evacuated);
-        json_write_integer_member(w, "held_addresses", found->result.members[i].n_held);
-        if (found->result.members[i].n_held > member->n_held) {
-            json_write_bool_member(w, "serves_stranded", true);
-        }
-        if (found->result.members[i].stand_in != NULL) {
-            json_write_member(w, "stand_in", found->result.members[i].stand_in);
-        }
-        if (found->result.members[i].lacks_health) {
-            json_write_bool_member(w, "health_unknown", true);
-        }
-        json_write_bool_member(w, "online", seen->is_online);
-        if (roster->is_confirmed) {
-            json_write_bool_member(w, "leads", seen->leads);
-        }
-        roster_write_lease(w, seen, roster->is_confirmed ? LEASE_FRESH_MS : STATUS_SILENT_MS);
-        json_write_object_end(w);
+        shown->members[i] =
+            (struct status_node){.id = member->id,
+                                 .name = member->name,
+                                 .evacuated = member->is_evacuated,
+                                 .n_held = judged->n_held,
+                                 .serves_stranded = judged->n_held > member->n_held,
+                                 .stand_in = judged->stand_in,
+                                 .health_unknown = judged->lacks_health,
+                                 .online = {.set = true, .value = seen->is_online},
+                                 .leads = {.set = roster->is_confirmed, .value = seen->leads},
+                                 .is_lease_known = seen->is_lease_known,
+                                 .lease = roster_show_lease(seen, fresh_ms, &shown->leases[i])};
     }
-    json_write_array_end(w);
+    shown->body.members = shown->members;
+    shown->body.n_members = members->n;
 }
 
-static void write_place(struct json_writer *w, const struct held_address *place)
-{
-    json_write_member(w, "project", place->project);
-    json_write_member(w, "network", place->network);
-    json_write_member(w, "listen_address", place->address);
-}
-
-static void write_offers(struct json_writer *w, const struct traffic_members *members,
-                         const uint8_t ranks[MEMBERS_MAX])
-{
-    json_write_key(w, "offers");
-    json_write_array_begin(w);
-    for (size_t i = 0; i < members->n; i++) {
-        if (ranks[i] != OFFER_NONE) {
-            json_write_object_begin(w);
-            json_write_member(w, "member", members->all[i].name);
-            json_write_member(w, "rank", offer_rank_name((enum offer_rank)ranks[i]));
-            json_write_object_end(w);
-        }
-    }
-    json_write_array_end(w);
-}
-
-static void write_stand_in(struct json_writer *w, const struct problems_request *found,
-                           const struct traffic_listed_address *address)
+static void show_address(struct shown_status *shown, const struct problems_request *found, size_t i)
 {
     const struct traffic_members *members = &found->summary.summary.members;
+    const struct traffic_listed_address *address = &found->summary.summary.addresses[i];
+    struct status_address *row = &shown->addresses[i];
 
-    for (size_t i = 0; i < members->n; i++) {
-        if (found->result.members[i].stand_in != NULL &&
-            (found->result.members[i].is_idle || address->is_stranded) &&
-            strcmp(members->all[i].name, address->member) == 0) {
-            json_write_member(w, "stand_in", found->result.members[i].stand_in);
+    *row = (struct status_address){.place = address->place,
+                                   .member = address->member,
+                                   .since_s = address->since,
+                                   .stranded = address->is_stranded,
+                                   .floating = address->is_floating,
+                                   .is_bgp = address->is_bgp,
+                                   .offers = shown->offers[i]};
+    for (size_t k = 0; k < members->n; k++) {
+        const struct judged_member *judged = &found->result.members[k];
+        const enum offer_rank rank = found->result.listed_ranks[i][k];
+
+        if (address->is_bgp && rank != OFFER_NONE) {
+            row->offers[row->n_offers++] = (struct status_offer){.member = members->all[k].name,
+                                                                 .rank = offer_rank_name(rank)};
+        } else if (!address->is_bgp && strcmp(members->all[k].name, address->member) == 0) {
+            row->stand_in = judged->is_idle || address->is_stranded ? judged->stand_in : NULL;
+            /* The last node to shut down leaves its addresses stranded in the store, and serves
+             * them after its boot. */
+            row->stranded &= !judged->answers_all;
         }
     }
 }
 
-/* The last node to shut down leaves its addresses stranded in the store, and serves them after its boot. */
-static bool is_stranded(const struct problems_request *found,
-                        const struct traffic_listed_address *address)
+static void show_offline(struct shown_status *shown, const struct traffic_offline *offline)
 {
-    const struct traffic_members *members = &found->summary.summary.members;
-
-    for (size_t i = 0; i < members->n && !address->is_bgp; i++) {
-        if (found->result.members[i].answers_all &&
-            strcmp(members->all[i].name, address->member) == 0) {
-            return false;
-        }
-    }
-    return address->is_stranded;
-}
-
-static void write_addresses(struct json_writer *w, const struct problems_request *found)
-{
-    const struct traffic_summary *summary = &found->summary.summary;
-
-    json_write_key(w, "addresses");
-    json_write_array_begin(w);
-    for (size_t i = 0; i < summary->n_listed_addresses; i++) {
-        const struct traffic_listed_address *address = &summary->addresses[i];
-
-        json_write_object_begin(w);
-        write_place(w, &address->place);
-        json_write_member(w, "member", address->member);
-        json_write_integer_member(w, "since", address->since);
-        json_write_bool_member(w, "stranded", is_stranded(found, address));
-        if (address->is_floating) {
-            json_write_bool_member(w, "floating", true);
-        }
-        if (address->is_bgp) {
-            write_offers(w, &summary->members, found->result.listed_ranks[i]);
-        } else {
-            write_stand_in(w, found, address);
-        }
-        json_write_object_end(w);
-    }
-    json_write_array_end(w);
-}
-
-static void write_staged(struct json_writer *w, const struct status_result *result)
-{
-    json_write_key(w, "staged");
-    json_write_array_begin(w);
-    for (size_t i = 0; i < result->n_staged; i++) {
-        const struct judged_staged *staged = &result->staged[i];
-
-        json_write_object_begin(w);
-        json_write_member(w, "project", staged->tie->project);
-        json_write_member(w, "network", staged->tie->network);
-        json_write_member(w, "kind", staged->tie->kind);
-        json_write_member(w, "address", IP_TEXT(&staged->tie->address));
-        json_write_member(w, "stage", stage_name(staged->tie->stage));
-        json_write_member(w, "holder", staged->holder);
-        json_write_member(w, "answered_by", staged->answered_by);
-        if (staged->member != NULL) {
-            json_write_member(w, "member", staged->member);
-        }
-        if (staged->mac != NULL) {
-            json_write_member(w, "mac", staged->mac);
-        }
-        json_write_object_end(w);
-    }
-    json_write_array_end(w);
-}
-
-static void write_target(struct json_writer *w, const struct traffic_listed_target *listed)
-{
-    write_place(w, &listed->place);
-    json_write_key(w, "target");
-    traffic_target_v2_0_to_json(w, &listed->target);
-}
-
-static void write_offline(struct json_writer *w, const struct traffic_offline *offline)
-{
-    json_write_key(w, "offline");
-    json_write_array_begin(w);
     for (size_t i = 0; i < offline->n_listed_targets; i++) {
-        json_write_object_begin(w);
-        write_target(w, &offline->targets[i]);
-        json_write_object_end(w);
+        shown->offline[i] =
+            (struct status_target){offline->targets[i].place, &offline->targets[i].target};
     }
-    json_write_array_end(w);
-    json_write_key(w, "offline_by_host");
-    json_write_array_begin(w);
     for (size_t i = 0; i < offline->n_listed_hosts; i++) {
         const struct traffic_offline_host *host = &offline->hosts[i];
 
-        json_write_object_begin(w);
-        json_write_integer_member(w, "load_balancers", host->n_load_balancers);
-        json_write_integer_member(w, "targets", host->n_targets);
-        json_write_integer_member(w, "ports", host->n_ports);
-        write_target(w, &host->first);
-        json_write_object_end(w);
+        shown->hosts[i] = (struct status_host){.n_load_balancers = host->n_load_balancers,
+                                               .n_targets = host->n_targets,
+                                               .n_ports = host->n_ports,
+                                               .first = {host->first.place, &host->first.target}};
     }
-    json_write_array_end(w);
 }
 
-static void write_backends(struct json_writer *w, const char *count_key, const char *list_key,
-                           const struct marked_backends *backends)
+/* False: no memory. */
+static bool show_staged(struct traffic_status *body, const struct status_result *result,
+                        struct arena *arena)
 {
-    json_write_integer_member(w, count_key, backends->n_all);
-    json_write_key(w, list_key);
-    json_write_array_begin(w);
-    for (size_t i = 0; i < backends->n_listed; i++) {
-        const struct marked_backend *backend = &backends->listed[i];
+    body->staged = arena_calloc(arena, result->n_staged, sizeof *body->staged);
+    for (; body->staged != NULL && body->n_staged < result->n_staged; body->n_staged++) {
+        const struct judged_staged *staged = &result->staged[body->n_staged];
+        const struct tie *tie = staged->tie;
+        const char *address = arena_strdup(arena, IP_TEXT(&tie->address));
 
-        json_write_object_begin(w);
-        write_place(w, &backend->place);
-        json_write_key(w, "backend");
-        json_write_object_begin(w);
-        json_write_member(w, "name", backend->name);
-        json_write_integer_member(w, "weight", backend->weight);
-        json_write_member(w, "state", backend->state);
-        if (backend->is_backup) {
-            json_write_bool_member(w, "backup", true);
+        if (address == NULL) {
+            return false;
         }
-        json_write_object_end(w);
-        json_write_object_end(w);
+        body->staged[body->n_staged] =
+            (struct status_staged){.project = tie->project,
+                                   .network = tie->network,
+                                   .kind = tie->kind,
+                                   .address = address,
+                                   .stage = stage_name(tie->stage),
+                                   .holder = staged->holder,
+                                   .answered_by = staged->answered_by,
+                                   .member = staged->member,
+                                   .mac = {.set = staged->mac != NULL, .value = staged->mac}};
     }
-    json_write_array_end(w);
+    return body->staged != NULL;
 }
 
-static void write_database(struct json_writer *w, struct store_size size)
+/* Returns the response of MEMBER, in ARENA. NULL: no memory. */
+static const struct traffic_status *show(struct status_request *r, const char *member,
+                                         struct arena *arena)
 {
-    json_write_object_begin(w);
-    json_write_integer_member(w, "size_bytes", (int64_t)size.size);
-    json_write_integer_member(w, "limit_bytes", (int64_t)size.limit);
-    json_write_bool_member(w, "near_limit", size.fill >= STORE_FILL_HIGH);
-    json_write_bool_member(w, "full", size.fill == STORE_FILL_FULL);
-    json_write_object_end(w);
+    struct problems_request *found = &r->found;
+    const struct traffic_summary *summary = &found->summary.summary;
+    struct shown_status *shown = arena_alloc(arena, sizeof *shown);
+
+    if (shown == NULL) {
+        return NULL;
+    }
+    shown->database = (struct status_database){.size_bytes = (int64_t)found->size.size,
+                                               .limit_bytes = (int64_t)found->size.limit,
+                                               .near_limit = found->size.fill >= STORE_FILL_HIGH,
+                                               .full = found->size.fill == STORE_FILL_FULL};
+    shown->body = (struct traffic_status){.member = member,
+                                          .own_view = found->is_own_view,
+                                          .served_addresses = summary->n_addresses,
+                                          .unheld_addresses = found->result.problems.n_unheld,
+                                          .unknown_addresses = found->result.problems.n_unknown,
+                                          .offline_targets = summary->offline.n_targets,
+                                          .offline_hosts = summary->offline.n_hosts,
+                                          .addresses = shown->addresses,
+                                          .n_addresses = summary->n_listed_addresses,
+                                          .offline = shown->offline,
+                                          .n_offline = summary->offline.n_listed_targets,
+                                          .offline_by_host = shown->hosts,
+                                          .n_offline_by_host = summary->offline.n_listed_hosts,
+                                          .inactive_backends = r->marked[MARK_INACTIVE].n_all,
+                                          .inactive = r->marked[MARK_INACTIVE].listed,
+                                          .n_inactive = r->marked[MARK_INACTIVE].n_listed,
+                                          .weighted_backends = r->marked[MARK_WEIGHTED].n_all,
+                                          .weighted = r->marked[MARK_WEIGHTED].listed,
+                                          .n_weighted = r->marked[MARK_WEIGHTED].n_listed,
+                                          .backup_backends = r->marked[MARK_BACKUP].n_all,
+                                          .lists_backups = true,
+                                          .backups = r->marked[MARK_BACKUP].listed,
+                                          .n_backups = r->marked[MARK_BACKUP].n_listed,
+                                          .database = &shown->database};
+    problems_show(&found->result.problems, shown->problems, &shown->body);
+    show_members(shown, found);
+    for (size_t i = 0; i < summary->n_listed_addresses; i++) {
+        show_address(shown, found, i);
+    }
+    show_offline(shown, &summary->offline);
+    return show_staged(&shown->body, &found->result, arena) ? &shown->body : NULL;
 }
 
 static void finish_status(struct api_call *call, struct store_request *done)
 {
     struct status_request *r = (struct status_request *)done;
-    const struct traffic_summary *summary = &r->found.summary.summary;
+    const struct traffic_status *status;
     struct response response;
-    struct json_writer *w = &response.json;
+    struct error error;
 
     if (call->api->cluster == NULL) {
         api_fail(call, ERROR_UNAVAILABLE, "lbstate is shutting down");
@@ -263,27 +218,14 @@ static void finish_status(struct api_call *call, struct store_request *done)
     }
     recorder_date(call->api, &r->found.result.problems, r->stored, done->revision,
                   r->found.is_own_view);
+    status = show(r, api_location(call->api), &call->http->arena);
+    if (status == NULL) {
+        (void)error_no_memory(&error);
+        response_error(call, &error);
+        return;
+    }
     response_begin(&response);
-    json_write_object_begin(w);
-    json_write_member(w, "member", api_location(call->api));
-    json_write_bool_member(w, "own_view", r->found.is_own_view);
-    problems_write(w, &r->found.result.problems);
-    json_write_integer_member(w, "served_addresses", summary->n_addresses);
-    json_write_integer_member(w, "unheld_addresses", r->found.result.problems.n_unheld);
-    json_write_integer_member(w, "unknown_addresses", r->found.result.problems.n_unknown);
-    json_write_integer_member(w, "offline_targets", summary->offline.n_targets);
-    json_write_integer_member(w, "offline_hosts", summary->offline.n_hosts);
-    json_write_key(w, "members");
-    write_members(w, &r->found);
-    write_addresses(w, &r->found);
-    write_staged(w, &r->found.result);
-    write_offline(w, &summary->offline);
-    write_backends(w, "inactive_backends", "inactive", &r->marked[MARK_INACTIVE]);
-    write_backends(w, "weighted_backends", "weighted", &r->marked[MARK_WEIGHTED]);
-    write_backends(w, "backup_backends", "backups", &r->marked[MARK_BACKUP]);
-    json_write_key(w, "database");
-    write_database(w, r->found.size);
-    json_write_object_end(w);
+    traffic_status_to_json(&response.json, status);
     response_send(&response, call, NULL, done->revision);
 }
 

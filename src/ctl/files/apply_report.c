@@ -26,7 +26,7 @@ static json_t *new_escaped(const char *text)
     struct buffer escaped = {0};
     json_t *string;
 
-    text_escape(&escaped, text, strlen(text));
+    text_escape_string(&escaped, text);
     string = json_string(buffer_string(&escaped));
     buffer_close(&escaped);
     return string;

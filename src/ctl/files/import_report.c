@@ -126,7 +126,7 @@ static void clear_progress(struct import_report *report)
 static void append_escaped(struct buffer *line, const char *before, const char *text)
 {
     buffer_append_string(line, before);
-    text_escape(line, text, strlen(text));
+    text_escape_string(line, text);
 }
 
 /* Closes LINE. */

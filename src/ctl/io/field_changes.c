@@ -15,7 +15,7 @@ static bool append_value(struct buffer *out, const json_t *value)
     if (text == NULL) {
         return false;
     }
-    text_escape(out, text, strlen(text));
+    text_escape_string(out, text);
     free(text);
     return true;
 }
@@ -30,7 +30,7 @@ static bool append_field(struct buffer *out, const json_t *change)
     bool ok;
 
     buffer_append_string(out, before == NULL ? "    + " : stays ? "    ~ " : "    - ");
-    text_escape(out, field, strlen(field));
+    text_escape_string(out, field);
     buffer_append_string(out, ": ");
     ok = before == NULL || append_value(out, before);
     buffer_append_string(out, before != NULL && stays ? " -> " : "");

@@ -234,7 +234,7 @@ int format_text(struct ctl *ctl, const char *text, struct lbstate_error *error)
     struct buffer line = {0};
 
     if (ctl_is_terminal(ctl->out)) {
-        text_escape(&line, text, strlen(text));
+        text_escape_string(&line, text);
     } else {
         buffer_append_string(&line, text);
     }
@@ -263,7 +263,7 @@ int format_done(struct ctl *ctl, const char *before, const char *name, const cha
         return LBSTATE_OK;
     }
     buffer_append_string(&text, before);
-    text_escape(&text, name, strlen(name));
+    text_escape_string(&text, name);
     buffer_append_string(&text, after);
     buffer_append_char(&text, '\n');
     return print(ctl->out, &text, error);

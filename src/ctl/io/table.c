@@ -31,7 +31,7 @@ static void make_cell(struct table *table, const char *text, struct buffer *scra
         cell->width = strlen(text); /* The bytes will do: raw styles don't use the width. */
         buffer_append_string(scratch, text);
     } else {
-        cell->width = text_escape(scratch, text, strlen(text));
+        cell->width = text_escape_string(scratch, text);
     }
     cell->size = scratch->size;
     cell->text = xalloc_check(arena_memdup(&table->arena, xalloc_string(scratch), scratch->size));

@@ -21,6 +21,11 @@ size_t text_columns(uint32_t character)
     return columns >= 0 ? (size_t)columns : 1;
 }
 
+size_t text_escape_string(struct buffer *out, const char *text)
+{
+    return text_escape(out, text, strlen(text));
+}
+
 void text_print_line(FILE *file, const char *lead, const char *text)
 {
     struct buffer line = {0};

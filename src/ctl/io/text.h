@@ -20,6 +20,7 @@ size_t text_columns(uint32_t character);
 /* Appends TEXT, with escapes such as \n, \t, \x1b or \u202e for these characters, and \xff for
  * invalid UTF-8. Returns the columns that it takes. */
 size_t text_escape(struct buffer *out, const char *text, size_t size);
+size_t text_escape_string(struct buffer *out, const char *text);
 
 /* Prints "LEAD: TEXT" as a line, with TEXT escaped. */
 void text_print_line(FILE *file, const char *lead, const char *text);

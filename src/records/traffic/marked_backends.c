@@ -19,12 +19,13 @@ static int list_backends(struct store_tx *tx, const char *key, int64_t n_all, co
     for (size_t i = 0; i < listed.n_objects; i++) {
         const struct marked_row *row = &listed.objects[i];
 
+        ret_backends->backends[i] = (struct status_backend){.name = row->name,
+                                                            .weight = row->weight,
+                                                            .state = row->state,
+                                                            .backup = row->is_backup};
         ret_backends->listed[i] =
-            (struct marked_backend){.place = {row->project, row->network, row->address},
-                                    .name = row->name,
-                                    .state = row->state,
-                                    .weight = row->weight,
-                                    .is_backup = row->is_backup};
+            (struct status_marked){.place = {row->project, row->network, row->address},
+                                   .backend = &ret_backends->backends[i]};
     }
     return ERROR_NONE;
 }

@@ -6,17 +6,10 @@
 
 enum backend_mark { MARK_INACTIVE, MARK_WEIGHTED, MARK_BACKUP, N_MARKS };
 
-struct marked_backend {
-    struct held_address place;
-    const char *name;
-    const char *state;
-    int64_t weight;
-    bool is_backup;
-};
-
 struct marked_backends {
     int64_t n_all;
-    struct marked_backend listed[TRAFFIC_LISTED_MAX];
+    struct status_marked listed[TRAFFIC_LISTED_MAX];
+    struct status_backend backends[TRAFFIC_LISTED_MAX]; /* LISTED points to them. */
     size_t n_listed;
 };
 

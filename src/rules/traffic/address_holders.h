@@ -3,6 +3,8 @@
 #ifndef LBSTATE_RULES_ADDRESS_HOLDERS_H
 #define LBSTATE_RULES_ADDRESS_HOLDERS_H
 
+#include "entity/traffic_status.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -11,12 +13,6 @@
 
 /* Load balancers that one status decodes to find closed ports. */
 #define TRAFFIC_SUSPECTS_MAX 5000
-
-struct held_address {
-    const char *project;
-    const char *network;
-    const char *address;
-};
 
 struct traffic_listed_address {
     struct held_address place;

@@ -18,6 +18,27 @@ struct port_sets {
     uint64_t other_role[PORT_WORDS]; /* These are offline, too. */
 };
 
+const char *backend_health_word(const struct backend_health *health)
+{
+    if (health->n_all == 0) {
+        return "unchecked";
+    }
+    if (health->n_offline > 0) {
+        return health->n_offline >= health->n_all ? "offline" : "degraded";
+    }
+    return health->n_online + health->n_other_role >= health->n_all ? "online" : "unknown";
+}
+
+bool backend_health_has_failed(const char *word)
+{
+    return strcmp(word, "offline") == 0 || strcmp(word, "degraded") == 0;
+}
+
+bool backend_health_is_other_role(const struct backend_health *health)
+{
+    return health->n_all > 0 && health->n_offline == 0 && health->n_other_role >= health->n_all;
+}
+
 static bool has_port(const uint64_t set[PORT_WORDS], unsigned port)
 {
     return set[port / 64] >> port % 64 & 1;

@@ -17,6 +17,24 @@ static inline bool health_target_has_failed(const struct traffic_target *target)
     return target->status == HEALTH_OFFLINE && !target->other_role;
 }
 
+/* The checked targets of one backend. The rest of N_ALL is unknown. */
+struct backend_health {
+    size_t n_all;
+    size_t n_online;
+    size_t n_offline;
+    size_t n_other_role; /* They are neither online nor offline. */
+};
+
+/* Returns "unchecked", "unknown", "online", "offline", or "degraded" if only some targets are
+ * offline. Another role counts as online. */
+const char *backend_health_word(const struct backend_health *health);
+
+/* True: WORD, a result of backend_health_word(), says that some target is offline. */
+bool backend_health_has_failed(const char *word);
+
+/* True: the backend is checked, and all its targets have another role. */
+bool backend_health_is_other_role(const struct backend_health *health);
+
 /* Writes {"backend_health": ...}, as in Incus' state of a load balancer. Without checks the value is
  * null. Otherwise it has the address of each backend, and once each target port that a checked listen
  * port leads to. A port entry with keys of its own has further items, with its "listen_port". A port

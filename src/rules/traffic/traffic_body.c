@@ -373,6 +373,13 @@ int traffic_body_unstored(json_t *answer, struct arena *arena, struct unstored_h
                         &ret_unstored->n_reports, error);
 }
 
+const char *lease_phase_name(enum lease_phase phase)
+{
+    const char *name = field_enum_name(json_type_find(&lease_body_json, "phase"), (int)phase);
+
+    return name != NULL ? name : "unknown";
+}
+
 const char *lease_answerer_name(enum lease_answerer answerer)
 {
     return json_type_find(&lease_staged_json, "answered_by")->names[answerer];

@@ -91,6 +91,8 @@ bool lease_has_local(const struct lease *lease, const struct ip *address);
 /* NULL: LEASE has no link with that NAME. */
 const struct lease_link *lease_find_link(const struct lease *lease, const char *name);
 
+/* PHASE may be JSON_ENUM_UNKNOWN, which is "unknown". */
+const char *lease_phase_name(enum lease_phase phase);
 const char *lease_answerer_name(enum lease_answerer answerer);
 const char *lease_neighbours_name(enum lease_neighbours neighbours);
 const char *offer_rank_name(enum offer_rank rank);

@@ -251,7 +251,7 @@ static struct sync_peer *find_next(const struct sync_peers *peers, uint64_t *ret
     return next;
 }
 
-static int ask(struct sync_peer *peer, struct error *error)
+static void ask(struct sync_peer *peer)
 {
     char question[RPC_COPIES_QUESTION_SIZE];
 
@@ -259,14 +259,13 @@ static int ask(struct sync_peer *peer, struct error *error)
     snprintf(peer->path, sizeof peer->path,
              "/internal/traffic/partners/%" PRId64 "/flows/%" PRId64 "?copies=%s", peer->id,
              peer->cursor, question);
-    return caller_send(&peer->caller, error);
+    caller_send(&peer->caller);
 }
 
 void sync_peers_ask(struct sync_peers *peers)
 {
     const uint64_t now_us = clock_monotonic_us();
     struct sync_peer *next;
-    struct error error;
     uint64_t due_us;
 
     if (!peers->may_ask) {
@@ -277,9 +276,8 @@ void sync_peers_ask(struct sync_peers *peers)
         peers->n_known = copies_count_peers(peers->vips->copies);
         peers->list_due_us = 0;
     }
-    if (!peers->lister.is_busy && now_us >= peers->list_due_us &&
-        caller_send(&peers->lister, &error) != ERROR_NONE) {
-        peers->has_list = false;
+    if (!peers->lister.is_busy && now_us >= peers->list_due_us) {
+        caller_send(&peers->lister);
     }
     while (peers->n_asked < ASKED_MAX && conn_sync_count_waiting(peers->conn_sync) < WAITING_MAX &&
            (next = find_next(peers, &due_us)) != NULL) {
@@ -292,9 +290,7 @@ void sync_peers_ask(struct sync_peers *peers)
             }
             return;
         }
-        if (ask(next, &error) != ERROR_NONE) {
-            return;
-        }
+        ask(next);
         peers->n_asked++;
     }
 }

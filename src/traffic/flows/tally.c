@@ -1,5 +1,6 @@
 #include "traffic/flows/tally.h"
 
+#include "base/xalloc.h"
 #include "traffic/kernel/nat.h"
 
 #include <assert.h>
@@ -47,11 +48,15 @@ static void add_counts(struct tally *tallies, struct backend_count *pairs, size_
     }
 }
 
-static enum check_status get_shown_status(const struct health *health, size_t check)
+static void add_status(struct backend_health *sum, const struct health *health, size_t check)
 {
-    return health->conditions[check] == CONDITION_OTHER_ROLE ? CHECK_ONLINE
-           : health->is_too_slow[check]                      ? CHECK_OFFLINE
-                                                             : health_get_status(health, check);
+    if (health->conditions[check] == CONDITION_OTHER_ROLE) {
+        sum->n_other_role++;
+    } else if (health->is_too_slow[check] || health_get_status(health, check) == CHECK_OFFLINE) {
+        sum->n_offline++;
+    } else if (health_get_status(health, check) == CHECK_ONLINE) {
+        sum->n_online++;
+    }
 }
 
 struct tally *tally_backends(const struct vip *vip, const struct catalog_record *record,
@@ -59,10 +64,10 @@ struct tally *tally_backends(const struct vip *vip, const struct catalog_record 
 {
     const struct plan *plan = vip_ref_plan(vip, record);
     const struct service *service = plan->service;
-    struct tally *tallies = calloc(record->n_backends + 1, sizeof *tallies);
+    struct tally *tallies = xcalloc(record->n_backends, sizeof *tallies);
     struct buffer pairs = {0};
 
-    for (size_t i = 0; tallies != NULL && i < service->n_ports; i++) {
+    for (size_t i = 0; i < service->n_ports; i++) {
         const struct service_port *port = &service->ports[i];
 
         for (size_t j = 0; j < port->n_targets; j++) {
@@ -72,42 +77,26 @@ struct tally *tally_backends(const struct vip *vip, const struct catalog_record 
             assert(target->backend < record->n_backends);
             tallies[target->backend].is_diverted |= plan_is_diverted(plan, target);
             if (service_check_of(service, target) != NULL) {
-
-                tallies[target->backend].is_checked = true;
-                tallies[target->backend]
-                    .has_status[plan == vip->plan ? get_shown_status(vip->health, target->check)
-                                                  : CHECK_UNKNOWN] = true;
+                tallies[target->backend].health.n_all++;
+                if (plan == vip->plan) {
+                    add_status(&tallies[target->backend].health, vip->health, target->check);
+                }
             }
             add_pair(&pairs, target->backend, false, counts, &key);
         }
     }
-    for (size_t i = 0; tallies != NULL && i < service->n_backends; i++) {
+    for (size_t i = 0; i < service->n_backends; i++) {
         if (service->backends[i].is_left_out) {
             const struct element key = nat_backend_counter(service, &service->backends[i]);
 
             add_pair(&pairs, service->backends[i].index, true, counts, &key);
         }
     }
-    if (buffer_failed(&pairs)) {
-        free(tallies);
-        tallies = NULL;
-    } else if (pairs.size > 0) {
+    xalloc_check_buffer(&pairs);
+    if (pairs.size > 0) {
         add_counts(tallies, (void *)pairs.data, pairs.size / sizeof(struct backend_count), counts);
     }
     buffer_close(&pairs);
     plan_unref(plan);
     return tallies;
-}
-
-const char *tally_health(const struct tally *tally)
-{
-    const bool *has = tally->has_status;
-
-    if (!tally->is_checked) {
-        return "unchecked";
-    }
-    if (has[CHECK_OFFLINE]) {
-        return has[CHECK_ONLINE] || has[CHECK_UNKNOWN] ? "degraded" : "offline";
-    }
-    return has[CHECK_UNKNOWN] ? "unknown" : "online";
 }

@@ -2,24 +2,20 @@
 #ifndef LBSTATE_TRAFFIC_TALLY_H
 #define LBSTATE_TRAFFIC_TALLY_H
 
+#include "rules/traffic/health.h"
 #include "traffic/core/vips.h"
 #include "traffic/flows/counters.h"
 
 struct tally {
-    bool is_checked;
-    bool has_status[CHECK_OFFLINE + 1]; /* By enum check_status: some target has that status. */
+    struct backend_health health;
     bool is_diverted; /* Some target gets no new connections, although it isn't offline. */
     uint64_t n_open;
     uint64_t n_total;
 };
 
-/* Returns a tally for each backend of RECORD, in an array to free; NULL: no memory. RECORD must be
- * VIP's, and have a service. Backends that share a target each get its full count. */
+/* Returns a tally for each backend of RECORD, in an array to free. RECORD must be VIP's, and have a
+ * service. Backends that share a target each get its full count. */
 struct tally *tally_backends(const struct vip *vip, const struct catalog_record *record,
                              const struct counts *counts);
-
-/* Returns "unchecked", "unknown", "online", "offline", or "degraded" if only some targets of the
- * backend are offline. A target in CONDITION_OTHER_ROLE counts as online. */
-const char *tally_health(const struct tally *tally);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/free_on_close.h"
+#include "entity/rpc_body.mapper.h"
 #include "traffic/host/host_path.h"
 #include "traffic/ondemand/steps.h"
 #include "traffic/probes/probe_once.h"
@@ -80,9 +81,9 @@ static bool fails_self_test(const struct ondemand_check *e)
     return finding != NULL && finding->severity != FINDING_WARNING;
 }
 
-/* Writes whether the holder says on the link that its clients fail. Writes nothing if this node
+/* Returns whether the holder says on the link that its clients fail. It is unset if this node
  * doesn't hear that, as behind BGP. A holder without records can't tell that they don't. */
-static void write_holders_word(const struct ondemand_check *e)
+static struct opt_bool hear_holder(const struct ondemand_check *e)
 {
     const struct vip *vip = vips_find(e->options.vips, &e->options.address);
     struct silence silence;
@@ -90,33 +91,35 @@ static void write_holders_word(const struct ondemand_check *e)
     if (vip != NULL && vip->monitored.group != NULL &&
         link_get_silence(e->options.vips->link, vip->monitored.group->pinged, &silence) &&
         silence.is_private && (silence.speaker.is_failing || silence.speaker.revision != 0)) {
-        json_write_bool_member(e->options.writer, "holder_fails", silence.speaker.is_failing);
+        return (struct opt_bool){true, silence.speaker.is_failing};
     }
+    return (struct opt_bool){0};
 }
 
 static void write_answer(const struct ondemand_check *e)
 {
     const struct uplinks *uplinks = e->options.vips->advertisements.uplinks;
     struct json_writer *w = e->options.writer;
+    struct rpc_check_state state = {.is_check = e->options.kind == ONDEMAND_CHECK_CHECK,
+                                    .revision = e->revision,
+                                    .ready = e->was_ready,
+                                    .staged = e->is_held_back,
+                                    .by_notify = e->is_notify,
+                                    .judges_excuses = true,
+                                    .self_test_fails = fails_self_test(e)};
 
-    if (e->options.kind == ONDEMAND_CHECK_VISIT) {
-        json_write_bool_member(w, "reached", visit_has_reached(&e->visit));
-        json_write_bool_member(w, "stands_in", e->stood_in);
-        write_holders_word(e);
-    } else {
-        json_write_integer_member(w, "revision", e->revision);
-        json_write_bool_member(w, "ready", e->was_ready);
-        json_write_bool_member(w, "staged", e->is_held_back);
-        json_write_bool_member(w, "by_notify", e->is_notify);
+    if (!state.is_check) {
+        state.reached = (struct opt_bool){true, visit_has_reached(&e->visit)};
+        state.stands_in = (struct opt_bool){true, e->stood_in};
+        state.holder_fails = hear_holder(e);
     }
     if (e->is_bgp) {
-        json_write_bool_member(w, "reached", e->announced);
+        state.reached = (struct opt_bool){true, e->announced};
     }
+    json_type_write_members(w, &rpc_check_state_json, &state);
     if (e->is_bgp && uplinks != NULL) {
         advertisement_write_sessions(w, uplinks, e->options.address.family);
     }
-    json_write_bool_member(w, "judges_excuses", true);
-    json_write_bool_member(w, "self_test_fails", fails_self_test(e));
     client_evidence_write(e->options.client_evidence, &e->options.address, w);
     json_write_key(w, "steps");
     json_write_array_begin(w);

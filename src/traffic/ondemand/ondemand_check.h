@@ -1,17 +1,8 @@
 /* ondemand_check.h - this node's part of one `lbctl lb check`: asks by ARP who has the VIP, and
  * probes the targets (a *check*) or connects as a client (a *visit*). Runs on the loop.
  *
- * Beside the JSON members of client_evidence_write(), the RPC's answer has:
- *   steps            the results (steps.h)
- *   revision, ready  check: the record's revision, and whether the node served it at the start
- *   by_notify        check: a notify program routes the VIP, so only a visit shows that clients arrive
- *   reached          visit: a test connection was answered. Behind BGP: the node offers the VIP
- *   stands_in        visit: the node is a stand-in, so lbctl asks it if the holder isn't ready
- *   holder_fails     visit: whether the holder says on the link that clients of one of its VIPs
- *                    fail. It is missing if the node doesn't hear the holder's verdict
- *   sessions         behind BGP, as in struct lease_offer_route
- *   self_test_fails  the node's self-test fails, so lbctl doesn't turn failed steps into warnings
- *   judges_excuses   always true, or the lbctl of 0.5.0 would itself turn them into warnings */
+ * The RPC's answer is a struct rpc_check (entity/rpc_body.h), with the further members of
+ * client_evidence_write(). */
 #ifndef LBSTATE_TRAFFIC_ONDEMAND_CHECK_H
 #define LBSTATE_TRAFFIC_ONDEMAND_CHECK_H
 

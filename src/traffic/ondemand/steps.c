@@ -1,6 +1,7 @@
 #include "traffic/ondemand/steps.h"
 
 #include "base/traffic_rpc.h"
+#include "entity/rpc_body.mapper.h"
 #include "traffic/host/host_path.h"
 #include "traffic/selftest/failure_level.h"
 #include "traffic/selftest/trial_excuse.h"
@@ -38,15 +39,14 @@ __attribute__((format(printf, 4, 5))) static void say(const struct step *step, c
     va_start(arguments, format);
     vsnprintf(detail, sizeof detail, format, arguments);
     va_end(arguments);
-    json_write_object_begin(step->w);
-    json_write_member(step->w, "step", step->name);
-    json_write_member(step->w, "code", step->code != NULL ? step->code : RPC_STEP_OTHER);
-    json_write_member(step->w, "port", step->port);
-    json_write_member(step->w, "subject", step->subject);
-    json_write_member(step->w, "result", result);
-    json_write_member(step->w, "detail", detail);
-    json_write_member(step->w, "remedy", remedy);
-    json_write_object_end(step->w);
+    rpc_step_to_json(step->w,
+                     &(struct rpc_step){.name = step->name,
+                                        .code = step->code != NULL ? step->code : RPC_STEP_OTHER,
+                                        .port = step->port,
+                                        .subject = step->subject,
+                                        .result = result,
+                                        .detail = detail,
+                                        .remedy = remedy});
 }
 
 static bool say_finding(const struct step *step, const struct finding *finding)

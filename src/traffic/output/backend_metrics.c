@@ -1,5 +1,6 @@
 #include "traffic/output/backend_metrics.h"
 
+#include "base/xalloc.h"
 #include "http/prometheus.h"
 #include "traffic/flows/tally.h"
 
@@ -53,16 +54,16 @@ static void add_backend(struct listing *listing, const struct catalog_record *re
             {"network", record->network},
             {"address", address},
             {"backend", backend->name},
-            {families[i].label,
-             i == STATE ? service_state_name(backend->state) : tally_health(tally)}};
+            {families[i].label, i == STATE ? service_state_name(backend->state)
+                                           : backend_health_word(&tally->health)}};
 
         prometheus_sample(&listing->texts[i], families[i].name, labels,
                           families[i].label != NULL ? 5 : 4, values[i]);
     }
 }
 
-/* Lists the backends of the listen address IP, if this node holds it. False: out of memory. */
-static bool add_address(struct listing *listing, const struct vips *vips, const struct ip *ip,
+/* Lists the backends of the listen address IP, if this node holds it. */
+static void add_address(struct listing *listing, const struct vips *vips, const struct ip *ip,
                         const struct counts *counts)
 {
     const struct catalog_record *record = catalog_find(&vips->catalog, ip, NULL);
@@ -72,44 +73,38 @@ static bool add_address(struct listing *listing, const struct vips *vips, const 
     size_t n;
 
     if (record == NULL || record->service == NULL || vip == NULL || !vip->is_held) {
-        return true;
+        return;
     }
     n = MIN(record->n_backends, BACKEND_METRICS_MAX - listing->n_listed);
     listing->n_listed += n;
     listing->n_unlisted += record->n_backends - n;
     if (n == 0) {
-        return true;
+        return;
     }
     tallies = tally_backends(vip, record, counts);
-    if (tallies == NULL) {
-        return false;
-    }
     ip_format(ip, address);
     for (size_t i = 0; i < n; i++) {
         add_backend(listing, record, address, &record->backends[i], &tallies[i]);
     }
     free(tallies);
-    return true;
 }
 
-bool backend_metrics_write(struct buffer *out, const struct vips *vips, const struct counts *counts)
+void backend_metrics_write(struct buffer *out, const struct vips *vips, const struct counts *counts)
 {
     struct listing listing = {0};
-    bool ok = true;
 
-    for (size_t i = 0; i < counts->n && ok; i++) {
+    for (size_t i = 0; i < counts->n; i++) {
         if (counts->all[i].key.set == SET_CONNECTIONS) {
-            ok = add_address(&listing, vips, &counts->all[i].key.address, counts);
+            add_address(&listing, vips, &counts->all[i].key.address, counts);
         }
     }
     for (size_t i = 0; i < N_FAMILIES; i++) {
         prometheus_family(out, families[i].name, families[i].type, families[i].help);
         buffer_append(out, listing.texts[i].data, listing.texts[i].size);
-        ok = ok && !buffer_failed(&listing.texts[i]);
+        xalloc_check_buffer(&listing.texts[i]);
         buffer_close(&listing.texts[i]);
     }
     prometheus_single(out, "lbtraffic_unlisted_backends", PROMETHEUS_GAUGE,
                       "Backends without metrics, because a node reports at most 10,000 backends.",
                       listing.n_unlisted);
-    return ok;
 }

@@ -8,8 +8,8 @@
 /* The most backends in the metrics. Each takes about 700 bytes, which the loop must write. */
 #define BACKEND_METRICS_MAX 10000
 
-/* Appends the metrics to OUT. At the limit it omits the highest addresses. False: out of memory. */
-bool backend_metrics_write(struct buffer *out, const struct vips *vips,
+/* Appends the metrics to OUT. At the limit it omits the highest addresses. */
+void backend_metrics_write(struct buffer *out, const struct vips *vips,
                            const struct counts *counts);
 
 #endif

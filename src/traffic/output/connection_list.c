@@ -1,6 +1,7 @@
 #include "traffic/output/connection_list.h"
 
 #include "base/traffic_rpc.h"
+#include "base/xalloc.h"
 #include "traffic/direct/audit.h"
 #include "traffic/direct/direct.h"
 
@@ -39,14 +40,12 @@ static int read_clients(struct connection_list *list, const char *text, struct e
     return ERROR_NONE;
 }
 
-static int want_backend(struct connection_list *list, size_t backend, struct error *error)
+static void want_backend(struct connection_list *list, size_t backend)
 {
     const struct service *service = list->service;
 
-    list->wanted = arena_calloc(&list->arena, service->n_ports + 1, sizeof(struct target *));
-    if (list->wanted == NULL) {
-        return error_no_memory(error);
-    }
+    list->wanted =
+        xalloc_check(arena_calloc(&list->arena, service->n_ports, sizeof(struct target *)));
     for (size_t i = 0; i < service->n_ports; i++) {
         for (size_t j = 0; j < service->ports[i].n_targets; j++) {
             if (service->ports[i].targets[j].backend == backend) {
@@ -61,7 +60,6 @@ static int want_backend(struct connection_list *list, size_t backend, struct err
         }
     }
     list->wanted_backend = backend;
-    return ERROR_NONE;
 }
 
 static int read_backend(struct connection_list *list, const struct catalog_record *record,
@@ -69,7 +67,8 @@ static int read_backend(struct connection_list *list, const struct catalog_recor
 {
     for (size_t i = 0; i < record->n_backends; i++) {
         if (strcmp(record->backends[i].name, text) == 0) {
-            return want_backend(list, i, error);
+            want_backend(list, i);
+            return ERROR_NONE;
         }
     }
     return ip_parse(text, &list->host)
@@ -77,36 +76,24 @@ static int read_backend(struct connection_list *list, const struct catalog_recor
                : error_set(error, ERROR_INVALID, "must be the name of a backend, or an IP address");
 }
 
-static int copy_names(struct connection_list *list, const struct catalog_record *record,
-                      struct error *error)
-{
-    bool has_memory;
-
-    if (record->n_backends == 0) {
-        return ERROR_NONE;
-    }
-    list->names = arena_calloc(&list->arena, record->n_backends, sizeof(char *));
-    has_memory = list->names != NULL;
-    for (size_t i = 0; i < record->n_backends && has_memory; i++) {
-        list->names[i] = arena_strdup(&list->arena, record->backends[i].name);
-        has_memory = list->names[i] != NULL;
-    }
-    return has_memory ? ERROR_NONE : error_no_memory(error);
-}
-
 int connection_list_open(struct connection_list *list, const struct catalog_record *record,
                          const struct connection_filter *filter, const char **ret_refused,
                          struct error *error)
 {
-    int rv;
+    int rv = ERROR_NONE;
 
     assert(filter->limit >= 1 && filter->limit <= LISTING_LIMIT_MAX);
     *list = (struct connection_list){.service = service_ref(record->service),
                                      .limit = filter->limit,
                                      .address_key = direct_key_address(&record->service->address)};
     arena_init(&list->arena);
-    rv = copy_names(list, record, error);
-    if (rv == ERROR_NONE && filter->client[0] != '\0') {
+    if (record->n_backends > 0) {
+        list->names = xalloc_check(arena_calloc(&list->arena, record->n_backends, sizeof(char *)));
+    }
+    for (size_t i = 0; i < record->n_backends; i++) {
+        list->names[i] = xalloc_check(arena_strdup(&list->arena, record->backends[i].name));
+    }
+    if (filter->client[0] != '\0') {
         *ret_refused = "client";
         rv = read_clients(list, filter->client, error);
     }

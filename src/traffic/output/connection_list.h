@@ -47,7 +47,7 @@ struct connection_list {
 };
 
 /* RECORD must have a service, and isn't used later. Close LIST after an error, too. ERROR_INVALID:
- * the filter that *RET_REFUSED names doesn't fit the record. ERROR_NO_MEMORY. */
+ * the filter that *RET_REFUSED names doesn't fit the record. */
 MUST_CHECK int connection_list_open(struct connection_list *list,
                                     const struct catalog_record *record,
                                     const struct connection_filter *filter,

@@ -1,6 +1,5 @@
 #include "traffic/output/host_counts.h"
 
-#include "base/xalloc.h"
 #include "traffic/flows/tally.h"
 #include "traffic/plan/diversion.h"
 
@@ -22,7 +21,7 @@ static bool is_listed(const struct vips *vips, const struct ip *address, const c
     const struct vip *vip = vips_find(vips, address);
 
     return record != NULL && vip != NULL && vip_attracts(vip) &&
-           (project == NULL || strcmp(record->project, project) == 0);
+           (project[0] == '\0' || strcmp(record->project, project) == 0);
 }
 
 /* Sums the counts that have the listen address and target of count I. Returns the next index. */
@@ -61,7 +60,7 @@ static void write_diverted(struct json_writer *w, const struct vips *vips,
     if (record->service == NULL || vip->plan == NULL || !diversion_is_active(vip->plan)) {
         return;
     }
-    tallies = xalloc_check(tally_backends(vip, record, counts));
+    tallies = tally_backends(vip, record, counts);
     json_write_key(w, IP_TEXT(address));
     json_write_array_begin(w);
     for (size_t i = 0; i < record->n_backends; i++) {

@@ -16,7 +16,7 @@
 #include "traffic/flows/counters.h"
 
 /* Writes the members of one page into the open object of W. The page begins at the listen address
- * FIRST, and has the records of PROJECT; with NULL, of all projects. */
+ * FIRST, and has the records of PROJECT; with "", of all projects. */
 void host_counts_write(struct json_writer *w, const struct vips *vips, const struct counts *counts,
                        const char *project, const struct ip *first);
 

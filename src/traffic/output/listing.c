@@ -1,8 +1,9 @@
 #include "traffic/output/listing.h"
 
 #include "base/clock.h"
-#include "base/log.h"
 #include "base/traffic_rpc.h"
+#include "base/xalloc.h"
+#include "entity/rpc_body.mapper.h"
 #include "traffic/direct/maps.h"
 #include "traffic/flows/flow_reader.h"
 #include "traffic/output/connection_list.h"
@@ -24,8 +25,8 @@ struct listing {
 
 static void write_unanswered(struct json_writer *w, const char *cause)
 {
-    json_write_member(w, "unanswered", cause);
-    json_write_member(w, "code", RPC_CODE_BUSY);
+    json_type_write_members(w, &rpc_refusal_json,
+                            &(struct rpc_refusal){.cause = cause, .code = RPC_CODE_BUSY});
 }
 
 static void free_listing(struct listing *listing)
@@ -43,9 +44,12 @@ static void finish(struct listing *listing, const char *failure)
     if (!listing->is_canceled && failure != NULL) {
         write_unanswered(w, failure);
     } else if (!listing->is_canceled) {
-        json_write_bool_member(w, "serves", true);
-        json_write_integer_member(w, "translated", (int64_t)listing->list.n_translated);
-        json_write_integer_member(w, "direct", (int64_t)listing->list.n_direct);
+        const struct rpc_listing head = {.serves = {true, true},
+                                         .has_rows = true,
+                                         .translated = (int64_t)listing->list.n_translated,
+                                         .direct = (int64_t)listing->list.n_direct};
+
+        json_type_write_members(w, &rpc_listing_json, &head);
         json_write_key(w, "connections");
         json_write_raw(w, listing->rows.data, listing->rows.size);
     }
@@ -160,66 +164,52 @@ static void on_visited(void *data, const struct removed_targets *removed_targets
     }
 }
 
-static const char *text_of(const json_t *object, const char *key)
-{
-    return log_text_or_empty(json_string_value(json_object_get(object, key)));
-}
-
 /* NULL: this node doesn't serve the record. Another network may have a record with its address. */
-static const struct catalog_record *find_served(const struct vips *vips, const json_t *question)
+static const struct catalog_record *find_served(const struct vips *vips,
+                                                const struct rpc_question *question)
 {
     const struct catalog_record *record;
     const struct vip *vip;
     struct ip address;
 
-    if (!ip_parse(text_of(question, "address"), &address)) {
+    if (!ip_parse(question->address, &address)) {
         return NULL;
     }
     record = catalog_find(&vips->catalog, &address, NULL);
     vip = vips_find(vips, &address);
     return record != NULL && record->service != NULL && vip != NULL && vip_attracts(vip) &&
-                   strcmp(record->project, text_of(question, "project")) == 0 &&
-                   strcmp(record->network, text_of(question, "network")) == 0
+                   strcmp(record->project, question->project) == 0 &&
+                   strcmp(record->network, question->network) == 0
                ? record
                : NULL;
 }
 
 /* NULL: the answer says why there is no listing. */
 static struct listing *new_listing(const struct listing_options *options,
-                                   const struct catalog_record *record, const json_t *question)
+                                   const struct catalog_record *record,
+                                   const struct rpc_question *question)
 {
-    const json_int_t limit = json_integer_value(json_object_get(question, "limit"));
-    const json_int_t wait_ms = json_integer_value(json_object_get(question, "wait_ms"));
-    const struct connection_filter filter = {.client = text_of(question, "client"),
-                                             .backend = text_of(question, "backend"),
-                                             .limit =
-                                                 (size_t)MIN(MAX(limit, 1), LISTING_LIMIT_MAX)};
-    struct listing *listing = calloc(1, sizeof *listing);
-    const char *refused = NULL;
+    const struct connection_filter filter = {
+        .client = question->client,
+        .backend = question->backend,
+        .limit = (size_t)MIN(MAX(question->limit, 1), LISTING_LIMIT_MAX)};
+    struct listing *listing = xcalloc(1, sizeof *listing);
     struct error error;
-    int rv = listing == NULL
-                 ? error_no_memory(&error)
-                 : connection_list_open(&listing->list, record, &filter, &refused, &error);
+    struct rpc_listing head = {.serves = {true, true}, .reason = error.message};
 
-    if (listing != NULL && rv == ERROR_NONE) {
-        listing->options = *options;
-        listing->wait_ms = (uint64_t)MIN(MAX(wait_ms, 1), LISTING_WAIT_MS);
-        return listing;
-    }
-    if (rv == ERROR_INVALID) {
-        json_write_bool_member(options->writer, "serves", true);
-        json_write_member(options->writer, "refused", refused);
-        json_write_member(options->writer, "reason", error.message);
-    } else {
-        write_unanswered(options->writer, "Its lbtrafficd is out of memory");
-    }
-    if (listing != NULL) {
+    if (connection_list_open(&listing->list, record, &filter, &head.refused, &error) !=
+        ERROR_NONE) {
+        json_type_write_members(options->writer, &rpc_listing_json, &head);
         free_listing(listing);
+        return NULL;
     }
-    return NULL;
+    listing->options = *options;
+    listing->wait_ms = (uint64_t)MIN(MAX(question->wait_ms, 1), LISTING_WAIT_MS);
+    return listing;
 }
 
-struct listing *listing_start(const struct listing_options *options, const json_t *question)
+struct listing *listing_start(const struct listing_options *options,
+                              const struct rpc_question *question)
 {
     const struct catalog_record *record = find_served(options->vips, question);
     struct listing *listing;
@@ -230,7 +220,8 @@ struct listing *listing_start(const struct listing_options *options, const json_
         return NULL;
     }
     if (record == NULL) {
-        json_write_bool_member(options->writer, "serves", false);
+        json_type_write_members(options->writer, &rpc_listing_json,
+                                &(struct rpc_listing){.serves = {true, false}});
         return NULL;
     }
     listing = new_listing(options, record, question);

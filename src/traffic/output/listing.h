@@ -1,21 +1,16 @@
 /* listing.h - answers the RPC `listing`: the connections of one listen address that this node
  * serves. The functions and the callback run on the loop.
  *
- *     {"serves": true, "translated": 2, "direct": 0, "connections": [ROW, ROW]}
- *
- * rules/traffic/connection_row.h has a ROW. "translated" and "direct" count all connections that
- * match the filters. A node that doesn't draw the address' clients answers only "serves": false,
- * whatever flows it still has. "refused" names a filter that doesn't fit, and "reason" says why.
+ * The answer is a struct rpc_listing with the array "connections" (rules/traffic/connection_row.h).
  *
  * A listing waits for the next round of the connection sync, and up to the question's "wait_ms" for
  * the flow reader's budget. So clients that ask in a loop share the passes, and add none. */
 #ifndef LBSTATE_TRAFFIC_LISTING_H
 #define LBSTATE_TRAFFIC_LISTING_H
 
+#include "entity/rpc_body.h"
 #include "traffic/core/vips.h"
 #include "traffic/direct/conn_sync.h"
-
-#include <jansson.h>
 
 struct listing;
 
@@ -29,7 +24,8 @@ struct listing_options {
 
 /* Begins to answer QUESTION, which isn't used later. NULL: the answer is complete already, and DONE
  * isn't called. Otherwise DONE is called after this function has returned. */
-struct listing *listing_start(const struct listing_options *options, const json_t *question);
+struct listing *listing_start(const struct listing_options *options,
+                              const struct rpc_question *question);
 
 /* Makes LISTING end without using its options again. The loop frees it. */
 void listing_cancel(struct listing *listing);

@@ -1,6 +1,7 @@
 #include "traffic/output/metrics.h"
 
 #include "base/log.h"
+#include "base/xalloc.h"
 #include "http/prometheus.h"
 #include "traffic/flows/carried_counts.h"
 #include "traffic/net/sysctl.h"
@@ -134,7 +135,6 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
     const struct metrics *metrics = request->data;
     const struct vips *vips = metrics->vips;
     struct buffer out = {0};
-    bool is_complete = true;
 
     prometheus_single(&out, "lbtraffic_held_addresses", PROMETHEUS_GAUGE,
                       "VIPs that are active on this node.", vips_count_answered(vips));
@@ -168,28 +168,24 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
                       "Connections that this node has refused because the client isn't listed in "
                       "traffic.allow.");
         write_second_tries(&out, vips, counts);
-        is_complete = backend_metrics_write(&out, vips, counts);
+        backend_metrics_write(&out, vips, counts);
     }
-    if (!is_complete || buffer_failed(&out)) {
-        refuse(request, 503, "Out of memory\n");
-    } else {
-        http_respond_take(request, 200, &header, 1, &out);
-    }
+    xalloc_check_buffer(&out);
+    http_respond_take(request, 200, &header, 1, &out);
     buffer_close(&out);
 }
 
 static void handle(struct http_request *request, void *data)
 {
     const struct metrics *metrics = data;
-    struct counters_request *reading = arena_calloc(&request->arena, 1, sizeof *reading);
+    struct counters_request *reading =
+        xalloc_check(arena_calloc(&request->arena, 1, sizeof *reading));
 
     request->data = data;
     if (strcmp(request->path, "/metrics") != 0) {
         refuse(request, 404, "Only /metrics is served here\n");
     } else if (strcmp(request->method, "GET") != 0) {
         refuse(request, 405, "Metrics can only be read\n");
-    } else if (reading == NULL) {
-        refuse(request, 503, "Out of memory\n");
     } else {
         *reading = (struct counters_request){.data = request, .done = on_counted};
         counters_read(metrics->counters, reading);

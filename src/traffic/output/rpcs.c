@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/traffic_rpc.h"
 #include "base/xalloc.h"
+#include "entity/rpc_body.mapper.h"
 #include "traffic/flows/tally.h"
 #include "traffic/ondemand/ondemand_check.h"
 #include "traffic/output/host_counts.h"
@@ -28,14 +29,14 @@
 struct rpc {
     struct rpcs *rpcs;
     struct queue link;
-    struct ip address;
+    struct arena arena; /* Has the texts of QUESTION. */
+    struct rpc_question question;
+    struct ip address; /* That of QUESTION. */
     uint64_t asked_ms; /* On the monotonic clock. */
-    char *project;     /* The filter of RPC_CONNECTIONS; NULL: all projects. */
     struct buffer answer;
     struct json_writer writer; /* Writes the members of the object in ANSWER. */
     struct counters_request reading;
     struct conn_sync_question flows;
-    char copies[RPC_COPIES_QUESTION_SIZE]; /* The question for NAT flows in RPC_FLOWS, or "". */
     struct ondemand_check *ondemand_check; /* NULL: none runs. */
     struct listing *listing;               /* NULL: none runs. */
 };
@@ -45,7 +46,7 @@ static void free_rpc(struct rpc *rpc)
     rpc->rpcs->n_open--;
     queue_remove(&rpc->link);
     buffer_close(&rpc->answer);
-    free(rpc->project);
+    arena_close(&rpc->arena);
     free(rpc);
 }
 
@@ -58,15 +59,12 @@ static void send_answers(struct rpcs *rpcs)
 {
     while (!rpcs->answer.is_busy && !queue_empty(&rpcs->answered)) {
         struct rpc *rpc = queue_object(queue_pop(&rpcs->answered), struct rpc, link);
-        struct error error;
 
         buffer_close(&rpcs->answer.body);
         rpcs->answer.body = rpc->answer;
         rpc->answer = (struct buffer){0};
         free_rpc(rpc);
-        if (caller_send(&rpcs->answer, &error) != ERROR_NONE) {
-            log_lost(error.message);
-        }
+        caller_send(&rpcs->answer);
     }
 }
 
@@ -87,9 +85,8 @@ static void finish(struct rpc *rpc)
 
 static void refuse(struct rpc *rpc, const char *code, const char *cause)
 {
-    json_write_member(&rpc->writer, "unanswered", cause);
-    json_write_member(&rpc->writer, "code", code);
-    json_write_member(&rpc->writer, "remedy", RPC_BUSY_REMEDY);
+    json_type_write_members(&rpc->writer, &rpc_refusal_json,
+                            &(struct rpc_refusal){cause, code, RPC_BUSY_REMEDY});
     finish(rpc);
 }
 
@@ -99,15 +96,13 @@ static void write_backends(struct json_writer *w, const struct catalog_record *r
     json_write_key(w, "backends");
     json_write_object_begin(w);
     for (size_t i = 0; i < record->n_backends && w->buffer->size < BACKENDS_SIZE_MAX; i++) {
+        const struct rpc_backend row = {.health = backend_health_word(&tallies[i].health),
+                                        .diverted = tallies[i].is_diverted,
+                                        .open_connections = (int64_t)tallies[i].n_open,
+                                        .total_connections = (int64_t)tallies[i].n_total};
+
         json_write_key(w, record->backends[i].name);
-        json_write_object_begin(w);
-        json_write_member(w, "health", tally_health(&tallies[i]));
-        if (tallies[i].is_diverted) {
-            json_write_bool_member(w, "diverted", true);
-        }
-        json_write_integer_member(w, "open_connections", (int64_t)tallies[i].n_open);
-        json_write_integer_member(w, "total_connections", (int64_t)tallies[i].n_total);
-        json_write_object_end(w);
+        rpc_backend_to_json(w, &row);
     }
     json_write_object_end(w);
 }
@@ -120,12 +115,23 @@ static int64_t get_total(const struct counts *counts, const struct vip *vip, enu
     return count == NULL ? 0 : (int64_t)count->n_total;
 }
 
-static void write_totals(struct json_writer *w, const struct vip *vip, const struct counts *counts)
+static void write_totals(struct json_writer *w, const struct vip *vip,
+                         const struct catalog_record *record, const struct counts *counts)
 {
-    json_write_integer_member(w, "connections", get_total(counts, vip, SET_CONNECTIONS));
-    json_write_integer_member(w, "refused", get_total(counts, vip, SET_REFUSED));
-    json_write_integer_member(w, "second_tries",
-                              get_total(counts, vip, SET_SECOND_TRIES) + (int64_t)vip->n_diverted);
+    struct rpc_totals totals = {.connections = get_total(counts, vip, SET_CONNECTIONS),
+                                .refused = get_total(counts, vip, SET_REFUSED),
+                                .second_tries = get_total(counts, vip, SET_SECOND_TRIES) +
+                                                (int64_t)vip->n_diverted};
+
+    if (vip->advertisement.is_bgp) {
+        const char *remedy;
+        const char *obstacle = advertisement_get_obstacle(vip, &remedy);
+
+        totals.offer = offer_rank_name(obstacle == NULL ? advertisement_get_rank(vip) : OFFER_NONE);
+        totals.offer_reason = (struct opt_str){true, obstacle};
+        totals.revision = (struct opt_i64){true, record->revision};
+    }
+    json_type_write_members(w, &rpc_totals_json, &totals);
 }
 
 static void write_check(struct json_writer *w, const struct prober *prober,
@@ -135,28 +141,24 @@ static void write_check(struct json_writer *w, const struct prober *prober,
     const uint32_t interval_ms = prober_get_interval_ms(prober, &settings);
     const struct probe_limits limits = probe_timing_limits(&settings, protocol, interval_ms);
     char listen_port[sizeof "65535"];
+    const struct rpc_check_settings row = {
+        .protocol = ip_protocol_name(port->protocol),
+        .listen_port = listen_port,
+        .type = check_type_name(settings.type),
+        .port = settings.port,
+        .interval_ms = interval_ms,
+        .timeout_ms = settings.prompt_ms > 0 ? settings.prompt_ms : settings.timeout_ms,
+        .failure_count = settings.n_failures,
+        .success_count = settings.n_successes,
+        .role = settings.asks_role,
+        .second_try = settings.has_second_try,
+        .probe_timeout_ms = limits.timeout_ms,
+        .connect_timeout_ms = protocol == IPPROTO_TCP ? probe_connect_ms(&settings) : 0,
+        .offline_within_ms = (int64_t)limits.offline_ms,
+        .replaced_within_ms = (int64_t)limits.give_up_ms};
 
     snprintf(listen_port, sizeof listen_port, "%u", port->first);
-    json_write_object_begin(w);
-    json_write_member(w, "protocol", ip_protocol_name(port->protocol));
-    json_write_member(w, "listen_port", listen_port);
-    json_write_member(w, "type", check_type_name(settings.type));
-    json_write_integer_member(w, "port", settings.port);
-    json_write_integer_member(w, "interval_ms", interval_ms);
-    json_write_integer_member(w, "timeout_ms",
-                              settings.prompt_ms > 0 ? settings.prompt_ms : settings.timeout_ms);
-    json_write_integer_member(w, "failure_count", settings.n_failures);
-    json_write_integer_member(w, "success_count", settings.n_successes);
-    json_write_key(w, "role");
-    json_write_bool(w, settings.asks_role);
-    json_write_key(w, "second_try");
-    json_write_bool(w, settings.has_second_try);
-    json_write_integer_member(w, "probe_timeout_ms", limits.timeout_ms);
-    json_write_integer_member(w, "connect_timeout_ms",
-                              protocol == IPPROTO_TCP ? probe_connect_ms(&settings) : 0);
-    json_write_integer_member(w, "offline_within_ms", (int64_t)limits.offline_ms);
-    json_write_integer_member(w, "replaced_within_ms", (int64_t)limits.give_up_ms);
-    json_write_object_end(w);
+    rpc_check_settings_to_json(w, &row);
 }
 
 static void write_checks(struct json_writer *w, const struct prober *prober,
@@ -173,18 +175,6 @@ static void write_checks(struct json_writer *w, const struct prober *prober,
         }
     }
     json_write_array_end(w);
-}
-
-static void write_offer(struct json_writer *w, const struct vip *vip,
-                        const struct catalog_record *record)
-{
-    const char *remedy;
-    const char *obstacle = advertisement_get_obstacle(vip, &remedy);
-
-    json_write_member(w, "offer",
-                      offer_rank_name(obstacle == NULL ? advertisement_get_rank(vip) : OFFER_NONE));
-    json_write_member(w, "offer_reason", log_text_or_empty(obstacle));
-    json_write_integer_member(w, "revision", record->revision);
 }
 
 /* Writes "targets", or else "targets_unknown" with the reason, so that the RPC doesn't fail. */
@@ -224,14 +214,7 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
         return;
     }
     tallies = tally_backends(vip, record, counts);
-    if (tallies == NULL) {
-        refuse(rpc, RPC_CODE_BUSY, "Its lbtrafficd is out of memory");
-        return;
-    }
-    if (vip->advertisement.is_bgp) {
-        write_offer(&rpc->writer, vip, record);
-    }
-    write_totals(&rpc->writer, vip, counts);
+    write_totals(&rpc->writer, vip, record, counts);
     write_backends(&rpc->writer, record, tallies);
     write_checks(&rpc->writer, vips->prober, record->service);
     write_targets(rpc, vip, record);
@@ -248,7 +231,7 @@ static void on_hosts_counted(void *data, const struct counts *counts, const char
     } else if (failure != NULL) {
         refuse(rpc, RPC_CODE_BUSY, failure);
     } else {
-        host_counts_write(&rpc->writer, rpc->rpcs->sources.vips, counts, rpc->project,
+        host_counts_write(&rpc->writer, rpc->rpcs->sources.vips, counts, rpc->question.project,
                           &rpc->address);
         finish(rpc);
     }
@@ -261,7 +244,7 @@ static void on_flows_written(void *data)
     if (rpc->rpcs->sources.vips == NULL) {
         free_rpc(rpc);
     } else {
-        copies_answer(rpc->rpcs->sources.copies, rpc->copies, &rpc->writer);
+        copies_answer(rpc->rpcs->sources.copies, rpc->question.copies, &rpc->writer);
         answered_ports_write(rpc->rpcs->sources.answered_ports, "answered", ANSWERED_PORTS_TOLD_MAX,
                              clock_monotonic_us(), &rpc->writer);
         finish(rpc);
@@ -309,7 +292,7 @@ static void on_listed(void *data)
     finish(rpc);
 }
 
-static void start_listing(struct rpc *rpc, const json_t *question)
+static void start_listing(struct rpc *rpc)
 {
     const struct listing_options options = {.vips = rpc->rpcs->sources.vips,
                                             .conn_sync = rpc->rpcs->sources.conn_sync,
@@ -317,7 +300,7 @@ static void start_listing(struct rpc *rpc, const json_t *question)
                                             .data = rpc,
                                             .done = on_listed};
 
-    rpc->listing = listing_start(&options, question);
+    rpc->listing = listing_start(&options, &rpc->question);
     if (rpc->listing == NULL) {
         finish(rpc);
     } else {
@@ -325,51 +308,33 @@ static void start_listing(struct rpc *rpc, const json_t *question)
     }
 }
 
-static const char *text_of(const json_t *object, const char *key)
+static void begin(struct rpc *rpc)
 {
-    return log_text_or_empty(json_string_value(json_object_get(object, key)));
-}
+    struct rpcs *rpcs = rpc->rpcs;
+    const char *question = rpc->question.name;
 
-static void begin(struct rpcs *rpcs, const json_t *item)
-{
-    const char *question = text_of(item, "question");
-    bool is_full = rpcs->n_open == RPCS_MAX + FLOW_RPCS_MAX + HEALTH_RPCS_MAX + LISTING_RPCS_MAX;
-    struct rpc *rpc = is_full ? NULL : calloc(1, sizeof *rpc);
-
-    if (rpc == NULL) {
-        log_lost(is_full ? "Too many are open" : "Out of memory");
-        return;
-    }
-    rpcs->n_open++;
-    rpc->rpcs = rpcs;
-    rpc->asked_ms = clock_monotonic_us() / 1000;
-    queue_init(&rpc->link);
     json_writer_init(&rpc->writer, &rpc->answer, false);
     json_write_object_begin(&rpc->writer);
-    json_write_integer_member(&rpc->writer, "id", json_integer_value(json_object_get(item, "id")));
+    json_write_integer_member(&rpc->writer, "id", rpc->question.id);
     if (strcmp(question, RPC_FLOWS) == 0) {
-        rpc->flows = (struct conn_sync_question){
-            .cursor = json_integer_value(json_object_get(item, "cursor")),
-            .writer = &rpc->writer,
-            .data = rpc,
-            .done = on_flows_written};
-        snprintf(rpc->copies, sizeof rpc->copies, "%s", text_of(item, "copies"));
+        rpc->flows = (struct conn_sync_question){.cursor = rpc->question.cursor.value,
+                                                 .writer = &rpc->writer,
+                                                 .data = rpc,
+                                                 .done = on_flows_written};
         conn_sync_ask(rpcs->sources.conn_sync, &rpc->flows);
     } else if (strcmp(question, RPC_HEALTH) == 0) {
         reports_write_unstored(rpcs->sources.vips, &rpc->writer);
         finish(rpc);
-    } else if (!ip_parse(text_of(item, "address"), &rpc->address)) {
+    } else if (!ip_parse(rpc->question.address, &rpc->address)) {
         refuse(rpc, RPC_CODE_OTHER, "The inquiry has no address");
     } else if (strcmp(question, RPC_BACKENDS) == 0) {
         rpc->reading = (struct counters_request){.data = rpc, .done = on_counted};
         counters_read(rpcs->sources.counters, &rpc->reading);
     } else if (strcmp(question, RPC_CONNECTIONS) == 0) {
-        rpc->project =
-            text_of(item, "project")[0] != '\0' ? xstrdup(text_of(item, "project")) : NULL;
         rpc->reading = (struct counters_request){.data = rpc, .done = on_hosts_counted};
         counters_read(rpcs->sources.counters, &rpc->reading);
     } else if (strcmp(question, RPC_LISTING) == 0) {
-        start_listing(rpc, item);
+        start_listing(rpc);
     } else if (strcmp(question, RPC_SERVED) == 0) {
         client_evidence_write(rpcs->sources.client_evidence, &rpc->address, &rpc->writer);
         finish(rpc);
@@ -382,17 +347,36 @@ static void begin(struct rpcs *rpcs, const json_t *item)
     }
 }
 
+static void take_question(struct rpcs *rpcs, json_t *json)
+{
+    struct error error;
+    struct rpc *rpc;
+
+    if (rpcs->n_open == RPCS_MAX + FLOW_RPCS_MAX + HEALTH_RPCS_MAX + LISTING_RPCS_MAX) {
+        log_lost("Too many are open");
+        return;
+    }
+    rpcs->n_open++;
+    rpc = xcalloc(1, sizeof *rpc);
+    rpc->rpcs = rpcs;
+    rpc->asked_ms = clock_monotonic_us() / 1000;
+    queue_init(&rpc->link);
+    if (json_type_read(&rpc_question_json, json, JSON_MODE_MESSAGE, &rpc->arena, &rpc->question,
+                       NULL, &error) == ERROR_NONE) {
+        begin(rpc);
+    } else {
+        log_lost(error.message);
+        free_rpc(rpc);
+    }
+}
+
 static void start_poll(uv_timer_t *timer)
 {
     struct rpcs *rpcs = timer->data;
-    struct error error;
 
     buffer_reset(&rpcs->poll.body);
     buffer_append_string(&rpcs->poll.body, "{}");
-    if (caller_send(&rpcs->poll, &error) != ERROR_NONE) {
-        log_lost(error.message);
-        uv_timer_start(timer, start_poll, RPC_RETRY_MS, 0);
-    }
+    caller_send(&rpcs->poll);
 }
 
 static void on_polled(void *data, const json_t *metadata)
@@ -400,7 +384,7 @@ static void on_polled(void *data, const json_t *metadata)
     struct rpcs *rpcs = data;
 
     for (size_t i = 0; i < json_array_size(metadata); i++) {
-        begin(rpcs, json_array_get(metadata, i));
+        take_question(rpcs, json_array_get(metadata, i));
     }
     uv_timer_start(&rpcs->timer, start_poll, json_is_array(metadata) ? 0 : RPC_RETRY_MS, 0);
 }

@@ -2,13 +2,9 @@
  * (doc/development/traffic-protocol.md). All functions run on the loop.
  *
  * An answer is a JSON object of at most 1 MiB, which lbstated passes on unchanged. The asker may be
- * of another release. The RPCs and their answers are:
+ * of another release. entity/rpc_body.h declares the questions and most answers:
  *
- *     backends     "backends" has the health and the connections of each backend on this node, and
- *                  "checks" the effective settings of each checked port. target_figures.h writes
- *                  "targets", or "targets_unknown" says why it couldn't. The lists may be cut.
- *                  "connections", "refused" and "second_tries" are the address' totals. Behind
- *                  BGP there are also "offer", "offer_reason" and the record's "revision".
+ *     backends     struct rpc_backends, and a struct rpc_backend for each name in "backends"
  *     check, visit ondemand/ondemand_check.h
  *     connections  host_counts.h
  *     flows        doc/development/direct-return.md; copies_answer() adds "copies",

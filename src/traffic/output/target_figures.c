@@ -1,5 +1,7 @@
 #include "traffic/output/target_figures.h"
 
+#include "base/xalloc.h"
+#include "entity/rpc_body.mapper.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/kernel/sets.h"
 
@@ -53,24 +55,20 @@ static const char *name_result(enum probe_cause cause, const struct check_settin
     return probe_cause_is_role(cause, settings) ? "other role" : "failed";
 }
 
-static void write_probes(struct json_writer *w, const struct figures *figures, size_t check)
+static void add_probes(struct rpc_target *row, const struct figures *figures, size_t check)
 {
     const struct health *health = figures->health;
     const struct service *service = health->service;
     const struct probe_history history = health_get_history(health, check);
 
-    json_write_integer_member(
-        w, "second_tries",
-        (int64_t)(figures->n_resets[check] + health_get_n_diverted(health, check)));
-    json_write_integer_member(w, "failed_checks", history.n_failures);
-    if (history.started_ms != 0) {
-        json_write_member(
-            w, "last_probe",
-            name_result(history.cause, &service->settings[service->checks[check].settings]));
-        json_write_integer_member(
-            w, "last_probe_age_ms",
-            (int64_t)(figures->asked_ms - MIN(figures->asked_ms, history.started_ms)));
-    }
+    row->is_checked = true;
+    row->second_tries = (int64_t)(figures->n_resets[check] + health_get_n_diverted(health, check));
+    row->failed_checks = history.n_failures;
+    row->is_probed = history.started_ms != 0;
+    row->last_probe =
+        name_result(history.cause, &service->settings[service->checks[check].settings]);
+    row->last_probe_age_ms =
+        (int64_t)(figures->asked_ms - MIN(figures->asked_ms, history.started_ms));
 }
 
 static uint64_t get_weight(const struct plan *plan, const struct service_port *port,
@@ -95,17 +93,16 @@ static void write_port(struct json_writer *w, const struct figures *figures,
         const uint64_t weight = get_weight(figures->plan, port, target);
         /* A small share is rounded up to 1, so that 0 means no new connections. */
         const uint64_t percent = weight == 0 ? 0 : MAX((100 * weight + sum / 2) / MAX(sum, 1), 1);
+        struct rpc_target row = {.protocol = ip_protocol_name(port->protocol),
+                                 .listen_port = port->first,
+                                 .backend = figures->record->backends[target->backend].name,
+                                 .target_port = target->port != 0 ? target->port : port->first,
+                                 .share_percent = (int64_t)percent};
 
-        json_write_object_begin(w);
-        json_write_member(w, "protocol", ip_protocol_name(port->protocol));
-        json_write_integer_member(w, "listen_port", port->first);
-        json_write_member(w, "backend", figures->record->backends[target->backend].name);
-        json_write_integer_member(w, "target_port", target->port != 0 ? target->port : port->first);
-        json_write_integer_member(w, "share_percent", (int64_t)percent);
         if (service_check_of(service, target) != NULL) {
-            write_probes(w, figures, target->check);
+            add_probes(&row, figures, target->check);
         }
-        json_write_object_end(w);
+        rpc_target_to_json(w, &row);
     }
 }
 
@@ -114,14 +111,10 @@ int target_figures_write(struct json_writer *w, const struct health *health,
                          uint64_t asked_ms, size_t size_limit, struct error *error)
 {
     const struct service *service = health->service;
-    struct figures figures = {health,     plan,
-                              record,     asked_ms,
-                              size_limit, calloc(service->n_checks + 1, sizeof(uint64_t))};
+    struct figures figures = {health,   plan,       record,
+                              asked_ms, size_limit, xcalloc(service->n_checks, sizeof(uint64_t))};
 
     assert(health->version == record->version);
-    if (figures.n_resets == NULL) {
-        return error_no_memory(error);
-    }
     if (service->n_checks > 0 && read_resets(&figures, error) != ERROR_NONE) {
         free(figures.n_resets);
         return (int)error->code;

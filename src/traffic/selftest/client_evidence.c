@@ -63,7 +63,6 @@ static void give_up(struct client_evidence *client_evidence)
 static void send_next(struct client_evidence *client_evidence)
 {
     struct client_evidence_question *question;
-    struct error error;
 
     if (client_evidence->caller.is_busy || queue_empty(&client_evidence->waiting)) {
         return;
@@ -72,10 +71,7 @@ static void send_next(struct client_evidence *client_evidence)
     snprintf(client_evidence->path, sizeof client_evidence->path,
              "/internal/traffic/partners/%" PRIu64 "/served/%s", question->member_id,
              IP_TEXT(&question->address));
-    if (caller_send(&client_evidence->caller, &error) != ERROR_NONE) {
-        give_up(client_evidence);
-        return;
-    }
+    caller_send(&client_evidence->caller);
     queue_remove(&question->link);
     client_evidence->asked = question;
 }

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/json_read.h"
 #include "base/log.h"
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -130,15 +131,13 @@ static void on_done(struct peer_request *request)
     json_decref(response);
 }
 
-int caller_send(struct caller *caller, struct error *error)
+void caller_send(struct caller *caller)
 {
     struct peer_request *request = &caller->request;
     unsigned timeout_ms = MAX(caller->options.timeout_ms, caller->is_slow ? SLOW_TIMEOUT_MS : 0);
 
     assert(!caller->is_busy);
-    if (buffer_failed(&caller->body)) {
-        return error_no_memory(error);
-    }
+    xalloc_check_buffer(&caller->body);
     snprintf(caller->timeout, sizeof caller->timeout, "%u", timeout_ms);
     caller->is_busy = true;
     caller->sent_us = clock_monotonic_us();
@@ -153,5 +152,4 @@ int caller_send(struct caller *caller, struct error *error)
     request->deadline_us = caller->sent_us + 2000 * (uint64_t)timeout_ms;
     request->done = on_done;
     peers_submit(caller->peers, request);
-    return ERROR_NONE;
 }

@@ -48,7 +48,7 @@ MUST_CHECK int caller_open(struct caller *caller, const struct caller_options *o
 /* CALLER may be zeroed. DONE isn't called any more. CALLER must live until the loop has ended. */
 void caller_close(struct caller *caller);
 
-/* Sends a request with BODY, which is emptied afterwards. ERROR_NO_MEMORY: BODY is incomplete. */
-MUST_CHECK int caller_send(struct caller *caller, struct error *error);
+/* Sends a request with BODY, which is emptied afterwards. */
+void caller_send(struct caller *caller);
 
 #endif

@@ -95,10 +95,10 @@ int own_copy_advance(struct own_copy *copy, struct error *error)
     if (rv != ERROR_NONE || copy->due_us == 0 || clock_monotonic_us() < copy->due_us) {
         return rv;
     }
-    if (vips->member_id == 0) {
-        return copy->identity.is_busy ? ERROR_NONE : caller_send(&copy->identity, error);
+    if (vips->member_id == 0 && !copy->identity.is_busy) {
+        caller_send(&copy->identity);
     }
-    if (vips->catalog.is_loaded || copy->has_followed) {
+    if (vips->member_id == 0 || vips->catalog.is_loaded || copy->has_followed) {
         return ERROR_NONE;
     }
     copy->has_followed = true;

@@ -194,7 +194,7 @@ static const char *phase_of(const struct session *session)
                                                                                        : "starting";
 }
 
-static int renew_lease(struct session *session, uint64_t now_us, struct error *error)
+static void renew_lease(struct session *session, uint64_t now_us)
 {
     bool is_stopping = session->stop == SESSION_STOP_WANTED;
     bool has_news = session->vips->has_news || findings_have_news(session->vips->findings);
@@ -202,7 +202,7 @@ static int renew_lease(struct session *session, uint64_t now_us, struct error *e
 
     if (session->lease.is_busy || session->stop == SESSION_STOP_SENT ||
         (now_us < session->lease_due_us && !has_news && !is_stopping)) {
-        return ERROR_NONE;
+        return;
     }
     if (is_stopping) {
         session->stop = SESSION_STOP_SENT;
@@ -213,7 +213,7 @@ static int renew_lease(struct session *session, uint64_t now_us, struct error *e
     left_ms = reports_write_lease(session->vips, phase_of(session), &session->lease.body);
     session->vips->has_news = false;
     session->lease_due_us = after_ms(now_us, MIN(left_ms + 1, LEASE_INTERVAL_MS));
-    return caller_send(&session->lease, error);
+    caller_send(&session->lease);
 }
 
 /* True: health reports can be sent. A leaving node sends none: the leader deletes the health of
@@ -295,11 +295,13 @@ int session_advance(struct session *session, struct error *error)
     rv = rv != ERROR_NONE ? rv : vips_settle(session->vips, error);
     now_us = clock_monotonic_us();
     rv = rv != ERROR_NONE ? rv : confirm(session, now_us, error);
-    rv = rv != ERROR_NONE ? rv : renew_lease(session, now_us, error);
+    if (rv == ERROR_NONE) {
+        renew_lease(session, now_us);
+    }
     if (rv == ERROR_NONE && has_reports(session) && now_us >= session->health_due_us) {
         reports_write_health(session->vips, &session->vips->reports, &session->reported,
                              &session->health.body);
-        rv = caller_send(&session->health, error);
+        caller_send(&session->health);
     }
     if (is_leaving(session)) {
         end_leaving(session, now_us);

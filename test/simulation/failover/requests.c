@@ -127,9 +127,8 @@ void caller_close(struct caller *caller)
     buffer_close(&caller->body);
 }
 
-int caller_send(struct caller *caller, struct error *error)
+void caller_send(struct caller *caller)
 {
-    (void)error;
     assert(!caller->is_busy);
     caller->is_busy = true;
     caller->sent_us = clock_monotonic_us();
@@ -139,5 +138,4 @@ int caller_send(struct caller *caller, struct error *error)
     } else {
         wakeup_set(&caller->peers->wakeup, 1 + random_below(3), on_request);
     }
-    return ERROR_NONE;
 }

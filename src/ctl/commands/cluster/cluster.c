@@ -10,6 +10,7 @@
 #include "ctl/io/text.h"
 #include "ctl/io/xjson.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -134,27 +135,22 @@ static void print_remark(const struct ctl *ctl, const char *lead, struct buffer 
 static bool is_last_node(struct ctl *ctl, const char *name)
 {
     struct lbstate_error ignored;
-    const json_t *members;
+    struct status_reading status = {0};
     bool is_node = false;
     bool has_other = false;
-    json_t *status;
 
-    if (traffic_read_status(ctl, &status, &ignored) != LBSTATE_OK) {
-        return false;
-    }
-    members = json_object_get(status, "members");
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *member = json_array_get(members, i);
-        bool runs = json_is_true(json_object_get(json_object_get(member, "lease"), "fresh"));
+    (void)traffic_read_status(ctl, &status, &ignored);
+    for (size_t i = 0; i < status.body.n_members; i++) {
+        const struct status_node *member = &status.body.members[i];
 
-        if (member_is(member, "name", name)) {
-            is_node = runs || member_integer(member, "held_addresses") > 0;
+        if (strcmp(member->name, name) == 0) {
+            is_node = traffic_lease_of(member)->fresh || member->n_held > 0;
         } else {
-            has_other |= runs;
+            has_other |= traffic_lease_of(member)->fresh;
         }
     }
-    is_node &= member_integer(status, "served_addresses") > 0;
-    json_decref(status);
+    is_node &= status.body.served_addresses > 0;
+    status_reading_close(&status);
     return is_node && !has_other;
 }
 
@@ -236,10 +232,12 @@ static void warn_of_kept_addresses(struct ctl *ctl, const char *name)
 {
     struct lbstate_error error;
     struct buffer text = {0};
-    json_int_t n_held;
-    json_t *status;
+    struct status_reading status = {0};
+    const struct status_node *member;
+    json_t *json;
 
-    if (record_get(ctl, "/internal/traffic/status", &status, NULL, &error) != LBSTATE_OK) {
+    if (record_get(ctl, "/internal/traffic/status", &json, NULL, &error) != LBSTATE_OK ||
+        status_reading_take(&status, json, &error) != LBSTATE_OK) {
         if (error.code != LBSTATE_REFUSED || error.http_status != 404) {
             buffer_printf(&text,
                           "It is unknown whether addresses stay on %s: %s. See `lbctl status` "
@@ -249,19 +247,19 @@ static void warn_of_kept_addresses(struct ctl *ctl, const char *name)
         }
         return;
     }
-    n_held = member_integer(traffic_find_member(status, name), "held_addresses");
-    if (status_problems_append_kept(&text, status, name)) {
+    member = traffic_find_member(&status.body, name);
+    if (status_problems_append_kept(&text, &status.body, name)) {
         fflush(ctl->out);
         fputs(xalloc_string(&text), ctl->err);
         buffer_close(&text);
-    } else if (n_held > 0) {
+    } else if (member != NULL && member->n_held > 0) {
         buffer_printf(&text,
-                      "%s keeps %" JSON_INTEGER_FORMAT " of its addresses. See `lbctl status` "
+                      "%s keeps %" PRId64 " of its addresses. See `lbctl status` "
                       "before you stop it.",
-                      name, n_held);
+                      name, member->n_held);
         print_remark(ctl, "Warning", &text);
     }
-    json_decref(status);
+    status_reading_close(&status);
 }
 
 int verb_cluster_evacuate(struct ctl *ctl, struct lbstate_error *error)

@@ -253,40 +253,42 @@ int backend_survey_add(struct ctl *ctl, struct backend_survey *survey, size_t si
                        struct lbstate_error *error)
 {
     const bool was_asked = survey->listed_size >= SURVEY_SIZE_MIN;
+    json_t *json = NULL;
     int rv;
 
     survey->listed_size += size;
     if (was_asked || survey->listed_size < SURVEY_SIZE_MIN) {
         return LBSTATE_OK;
     }
-    rv = record_get_v2(ctl, NULL, "/internal/traffic/status", &survey->status, NULL, error);
+    rv = record_get_v2(ctl, NULL, "/internal/traffic/status", &json, NULL, error);
+    rv = rv != LBSTATE_OK ? rv : status_reading_take(&survey->status, json, error);
     return rv == LBSTATE_REFUSED ? LBSTATE_OK : rv;
 }
 
-/* The list of STATUS may be truncated, and an earlier release has none. */
-static bool may_list(const json_t *status, const char *count_key, const char *list_key,
-                     const char *network)
+/* The list may be cut. */
+static bool may_list(const struct status_marked *list, size_t n, int64_t n_all, const char *network)
 {
-    const json_t *list = json_object_get(status, list_key);
-    bool may = !json_is_array(list) ||
-               member_integer(status, count_key) != (json_int_t)json_array_size(list);
+    bool may = n_all != (int64_t)n;
 
-    for (size_t i = 0; !may && i < json_array_size(list); i++) {
-        may = member_is(json_array_get(list, i), "network", network);
+    for (size_t i = 0; !may && i < n; i++) {
+        may = strcmp(list[i].place.network, network) == 0;
     }
     return may;
 }
 
 bool backend_survey_may_have_marks(const struct backend_survey *survey, const char *network)
 {
-    return may_list(survey->status, "inactive_backends", "inactive", network) ||
-           may_list(survey->status, "weighted_backends", "weighted", network) ||
-           may_list(survey->status, "backup_backends", "backups", network);
+    const struct traffic_status *status = &survey->status.body;
+
+    return !status->lists_backups ||
+           may_list(status->inactive, status->n_inactive, status->inactive_backends, network) ||
+           may_list(status->weighted, status->n_weighted, status->weighted_backends, network) ||
+           may_list(status->backups, status->n_backups, status->backup_backends, network);
 }
 
 void backend_survey_close(struct backend_survey *survey)
 {
-    json_decref(survey->status);
+    status_reading_close(&survey->status);
     *survey = (struct backend_survey){0};
 }
 

@@ -6,6 +6,7 @@
 #define LBSTATE_CTL_BACKEND_STATE_H
 
 #include "base/buffer.h"
+#include "ctl/commands/traffic/traffic_read.h"
 #include "ctl/ctl.h"
 
 #include <jansson.h>
@@ -56,7 +57,7 @@ bool backend_state_has_drain(json_t *states);
 /* Tells a long list which networks need no backend_state_of_network(). It begins zeroed. */
 struct backend_survey {
     size_t listed_size;
-    json_t *status; /* NULL: it wasn't asked for, or was refused. */
+    struct status_reading status; /* None: it wasn't asked for, or was refused. */
 };
 
 /* Notes that SIZE more bytes of load balancers were listed. Once the list is long, asks for the status

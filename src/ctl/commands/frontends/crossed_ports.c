@@ -158,11 +158,11 @@ static void append_port_command(struct buffer *out, const struct arguments *argu
     buffer_append_string(out, "  lbctl lb port set ");
     if (project != NULL) {
         buffer_append_string(out, "--project ");
-        text_escape(out, project, strlen(project));
+        text_escape_string(out, project);
         buffer_append_char(out, ' ');
     }
     for (size_t i = 0; i < 2; i++) {
-        text_escape(out, arguments->words[i], strlen(arguments->words[i]));
+        text_escape_string(out, arguments->words[i]);
         buffer_append_char(out, ' ');
     }
     buffer_printf(out, "%s:%s", member_text(port, "protocol"), member_text(port, "listen_port"));

@@ -135,7 +135,7 @@ static int add_pages(const struct survey *survey, const char *member, const char
         rv = get_page(survey->ctl, member, project, first, &page, error);
         client_copy_text(sample->silence, sizeof sample->silence, member_text(page, "unanswered"));
         client_copy_text(first, sizeof first, member_text(page, "next"));
-        sample->is_busy = traffic_is_busy(page);
+        sample->is_busy = member_is(page, "code", RPC_CODE_BUSY);
         take_page(survey, page, sample);
         json_decref(page);
     }

@@ -6,6 +6,7 @@
 #include "ctl/commands/record.h"
 #include "ctl/commands/traffic/stored_health.h"
 #include "ctl/commands/traffic/traffic_read.h"
+#include "rules/traffic/health.h"
 
 #include <string.h>
 
@@ -33,32 +34,29 @@ static bool needs_question(const struct host_probes *probes, const struct invent
 }
 
 /* A diverted backend refuses its clients, although its check of another port may pass. */
-static bool has_passed(const json_t *answer, const char *backend, int64_t age_max_ms)
+static bool has_passed(struct traffic_question *question, const char *backend, int64_t age_max_ms)
 {
-    const json_t *figures = json_object_get(json_object_get(answer, "backends"), backend);
-    const json_t *targets = json_object_get(answer, "targets");
+    struct rpc_backend figures;
 
-    for (size_t i = 0; i < json_array_size(targets); i++) {
-        const json_t *target = json_array_get(targets, i);
+    for (size_t i = 0; i < question->backends.n_targets; i++) {
+        const struct rpc_target *target = &question->backends.targets[i];
 
-        if (member_is(target, "backend", backend) &&
-            json_object_get(target, "failed_checks") != NULL &&
-            (json_object_get(target, "last_probe") == NULL ||
-             member_is(target, "last_probe", "failed") ||
-             member_integer(target, "last_probe_age_ms") > age_max_ms)) {
+        if (strcmp(target->backend, backend) == 0 && target->is_checked &&
+            (!target->is_probed || strcmp(target->last_probe, "failed") == 0 ||
+             target->last_probe_age_ms > age_max_ms)) {
             return false;
         }
     }
-    return !member_flag(figures, "diverted") && !member_is(figures, "health", "offline") &&
-           !member_is(figures, "health", "degraded");
+    return !traffic_get_backend(question, backend, &figures) ||
+           (!figures.diverted && !backend_health_has_failed(figures.health));
 }
 
 /* False: ENTRY has an obstacle, which is then in PROBES. */
 static bool take_answer(struct host_probes *probes, const struct inventory_entry *entry,
-                        const json_t *answer, int64_t age_max_ms)
+                        struct traffic_question *question, int64_t age_max_ms)
 {
-    const char *silence = member_text(
-        answer, json_object_get(answer, "unanswered") != NULL ? "unanswered" : "targets_unknown");
+    const char *silence = question->refusal.cause[0] != '\0' ? question->refusal.cause
+                                                             : question->backends.targets_unknown;
 
     if (silence[0] != '\0') {
         snprintf(probes->obstacle, sizeof probes->obstacle,
@@ -68,7 +66,7 @@ static bool take_answer(struct host_probes *probes, const struct inventory_entry
     for (size_t i = 0; i < entry->lb->n_backends; i++) {
         const struct lbstate_backend *backend = &entry->lb->backends[i];
 
-        if (is_awaited(probes, backend) && !has_passed(answer, backend->name, age_max_ms)) {
+        if (is_awaited(probes, backend) && !has_passed(question, backend->name, age_max_ms)) {
             snprintf(probes->obstacle, sizeof probes->obstacle,
                      "A target of %.64s hasn't passed a new probe", entry->address);
             return false;
@@ -106,11 +104,10 @@ static int ask_next(struct host_probes *probes, const struct inventory *inventor
     rv = rv != LBSTATE_OK ? rv : waited;
     for (size_t i = 0; i < n; i++) {
         if (rv == LBSTATE_OK && indexes[i] < next &&
-            !take_answer(probes, &inventory->entries[indexes[i]], questions[i].answer,
-                         age_max_ms)) {
+            !take_answer(probes, &inventory->entries[indexes[i]], &questions[i], age_max_ms)) {
             next = indexes[i];
         }
-        json_decref(questions[i].answer);
+        traffic_question_close(&questions[i]);
     }
     probes->n_passed = rv == LBSTATE_OK ? next : probes->n_passed;
     return rv;

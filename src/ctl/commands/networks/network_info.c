@@ -16,7 +16,7 @@ static int state_path(struct ctl *ctl, char **ret_path, struct lbstate_error *er
 
 static void append_text(struct buffer *out, const char *text)
 {
-    text_escape(out, text, strlen(text));
+    text_escape_string(out, text);
 }
 
 static void append_line(struct buffer *out, const char *label, const char *text)

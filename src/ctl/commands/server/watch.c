@@ -79,7 +79,7 @@ static int read_options(const struct ctl *ctl, struct lbstate_watch_options *opt
 static void append_escaped(struct buffer *line, const char *before, const char *text)
 {
     buffer_append_string(line, before);
-    text_escape(line, text, strlen(text));
+    text_escape_string(line, text);
 }
 
 static const char *description_of(const struct lbstate_change *change)

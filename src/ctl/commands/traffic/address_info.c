@@ -9,113 +9,103 @@
 
 #include <string.h>
 
-static json_t *new_report(const json_t *member, const char *state, const char *cause)
+static json_t *new_report(const struct status_node *member, const char *state, const char *cause)
 {
-    return json_pack("{ss ss ss}", "name", member_text(member, "name"), "state", state, "cause",
-                     cause);
+    return json_pack("{ss ss ss}", "name", member->name, "state", state, "cause", cause);
 }
 
 /* NULL: LEASE doesn't refuse ADDRESS. */
-static const json_t *find_refusal(const json_t *lease, const char *address)
+static const struct lease_refusal *find_refusal(const struct lease_body *lease, const char *address)
 {
-    const json_t *refused = json_object_get(lease, "refused");
-
-    for (size_t i = 0; i < json_array_size(refused); i++) {
-        if (member_is(json_array_get(refused, i), "address", address)) {
-            return json_array_get(refused, i);
+    for (size_t i = 0; i < lease->n_refused; i++) {
+        if (strcmp(lease->refused[i].address, address) == 0) {
+            return &lease->refused[i];
         }
     }
     return NULL;
 }
 
 /* Such a finding is what the member meets as a client, and no fault of its own. */
-static bool is_of_self_test(const json_t *finding)
+static bool is_of_self_test(const struct lease_finding *finding)
 {
-    return member_is(finding, "topic", "self_test");
+    return strcmp(finding->topic, "self_test") == 0;
 }
 
-static bool concerns(const json_t *finding, const char *address)
+static bool concerns(const struct lease_finding *finding, const char *address)
 {
-    return member_is(finding, "address", address) || member_is(finding, "address", "");
+    return strcmp(finding->address, address) == 0 || finding->address[0] == '\0';
 }
 
 /* Returns why the member with the fresh LEASE can't serve ADDRESS, or NULL. */
-static const char *find_fault(const json_t *lease, const char *address)
+static const char *find_fault(const struct lease_body *lease, const char *address)
 {
-    const json_t *refusal = find_refusal(lease, address);
-    const json_t *findings = json_object_get(lease, "findings");
+    const struct lease_refusal *refusal = find_refusal(lease, address);
 
-    if (member_text(lease, "failure")[0] != '\0') {
-        return member_text(lease, "failure");
+    if (lease->failure[0] != '\0') {
+        return lease->failure;
     }
-    if (member_integer(lease, "level") == 0) {
+    if (lease->level == 0) {
         return "Its lbtrafficd is too old for floating addresses";
     }
     if (refusal != NULL) {
-        return member_text(refusal, "reason");
+        return refusal->reason;
     }
-    for (size_t i = 0; i < json_array_size(findings); i++) {
-        const json_t *finding = json_array_get(findings, i);
+    for (size_t i = 0; i < lease->n_findings; i++) {
+        const struct lease_finding *finding = &lease->findings[i];
 
-        if (!member_is(finding, "severity", "warning") && !is_of_self_test(finding) &&
+        if (finding->severity != FINDING_WARNING && !is_of_self_test(finding) &&
             concerns(finding, address)) {
-            return member_text(finding, "cause");
+            return finding->cause;
         }
     }
     return NULL;
 }
 
 /* Returns the cause of the member's first own finding about ADDRESS in LEASE, or "". */
-static const char *find_warning(const json_t *lease, const char *address)
+static const char *find_warning(const struct lease_body *lease, const char *address)
 {
-    const json_t *findings = json_object_get(lease, "findings");
-
-    for (size_t i = 0; i < json_array_size(findings); i++) {
-        const json_t *finding = json_array_get(findings, i);
-
-        if (member_is(finding, "address", address) && !is_of_self_test(finding)) {
-            return member_text(finding, "cause");
+    for (size_t i = 0; i < lease->n_findings; i++) {
+        if (strcmp(lease->findings[i].address, address) == 0 &&
+            !is_of_self_test(&lease->findings[i])) {
+            return lease->findings[i].cause;
         }
     }
     return "";
 }
 
 /* Returns why the self-test of ADDRESS fails by LEASE, or "". */
-static const char *find_self_test(const json_t *lease, const char *address)
+static const char *find_self_test(const struct aged_lease *lease, const char *address)
 {
-    const json_t *findings = json_object_get(lease, "findings");
-
-    for (size_t i = 0; member_flag(lease, "fresh") && i < json_array_size(findings); i++) {
-        const json_t *finding = json_array_get(findings, i);
+    for (size_t i = 0; lease->fresh && i < lease->body.n_findings; i++) {
+        const struct lease_finding *finding = &lease->body.findings[i];
 
         if (is_of_self_test(finding) && concerns(finding, address)) {
-            return member_text(finding, "cause");
+            return finding->cause;
         }
     }
     return "";
 }
 
-/* MEMBER is one of the status. The result is for xjson_append(). */
-static json_t *judge_member(const json_t *member, const char *address)
+/* The result is for xjson_append(). */
+static json_t *judge_member(const struct status_node *member, const char *address)
 {
-    const json_t *lease = json_object_get(member, "lease");
+    const struct lease_body *lease = &traffic_lease_of(member)->body;
+    const struct lease_refusal *refusal = find_refusal(lease, address);
     const char *fault;
 
-    if (!member_flag(lease, "fresh")) {
+    if (!traffic_lease_of(member)->fresh) {
         return new_report(member, "unknown", "Its lbtrafficd sends no report");
     }
     fault = find_fault(lease, address);
     if (fault != NULL) {
-        bool has_other_role = member_text(lease, "failure")[0] == '\0' &&
-                              member_flag(find_refusal(lease, address), "other_role");
+        bool has_other_role = lease->failure[0] == '\0' && refusal != NULL && refusal->other_role;
 
         return new_report(member, has_other_role ? "other role" : "failing", fault);
     }
-    if (member_flag(member, "evacuated")) {
+    if (member->evacuated) {
         return new_report(member, "evacuated", "It takes no address until `lbctl cluster restore`");
     }
-    if (member_flag(lease, "omits_unfit") ||
-        json_array_size(json_object_get(lease, "omitted_gateway_routes")) > 0) {
+    if (lease->omits_unfit || lease->n_omitted_gateway_routes > 0) {
         return new_report(member, "unknown", "It has more faults than fit into its report");
     }
     return new_report(member, "ok", find_warning(lease, address));
@@ -125,22 +115,20 @@ static json_t *judge_member(const json_t *member, const char *address)
 static int add_members(struct traffic_reader *reader, const char *address, json_t *info,
                        struct lbstate_error *error)
 {
-    json_t *status = NULL;
-    const json_t *members;
+    struct status_reading status = {0};
     json_t *reports;
     int rv = traffic_read_optional_status(reader, &status, error);
 
-    if (rv != LBSTATE_OK || status == NULL) {
+    if (status.json == NULL) {
         return rv;
     }
-    traffic_update_stranded(info, status);
-    traffic_add_stand_in(info, status);
-    members = json_object_get(status, "members");
+    traffic_update_stranded(info, &status.body);
+    traffic_add_stand_in(info, &status.body);
     reports = json_array();
     xjson_set(info, "members", reports);
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *member = json_array_get(members, i);
-        const char *self_test = find_self_test(json_object_get(member, "lease"), address);
+    for (size_t i = 0; i < status.body.n_members; i++) {
+        const struct status_node *member = &status.body.members[i];
+        const char *self_test = find_self_test(traffic_lease_of(member), address);
         json_t *report = judge_member(member, address);
 
         xjson_append(reports, report);
@@ -148,17 +136,16 @@ static int add_members(struct traffic_reader *reader, const char *address, json_
             xjson_set(report, "self_test", json_string(self_test));
         }
     }
-    json_decref(status);
+    status_reading_close(&status);
     return LBSTATE_OK;
 }
 
 static void append_report(struct buffer *out, const json_t *report)
 {
-    const char *name = traffic_member_name(member_text(report, "name"));
     bool is_ok = member_is(report, "state", "ok");
 
     buffer_append_string(out, "  ");
-    text_escape(out, name, strlen(name));
+    traffic_text_name(out, member_text(report, "name"));
     if (is_ok && member_is(report, "cause", "")) {
         buffer_append_string(out, ": reports no fault\n");
     } else {

@@ -4,8 +4,11 @@
 #include "ctl/commands/traffic/offerers.h"
 #include "ctl/commands/traffic/traffic_text.h"
 #include "ctl/io/format.h"
+#include "ctl/io/text.h"
 #include "ctl/io/xjson.h"
+#include "rules/traffic/health.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 /* The wait is shorter in the own view, because the command has already waited for a leader. */
@@ -14,72 +17,65 @@
 
 #define NUMBER_SIZE 24
 
-/* The same words as the holder's, from the statuses that it has stored for the ports of NAME. */
-static const char *stored_health(const json_t *health, const char *name)
+/* Counts the ports of the backend NAME in STORED, which is the member "backend_health". */
+static struct backend_health count_stored(const json_t *stored, const char *name)
 {
-    const json_t *ports = json_object_get(json_object_get(health, name), "ports");
-    size_t n = json_array_size(ports);
-    size_t n_online = 0;
-    size_t n_offline = 0;
+    const json_t *ports = json_object_get(json_object_get(stored, name), "ports");
+    struct backend_health health = {.n_all = json_array_size(ports)};
 
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < health.n_all; i++) {
         const json_t *port = json_array_get(ports, i);
-        const char *status =
-            member_flag(port, "other_role") ? "online" : member_text(port, "status");
 
-        n_online += strcmp(status, "online") == 0;
-        n_offline += strcmp(status, "offline") == 0;
-    }
-    if (n == 0) {
-        return "unchecked";
-    }
-    if (n_offline > 0) {
-        return n_offline == n ? "offline" : "degraded";
-    }
-    return n_online == n ? "online" : "unknown";
-}
-
-static bool has_only_other_roles(const json_t *health, const char *name)
-{
-    const json_t *ports = json_object_get(json_object_get(health, name), "ports");
-
-    for (size_t i = 0; i < json_array_size(ports); i++) {
-        if (!member_flag(json_array_get(ports, i), "other_role")) {
-            return false;
+        if (member_flag(port, "other_role")) {
+            health.n_other_role++;
+        } else {
+            health.n_online += member_is(port, "status", "online");
+            health.n_offline += member_is(port, "status", "offline");
         }
     }
-    return json_array_size(ports) > 0;
+    return health;
 }
 
-/* NULL: out of memory. */
-static json_t *new_row(const json_t *backend, const json_t *health, const json_t *answer)
+/* The figures are those of the answer to QUESTION, with the connections of the other OFFERERS. */
+static json_t *new_row(const json_t *backend, const json_t *stored,
+                       struct traffic_question *question, const struct offerers *offerers)
 {
     const char *name = member_text(backend, "name");
-    const json_t *figures = json_object_get(json_object_get(answer, "backends"), name);
+    const struct backend_health health = count_stored(stored, name);
+    struct rpc_backend sum = {.health = backend_health_word(&health)};
+    const bool is_told = traffic_get_backend(question, name, &sum);
 
-    return json_pack("{ss ss ss ss sI sb ss sO? sO? sO*}", "name", name, "target_address",
-                     member_text(backend, "target_address"), "target_port",
-                     member_text(backend, "target_port"), "state", member_text(backend, "state"),
-                     "weight", member_integer(backend, "weight"), "backup",
-                     member_flag(backend, "backup"), "health",
-                     figures != NULL ? member_text(figures, "health") : stored_health(health, name),
-                     "open_connections", json_object_get(figures, "open_connections"),
-                     "total_connections", json_object_get(figures, "total_connections"), "diverted",
-                     json_object_get(figures, "diverted"));
+    for (size_t i = 0; i < offerers->n; i++) {
+        struct traffic_question *other = &offerers->all[i];
+        struct rpc_backend more;
+
+        if (other != question && offerers_has_offer(other) &&
+            traffic_get_backend(other, name, &more)) {
+            sum.open_connections += more.open_connections;
+            sum.total_connections += more.total_connections;
+        }
+    }
+    return json_pack(
+        "{ss ss ss ss sI sb ss so so so*}", "name", name, "target_address",
+        member_text(backend, "target_address"), "target_port", member_text(backend, "target_port"),
+        "state", member_text(backend, "state"), "weight", member_integer(backend, "weight"),
+        "backup", member_flag(backend, "backup"), "health", sum.health, "open_connections",
+        is_told ? json_integer(sum.open_connections) : json_null(), "total_connections",
+        is_told ? json_integer(sum.total_connections) : json_null(), "diverted",
+        sum.diverted ? json_true() : NULL);
 }
 
-/* Returns why there are no counts, or JSON's null. NULL: out of memory. */
+/* Returns why there are no counts, or JSON's null. */
 static json_t *new_reason(const struct traffic_question *question)
 {
     if (question->answer == NULL) {
         return json_string("The address has no holder");
     }
-    if (json_object_get(question->answer, "unanswered") == NULL) {
+    if (question->refusal.cause[0] == '\0') {
         return json_null();
     }
-    return json_sprintf("The holder wasn't heard. %s. %s",
-                        member_text(question->answer, "unanswered"),
-                        member_text(question->answer, "remedy"));
+    return json_sprintf("The holder wasn't heard. %s. %s", question->refusal.cause,
+                        question->refusal.remedy);
 }
 
 static unsigned choose_timeout_ms(const struct traffic_reader *reader)
@@ -98,59 +94,18 @@ static int ask_holder(const struct traffic_reader *reader, struct traffic_questi
     return rv != LBSTATE_OK ? rv : traffic_await(reader, question, 1, error);
 }
 
-/* Adds the connections in ANSWER to those in SUM. */
-static void add_connections(json_t *sum, const json_t *answer)
+/* Returns the question to the member of HOLDER, unless only another one has figures and an offer. */
+static struct traffic_question *choose(const struct offerers *offerers,
+                                       struct traffic_question *holder)
 {
-    static const char *const keys[] = {"open_connections", "total_connections"};
-    json_t *backends = json_object_get(sum, "backends");
-    const char *name;
-    json_t *figures;
+    struct traffic_question *offerer = NULL;
 
-    json_object_foreach(backends, name, figures)
-    {
-        const json_t *more = json_object_get(json_object_get(answer, "backends"), name);
-
-        for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-            json_integer_set(json_object_get(figures, keys[i]),
-                             member_integer(figures, keys[i]) + member_integer(more, keys[i]));
-        }
+    for (size_t i = offerers->n; i-- > 0;) {
+        holder = strcmp(offerers->all[i].member, holder->member) == 0 ? &offerers->all[i] : holder;
+        offerer = offerers_has_offer(&offerers->all[i]) ? &offerers->all[i] : offerer;
     }
-}
-
-/* Adds "offers" to INFO. QUESTION gets the holder's answer, or else that of a member that offers the
- * address, with the connections of all that do. */
-static int ask_offerers(const struct traffic_reader *reader, json_t *info,
-                        struct traffic_question *question, struct lbstate_error *error)
-{
-    json_t *answers = NULL;
-    int rv = offerers_ask(reader, info, choose_timeout_ms(reader), &answers, error);
-    json_t *sum = json_object_get(answers, question->member);
-    const char *member;
-    json_t *answer;
-
-    if (rv == LBSTATE_OK) {
-        xjson_set(info, "offers", offerers_describe(answers));
-    }
-    json_object_foreach(answers, member, answer)
-    {
-        if (offerers_has_offer(answer) && json_object_get(sum, "backends") == NULL) {
-            sum = answer;
-        } else if (offerers_has_offer(answer) && answer != sum) {
-            add_connections(sum, answer);
-        }
-    }
-    question->answer = json_incref(sum);
-    json_decref(answers);
-    return rv;
-}
-
-static int ask(const struct traffic_reader *reader, json_t *info, struct traffic_question *question,
-               struct lbstate_error *error)
-{
-    if (json_object_get(info, "bgp_members") != NULL) {
-        return ask_offerers(reader, info, question, error);
-    }
-    return question->member[0] != '\0' ? ask_holder(reader, question, error) : LBSTATE_OK;
+    return offerer == NULL || json_object_get(holder->answer, "backends") != NULL ? holder
+                                                                                  : offerer;
 }
 
 static void copy_member(json_t *to, const json_t *from, const char *key)
@@ -163,25 +118,35 @@ static void copy_member(json_t *to, const json_t *from, const char *key)
 int backend_figures_add(const struct traffic_reader *reader, json_t *info, const json_t *lb,
                         struct lbstate_error *error)
 {
-    const char *holder = member_text(json_object_get(info, "holder"), "member");
+    const char *member = member_text(json_object_get(info, "holder"), "member");
     const char *stand_in = member_text(info, "stand_in");
-    struct traffic_question question = {.member = stand_in[0] != '\0' ? stand_in : holder};
+    struct traffic_question holder = {.member = stand_in[0] != '\0' ? stand_in : member};
+    struct traffic_question *question = &holder;
+    struct offerers offerers = {0};
     const json_t *backends = json_object_get(lb, "backends");
-    const json_t *health = json_object_get(info, "backend_health");
-    int rv = ask(reader, info, &question, error);
+    const json_t *stored = json_object_get(info, "backend_health");
     json_t *rows = json_array();
+    int rv = LBSTATE_OK;
 
+    if (json_object_get(info, "bgp_members") != NULL) {
+        rv = offerers_ask(reader, info, choose_timeout_ms(reader), &offerers, error);
+        xjson_set(info, "offers", offerers_describe(&offerers));
+        question = choose(&offerers, &holder);
+    } else if (holder.member[0] != '\0') {
+        rv = ask_holder(reader, &holder, error);
+    }
     xjson_set(info, "backends", rows);
-    xjson_set(info, "connections_unknown", new_reason(&question));
+    xjson_set(info, "connections_unknown", new_reason(question));
     for (size_t i = 0; i < json_array_size(backends); i++) {
-        xjson_append(rows, new_row(json_array_get(backends, i), health, question.answer));
+        xjson_append(rows, new_row(json_array_get(backends, i), stored, question, &offerers));
     }
-    if (json_array_size(json_object_get(question.answer, "checks")) > 0) {
-        xjson_set(info, "checks", json_incref(json_object_get(question.answer, "checks")));
+    if (question->backends.n_checks > 0) {
+        copy_member(info, question->answer, "checks");
     }
-    copy_member(info, question.answer, "targets");
-    copy_member(info, question.answer, "targets_unknown");
-    json_decref(question.answer);
+    copy_member(info, question->answer, "targets");
+    copy_member(info, question->answer, "targets_unknown");
+    offerers_close(&offerers);
+    traffic_question_close(&holder);
     return rv;
 }
 
@@ -196,8 +161,9 @@ static const char *format_number(const json_t *row, const char *key, char out[NU
 /* STORED is the member "backend_health". */
 static void add_row(struct table *table, const json_t *row, const json_t *stored)
 {
-    const bool has_other_role = member_is(row, "health", "online") &&
-                                has_only_other_roles(stored, member_text(row, "name"));
+    const struct backend_health counts = count_stored(stored, member_text(row, "name"));
+    const bool has_other_role =
+        member_is(row, "health", "online") && backend_health_is_other_role(&counts);
     const bool is_diverted = member_flag(row, "diverted") && !member_is(row, "health", "offline");
     char numbers[3][NUMBER_SIZE];
     char state[32];
@@ -218,73 +184,65 @@ static void add_row(struct table *table, const json_t *row, const json_t *stored
     table_add(table, texts);
 }
 
-static void add_target_row(struct table *table, const json_t *target)
+static void add_target_row(struct table *table, const struct rpc_target *target)
 {
-    const bool is_checked = json_object_get(target, "failed_checks") != NULL;
-    char numbers[2][NUMBER_SIZE];
     char port[32];
     char share[32];
-    char probe[64] = "none yet";
-    const char *const texts[] = {
-        port,
-        member_text(target, "backend"),
-        share,
-        is_checked ? format_number(target, "second_tries", numbers[0]) : "",
-        is_checked ? format_number(target, "failed_checks", numbers[1]) : "",
-        is_checked ? probe : ""};
+    char numbers[2][NUMBER_SIZE] = {"", ""};
+    char probe[64] = "";
 
-    snprintf(port, sizeof port, "%.3s/%" JSON_INTEGER_FORMAT, member_text(target, "protocol"),
-             member_integer(target, "listen_port"));
-    snprintf(share, sizeof share, "%" JSON_INTEGER_FORMAT " %%",
-             member_integer(target, "share_percent"));
-    if (json_object_get(target, "last_probe") != NULL) {
-        snprintf(probe, sizeof probe, "%.16s, %" JSON_INTEGER_FORMAT " s ago",
-                 member_text(target, "last_probe"),
-                 member_integer(target, "last_probe_age_ms") / 1000);
+    snprintf(port, sizeof port, "%.3s/%" PRId64, target->protocol, target->listen_port);
+    snprintf(share, sizeof share, "%" PRId64 " %%", target->share_percent);
+    if (target->is_checked) {
+        snprintf(numbers[0], NUMBER_SIZE, "%" PRId64, target->second_tries);
+        snprintf(numbers[1], NUMBER_SIZE, "%" PRId64, target->failed_checks);
+        snprintf(probe, sizeof probe, "none yet");
     }
-    table_add(table, texts);
+    if (target->is_probed) {
+        snprintf(probe, sizeof probe, "%.16s, %" PRId64 " s ago", target->last_probe,
+                 target->last_probe_age_ms / 1000);
+    }
+    table_add(table,
+              (const char *const[]){port, target->backend, share, numbers[0], numbers[1], probe});
 }
 
-static int print_targets(struct ctl *ctl, const json_t *info, struct lbstate_error *error)
+static int print_targets(struct ctl *ctl, const struct rpc_backends *figures,
+                         struct lbstate_error *error)
 {
     static const char *const headers[] = {"PORT",         "BACKEND",       "SHARE",
                                           "SECOND TRIES", "FAILED CHECKS", "LAST PROBE"};
     const size_t n_unchecked_columns = 3;
-    const json_t *targets = json_object_get(info, "targets");
     struct table table;
 
-    if (json_array_size(targets) == 0) {
+    if (figures->n_targets == 0) {
         return LBSTATE_OK;
     }
     format_table_init(ctl, &table, headers,
-                      json_object_get(info, "checks") != NULL ? sizeof headers / sizeof headers[0]
-                                                              : n_unchecked_columns);
-    for (size_t i = 0; i < json_array_size(targets); i++) {
-        add_target_row(&table, json_array_get(targets, i));
+                      figures->n_checks > 0 ? sizeof headers / sizeof headers[0]
+                                            : n_unchecked_columns);
+    for (size_t i = 0; i < figures->n_targets; i++) {
+        add_target_row(&table, &figures->targets[i]);
     }
     return format_table(ctl, &table, error);
 }
 
-/* The member KEY of INFO says why the FIGURES are unknown, if they are. */
-static int print_unknown(struct ctl *ctl, const json_t *info, const char *figures, const char *key,
-                         struct lbstate_error *error)
+/* REASON says why the FIGURES are unknown, unless it is "". */
+static void append_unknown(struct buffer *out, const char *figures, const char *reason)
 {
-    struct buffer note = {0};
-
-    if (!json_is_string(json_object_get(info, key))) {
-        return LBSTATE_OK;
+    if (reason[0] != '\0') {
+        buffer_printf(out, "The %s are unknown. ", figures);
+        text_escape_string(out, reason);
+        buffer_append_string(out, ".\n");
     }
-    buffer_printf(&note, "The %s are unknown. ", figures);
-    traffic_text_member(&note, info, key);
-    buffer_append_string(&note, ".\n");
-    return traffic_text_print(ctl, &note, error);
 }
 
-int backend_figures_print(struct ctl *ctl, const json_t *info, struct lbstate_error *error)
+int backend_figures_print(struct ctl *ctl, const json_t *info, const struct rpc_backends *figures,
+                          struct lbstate_error *error)
 {
     static const char *const headers[] = {"BACKEND", "ADDRESS", "STATE", "WEIGHT",
                                           "HEALTH",  "OPEN",    "TOTAL"};
     const json_t *rows = json_object_get(info, "backends");
+    struct buffer notes = {0};
     struct table table;
     int rv;
 
@@ -293,8 +251,11 @@ int backend_figures_print(struct ctl *ctl, const json_t *info, struct lbstate_er
         add_row(&table, json_array_get(rows, i), json_object_get(info, "backend_health"));
     }
     rv = format_table(ctl, &table, error);
-    rv = rv != LBSTATE_OK ? rv : print_targets(ctl, info, error);
-    rv = rv != LBSTATE_OK ? rv : print_unknown(ctl, info, "shares", "targets_unknown", error);
-    return rv != LBSTATE_OK ? rv
-                            : print_unknown(ctl, info, "connections", "connections_unknown", error);
+    rv = rv != LBSTATE_OK ? rv : print_targets(ctl, figures, error);
+    if (rv != LBSTATE_OK) {
+        return rv;
+    }
+    append_unknown(&notes, "shares", figures->targets_unknown);
+    append_unknown(&notes, "connections", member_text(info, "connections_unknown"));
+    return traffic_text_print(ctl, &notes, error);
 }

@@ -11,7 +11,8 @@
 int backend_figures_add(const struct traffic_reader *reader, json_t *info, const json_t *lb,
                         struct lbstate_error *error);
 
-/* Prints these members as tables. */
-int backend_figures_print(struct ctl *ctl, const json_t *info, struct lbstate_error *error);
+/* Prints these members as tables. FIGURES are those of INFO, from traffic_get_figures(). */
+int backend_figures_print(struct ctl *ctl, const json_t *info, const struct rpc_backends *figures,
+                          struct lbstate_error *error);
 
 #endif

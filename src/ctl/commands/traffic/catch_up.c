@@ -2,10 +2,11 @@
 
 #include "base/clock.h"
 #include "base/xalloc.h"
-#include "ctl/commands/record.h"
+#include "ctl/args.h"
 #include "ctl/commands/traffic/traffic_read.h"
 #include "ctl/io/text.h"
 
+#include <string.h>
 #include <sys/param.h>
 #include <time.h>
 
@@ -14,36 +15,33 @@
 
 #define PAUSE_NS 100000000
 
-static bool is_running(const json_t *member)
+static bool is_running(const struct status_node *node)
 {
-    const json_t *lease = json_object_get(member, "lease");
+    const struct aged_lease *lease = traffic_lease_of(node);
 
-    return member_flag(lease, "fresh") &&
-           (member_is(lease, "phase", "starting") || member_is(lease, "phase", "serving"));
+    return lease->fresh &&
+           (lease->body.phase == LEASE_STARTING || lease->body.phase == LEASE_SERVING);
 }
 
-static bool is_awaited_holder(const struct catch_up *wait, const json_t *member)
+static bool is_awaited_holder(const struct catch_up *wait, const struct status_node *node)
 {
-    return is_running(member) && member_integer(member, "held_addresses") > 0 &&
-           (wait->holder == NULL || member_is(member, "name", wait->holder));
+    return is_running(node) && node->n_held > 0 &&
+           (wait->holder == NULL || strcmp(node->name, wait->holder) == 0);
 }
 
-static bool is_awaited_standby(const struct catch_up *wait, const json_t *member)
+static bool is_awaited_standby(const struct catch_up *wait, const struct status_node *node)
 {
-    return is_running(member) &&
-           member_text(json_object_get(member, "lease"), "failure")[0] == '\0' &&
-           (wait->holder == NULL || !member_flag(member, "evacuated")) &&
-           (wait->taker == NULL || member_is(member, "name", wait->taker));
+    return is_running(node) && node->lease->body.failure[0] == '\0' &&
+           (wait->holder == NULL || !node->evacuated) &&
+           (wait->taker == NULL || strcmp(node->name, wait->taker) == 0);
 }
 
-static bool is_behind(const json_t *standby, const json_t *holder)
+static bool is_behind(const struct status_node *standby, const struct status_node *holder)
 {
-    const json_t *behind = json_object_get(json_object_get(standby, "lease"), "copies_behind");
+    for (size_t i = 0; i < standby->lease->body.n_copies_behind; i++) {
+        const int64_t id = standby->lease->body.copies_behind[i].member_id;
 
-    for (size_t i = 0; i < json_array_size(behind); i++) {
-        const json_int_t id = member_integer(json_array_get(behind, i), "member_id");
-
-        if (id == 0 ? standby != holder : id == member_integer(holder, "id")) {
+        if (id == 0 ? standby != holder : id == holder->id) {
             return true;
         }
     }
@@ -51,20 +49,17 @@ static bool is_behind(const json_t *standby, const json_t *holder)
 }
 
 /* Finds the names of the first pair of members that WAIT is for. They point into STATUS. */
-static bool find_pair(const struct catch_up *wait, const json_t *status, const char **ret_standby,
-                      const char **ret_holder)
+static bool find_pair(const struct catch_up *wait, const struct traffic_status *status,
+                      const char **ret_standby, const char **ret_holder)
 {
-    const json_t *members = json_object_get(status, "members");
+    for (size_t i = 0; i < status->n_members; i++) {
+        const struct status_node *standby = &status->members[i];
 
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *standby = json_array_get(members, i);
-
-        for (size_t j = 0; is_awaited_standby(wait, standby) && j < json_array_size(members); j++) {
-            const json_t *holder = json_array_get(members, j);
-
-            if (is_awaited_holder(wait, holder) && is_behind(standby, holder)) {
-                *ret_standby = member_text(standby, "name");
-                *ret_holder = member_text(holder, "name");
+        for (size_t j = 0; is_awaited_standby(wait, standby) && j < status->n_members; j++) {
+            if (is_awaited_holder(wait, &status->members[j]) &&
+                is_behind(standby, &status->members[j])) {
+                *ret_standby = standby->name;
+                *ret_holder = status->members[j].name;
                 return true;
             }
         }
@@ -72,7 +67,7 @@ static bool find_pair(const struct catch_up *wait, const json_t *status, const c
     return false;
 }
 
-bool catch_up_must_wait(struct catch_up *wait, const json_t *status)
+bool catch_up_must_wait(struct catch_up *wait, const struct traffic_status *status)
 {
     const uint64_t now_us = clock_monotonic_us();
     const bool has_time = now_us < wait->deadline_us;
@@ -111,17 +106,13 @@ void catch_up_before_move(const struct ctl *ctl, const char *holder, const char 
     struct arguments arguments = *ctl->arguments;
     struct ctl each_attempt = *ctl;
     struct lbstate_error ignored; /* The move itself fails for the same cause, or works. */
-    json_t *status;
+    struct status_reading status = {0};
 
     arguments.timeout_ms = 0; /* Otherwise each reading would wait that long for a leader. */
     each_attempt.arguments = &arguments;
-    while (traffic_read_status(&each_attempt, &status, &ignored) == LBSTATE_OK) {
-        const bool must_wait = catch_up_must_wait(&wait, status);
-
-        json_decref(status);
-        if (!must_wait) {
-            return;
-        }
+    while (traffic_read_status(&each_attempt, &status, &ignored) == LBSTATE_OK &&
+           catch_up_must_wait(&wait, &status.body)) {
         nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
     }
+    status_reading_close(&status);
 }

@@ -4,8 +4,7 @@
 #define LBSTATE_CTL_CATCH_UP_H
 
 #include "ctl/ctl.h"
-
-#include <jansson.h>
+#include "entity/traffic_status.h"
 
 /* The longest wait before an evacuation or another move. */
 #define CATCH_UP_MOVE_MS 30000
@@ -24,7 +23,7 @@ struct catch_up {
 
 /* True: by STATUS, a running node lacks connections of another one, and there is time left. Says on
  * standard error what a longer wait is for, and warns when the time is up. */
-bool catch_up_must_wait(struct catch_up *wait, const json_t *status);
+bool catch_up_must_wait(struct catch_up *wait, const struct traffic_status *status);
 
 /* Waits for the nodes that could take the addresses of the member HOLDER, or only for TAKER unless that
  * is NULL. A shorter --timeout replaces CATCH_UP_MOVE_MS. A status that can't be read ends the wait. */

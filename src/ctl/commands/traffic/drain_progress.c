@@ -87,8 +87,8 @@ void drain_progress_doubt(json_t *backends)
     }
 }
 
-static int add_counts(const struct traffic_reader *reader, const json_t *status, json_t *info,
-                      json_t *backends, struct lbstate_error *error)
+static int add_counts(const struct traffic_reader *reader, const struct traffic_status *status,
+                      json_t *info, json_t *backends, struct lbstate_error *error)
 {
     const char *holder = member_text(json_object_get(info, "holder"), "member");
     const char *stand_in =
@@ -108,9 +108,10 @@ static int add_counts(const struct traffic_reader *reader, const json_t *status,
     return rv;
 }
 
-bool drain_progress_read(struct traffic_reader *reader, const json_t *status, json_t *backends,
-                         uint64_t deadline_us)
+bool drain_progress_read(struct traffic_reader *reader, const struct traffic_status *status,
+                         json_t *backends, uint64_t deadline_us)
 {
+    static const struct traffic_status none;
     struct lbstate_error error;
     json_t *info = NULL;
     bool needs_counts = false;
@@ -121,7 +122,7 @@ bool drain_progress_read(struct traffic_reader *reader, const json_t *status, js
         needs_counts |= may_be_draining(json_array_get(backends, i), info, 0);
     }
     if (needs_counts && clock_monotonic_us() < deadline_us) {
-        rv = add_counts(reader, status, info, backends, &error);
+        rv = add_counts(reader, status != NULL ? status : &none, info, backends, &error);
     }
     if (rv == LBSTATE_OK) {
         drain_progress_mark(backends, info, 0);
@@ -132,21 +133,20 @@ bool drain_progress_read(struct traffic_reader *reader, const json_t *status, js
     return rv == LBSTATE_OK;
 }
 
-void drain_progress_read_status(struct ctl *ctl, json_t *status, size_t n)
+void drain_progress_read_status(struct ctl *ctl, const struct traffic_status *status,
+                                json_t *marked)
 {
     const uint64_t deadline_us = drain_progress_deadline_us(ctl);
-    const json_t *items = json_object_get(status, "inactive");
     struct traffic_reader reader = {
-        .ctl = ctl, .collection = "load-balancers", .is_own_view = member_flag(status, "own_view")};
+        .ctl = ctl, .collection = "load-balancers", .is_own_view = status->own_view};
     bool can_read = true;
 
-    for (size_t i = 0; i < n && i < json_array_size(items); i++) {
-        const json_t *item = json_array_get(items, i);
-        json_t *backends = xalloc_check(json_pack("[O*]", json_object_get(item, "backend")));
+    for (size_t i = 0; i < json_array_size(marked); i++) {
+        json_t *backends = xalloc_check(json_pack("[O]", json_array_get(marked, i)));
 
-        reader.project = member_text(item, "project");
-        reader.network = member_text(item, "network");
-        reader.address = member_text(item, "listen_address");
+        reader.project = status->inactive[i].place.project;
+        reader.network = status->inactive[i].place.network;
+        reader.address = status->inactive[i].place.address;
         if (can_read) {
             can_read = drain_progress_read(&reader, status, backends, deadline_us);
         } else {
@@ -162,7 +162,7 @@ void drain_count_update(const struct ctl *ctl, struct drain_count *count, const 
     if (n_open != count->n_open && n_open > 0 && advice_is_wanted(ctl)) {
         struct buffer escaped = {0};
 
-        text_escape(&escaped, name, strlen(name));
+        text_escape_string(&escaped, name);
         fprintf(ctl->err, "%s %s is draining (%" PRId64 " open)\n", kind, xalloc_string(&escaped),
                 n_open);
         buffer_close(&escaped);

@@ -19,11 +19,12 @@ uint64_t drain_progress_deadline_us(const struct ctl *ctl);
 /* The same as drain_progress_mark() for BACKENDS of the load balancer of READER, whose holder it asks
  * until DEADLINE_US; or the stand-in that STATUS names, which may be NULL. The counts only inform, so
  * there is no error. False: a read has failed, and the backends are "draining" without a count. */
-bool drain_progress_read(struct traffic_reader *reader, const json_t *status, json_t *backends,
-                         uint64_t deadline_us);
+bool drain_progress_read(struct traffic_reader *reader, const struct traffic_status *status,
+                         json_t *backends, uint64_t deadline_us);
 
-/* The same for the first N items of the list "inactive" of STATUS. */
-void drain_progress_read_status(struct ctl *ctl, json_t *status, size_t n);
+/* The same for BACKENDS, which are those of the first items of the list "inactive" of STATUS. */
+void drain_progress_read_status(struct ctl *ctl, const struct traffic_status *status,
+                                json_t *backends);
 
 /* Makes those of the array BACKENDS that have the state drain "draining" without a count. */
 void drain_progress_doubt(json_t *backends);

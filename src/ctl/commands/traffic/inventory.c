@@ -92,7 +92,6 @@ static void clear_entry(struct inventory_entry *entry)
     lbstate_v2_forward_free(entry->forward);
     lbstate_v2_holder_free(entry->holder);
     lbstate_v2_health_free(entry->health);
-    lbstate_v2_health_free(entry->offline);
     free(entry->line);
     *entry = (struct inventory_entry){.network = entry->network, .address = entry->address};
 }
@@ -426,7 +425,7 @@ void inventory_close(struct inventory *inventory)
     buffer_close(&inventory->entry_memory);
     free(inventory->networks);
     json_decref(inventory->indexes);
-    json_decref(inventory->own_status);
+    status_reading_close(&inventory->own_status);
     *inventory = (struct inventory){.ctl = inventory->ctl};
 }
 
@@ -435,10 +434,10 @@ void inventory_append_place(struct buffer *out, const struct inventory_entry *en
     const struct inventory_network *network = entry->network;
 
     if (strcmp(network->project, "default") != 0) {
-        text_escape(out, network->project, strlen(network->project));
+        text_escape_string(out, network->project);
         buffer_append_char(out, '/');
     }
-    text_escape(out, network->name, strlen(network->name));
+    text_escape_string(out, network->name);
     buffer_append_char(out, ' ');
-    text_escape(out, entry->address, strlen(entry->address));
+    text_escape_string(out, entry->address);
 }

@@ -4,6 +4,7 @@
 #define LBSTATE_CTL_INVENTORY_H
 
 #include "base/buffer.h"
+#include "ctl/commands/traffic/traffic_read.h"
 #include "ctl/ctl.h"
 #include "lbstate/watch.h"
 
@@ -29,11 +30,11 @@ struct inventory_entry {
     int64_t states_revision; /* The backends of LB have had their targets and states since then. */
 
     /* Set by own_view_apply(). */
-    bool is_outdated;               /* The targets in HEALTH may be, so OFFLINE counts instead. */
-    bool is_unheard;                /* The lbtrafficd of the holder, or of its stand-in, is. */
-    bool has_all_offline;           /* OFFLINE is complete. */
-    struct lbstate_health *offline; /* Only offline targets; may be NULL. */
-    const char *stand_in;           /* NULL: none. */
+    bool is_outdated;     /* The targets in HEALTH may be, so OFFLINE counts instead. */
+    bool is_unheard;      /* The lbtrafficd of the holder, or of its stand-in, is. */
+    bool has_all_offline; /* OFFLINE is complete. */
+    const struct lbstate_health *offline; /* Only offline targets, in OWN_STATUS; may be NULL. */
+    const char *stand_in;                 /* NULL: none. */
 };
 
 /* Begins zeroed, apart from the first three members. */
@@ -49,7 +50,7 @@ struct inventory {
     size_t n_entries;
     int64_t revision;
     struct lbstate_error disconnection; /* Its code is LBSTATE_OK while the watch is connected. */
-    json_t *own_status;                 /* Set by own_view_apply(); may be NULL. */
+    struct status_reading own_status;   /* Set by own_view_apply(); may be none. */
 
     /* Private. */
     struct buffer entry_memory;

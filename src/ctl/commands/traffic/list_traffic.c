@@ -53,8 +53,8 @@ static void read_drains(struct list_traffic *traffic)
             reader.project = entry->network->project;
             reader.network = entry->network->name;
             reader.address = entry->address;
-            can_read =
-                drain_progress_read(&reader, traffic->inventory.own_status, backends, deadline_us);
+            can_read = drain_progress_read(&reader, &traffic->inventory.own_status.body, backends,
+                                           deadline_us);
         }
     }
 }
@@ -77,88 +77,75 @@ int list_traffic_open(struct ctl *ctl, struct list_traffic *traffic, const char 
 
 /* The status has its worst problems first. */
 static void note_problem(struct list_traffic *traffic, const struct inventory_entry *entry,
-                         json_t *problem)
+                         const struct status_problem *problem)
 {
-    const size_t index = (size_t)(entry - traffic->inventory.entries);
+    const char **word = &traffic->problems[entry - traffic->inventory.entries];
 
-    if (json_is_null(json_array_get(traffic->problems, index)) &&
-        json_array_set(traffic->problems, index, problem) != 0) {
-        xalloc_die();
+    if (*word == NULL) {
+        *word = problem->severity == PROBLEM_ERROR     ? "error"
+                : problem->severity == PROBLEM_WARNING ? "warning"
+                                                       : "problem";
     }
 }
 
-static bool is_held_by(const struct inventory_entry *entry, const json_t *holders)
+static bool is_held_by(const struct inventory_entry *entry, const struct status_problem *problem)
 {
-    for (size_t i = 0; entry->holder != NULL && i < json_array_size(holders); i++) {
-        const char *name = json_string_value(json_array_get(holders, i));
-
-        if (name != NULL && strcmp(name, entry->holder->member) == 0) {
+    for (size_t i = 0; entry->holder != NULL && i < problem->n_holders; i++) {
+        if (strcmp(problem->holders[i], entry->holder->member) == 0) {
             return !entry->network->is_bgp;
         }
     }
     return false;
 }
 
-static void spread_problem(struct list_traffic *traffic, json_t *problem)
+static void spread_problem(struct list_traffic *traffic, const struct status_problem *problem)
 {
     const struct inventory *inventory = &traffic->inventory;
-    const json_t *places = json_object_get(problem, "places");
-    const json_t *holders = json_object_get(problem, "holders");
 
-    for (size_t i = 0; i < json_array_size(places); i++) {
-        const json_t *place = json_array_get(places, i);
+    for (size_t i = 0; i < problem->n_places; i++) {
+        const struct held_address *place = &problem->places[i];
         const struct inventory_entry *entry =
-            inventory_find(inventory, member_text(place, "project"), member_text(place, "network"),
-                           member_text(place, "listen_address"));
+            inventory_find(inventory, place->project, place->network, place->address);
 
-        if (entry != NULL && member_is(place, "project", entry->network->project)) {
+        if (entry != NULL && strcmp(place->project, entry->network->project) == 0) {
             note_problem(traffic, entry, problem);
         }
     }
-    for (size_t i = 0; holders != NULL && i < inventory->n_entries; i++) {
-        if (is_held_by(&inventory->entries[i], holders)) {
+    for (size_t i = 0; problem->n_holders > 0 && i < inventory->n_entries; i++) {
+        if (is_held_by(&inventory->entries[i], problem)) {
             note_problem(traffic, &inventory->entries[i], problem);
         }
     }
 }
 
 /* True: PROBLEM is an error of addresses that neither it nor the records name. */
-static bool has_unnamed_addresses(const json_t *problem)
+static bool has_unnamed_addresses(const struct status_problem *problem)
 {
-    const json_int_t n = member_integer(problem, "addresses");
-
-    return member_is(problem, "severity", "error") && json_object_get(problem, "holders") == NULL &&
-           !member_is(problem, "topic", "port") && member_text(problem, "member")[0] != '\0' &&
-           !member_is(problem, "code", "address_stranded") &&
-           (n == 0 || n > (json_int_t)json_array_size(json_object_get(problem, "places")));
+    return problem->severity == PROBLEM_ERROR && problem->n_holders == 0 &&
+           strcmp(problem->topic, "port") != 0 && problem->member[0] != '\0' &&
+           strcmp(problem->code, "address_stranded") != 0 &&
+           (problem->n_addresses == 0 || problem->n_addresses > (int64_t)problem->n_places);
 }
 
-/* PROBLEMS is those of the status, or NULL. */
-static void spread_problems(struct list_traffic *traffic, const json_t *problems,
+static void spread_problems(struct list_traffic *traffic, const struct traffic_status *status,
                             bool needs_backend)
 {
-    traffic->problems = xalloc_check(json_array());
-    for (size_t i = 0; i < traffic->inventory.n_entries; i++) {
-        xjson_append(traffic->problems, json_null());
-    }
-    for (size_t i = 0; i < json_array_size(problems); i++) {
-        json_t *problem = json_array_get(problems, i);
-
-        if (!needs_backend || json_object_get(problem, "backend") != NULL) {
-            spread_problem(traffic, problem);
+    traffic->problems = xcalloc(traffic->inventory.n_entries, sizeof *traffic->problems);
+    for (size_t i = 0; i < status->n_problems; i++) {
+        if (!needs_backend || status->problems[i].backend[0] != '\0') {
+            spread_problem(traffic, &status->problems[i]);
         }
     }
 }
 
 void list_traffic_read_backend_problems(struct list_traffic *traffic)
 {
+    struct status_reading status = {0};
     struct lbstate_error ignored;
-    json_t *status = NULL;
 
-    if (traffic_read_problems(traffic->inventory.ctl, &status, &ignored) == LBSTATE_OK) {
-        spread_problems(traffic, json_object_get(status, "problems"), true);
-        json_decref(status);
-    }
+    (void)traffic_read_problems(traffic->inventory.ctl, &status, &ignored);
+    spread_problems(traffic, &status.body, true);
+    status_reading_close(&status);
 }
 
 void list_traffic_read_problems(struct list_traffic *traffic)
@@ -166,28 +153,27 @@ void list_traffic_read_problems(struct list_traffic *traffic)
     static const char warning[] = "Warning: Further load balancers may have problems";
     struct ctl *ctl = traffic->inventory.ctl;
     struct lbstate_error error;
-    json_t *status = NULL;
+    struct status_reading status = {0};
     int rv = traffic_read_problems(ctl, &status, &error);
-    const json_t *problems = json_object_get(status, "problems");
-    bool has_unnamed = member_integer(status, "omitted_problems") > 0;
+    bool has_unnamed = status.body.omitted_problems > 0;
 
-    spread_problems(traffic, problems, false);
-    for (size_t i = 0; i < json_array_size(problems); i++) {
-        has_unnamed |= has_unnamed_addresses(json_array_get(problems, i));
+    spread_problems(traffic, &status.body, false);
+    for (size_t i = 0; i < status.body.n_problems; i++) {
+        has_unnamed |= has_unnamed_addresses(&status.body.problems[i]);
     }
     if (rv != LBSTATE_OK && !(rv == LBSTATE_REFUSED && error.http_status == 403)) {
         text_print_line(ctl->err, warning, error.message);
     } else if (has_unnamed) {
         text_print_line(ctl->err, warning, "`lbctl status` doesn't name all their addresses");
     }
-    json_decref(status);
+    status_reading_close(&status);
 }
 
 void list_traffic_close(struct list_traffic *traffic)
 {
     inventory_close(&traffic->inventory);
     json_decref(traffic->draining);
-    json_decref(traffic->problems);
+    free(traffic->problems);
     traffic->draining = NULL;
     traffic->problems = NULL;
 }
@@ -261,15 +247,6 @@ static bool describe_health(struct buffer *out, const struct inventory_entry *en
     return has_problem;
 }
 
-/* The cause is too long for a column. */
-static void describe_problem(struct buffer *out, const json_t *problem)
-{
-    buffer_printf(out, "%s%s in `lbctl status`", out->size > 0 ? "; " : "",
-                  member_is(problem, "severity", "error")     ? "error"
-                  : member_is(problem, "severity", "warning") ? "warning"
-                                                              : "problem");
-}
-
 bool list_traffic_add(const struct list_traffic *traffic, const char *network, json_t *lb,
                       bool has_columns)
 {
@@ -280,7 +257,7 @@ bool list_traffic_add(const struct list_traffic *traffic, const char *network, j
                                                    member_text(lb, "listen_address"));
     struct buffer holder = {0};
     struct buffer health = {0};
-    const json_t *problem;
+    const char *problem;
     bool has_problem;
 
     if (entry == NULL || entry->lb == NULL) {
@@ -290,9 +267,10 @@ bool list_traffic_add(const struct list_traffic *traffic, const char *network, j
     }
     has_problem = describe_holder(&holder, entry);
     has_problem |= describe_health(&health, entry);
-    problem = json_array_get(traffic->problems, (size_t)(entry - inventory->entries));
-    if (!has_problem && json_is_object(problem)) {
-        describe_problem(&health, problem);
+    problem = traffic->problems != NULL ? traffic->problems[entry - inventory->entries] : NULL;
+    if (!has_problem && problem != NULL) {
+        /* The cause is too long for a column. */
+        buffer_printf(&health, "%s%s in `lbctl status`", health.size > 0 ? "; " : "", problem);
         has_problem = true;
     }
     if (has_columns) {

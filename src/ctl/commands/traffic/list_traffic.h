@@ -9,7 +9,8 @@
 struct list_traffic {
     struct inventory inventory;
     json_t *draining; /* For each entry, the array of its backends in the state drain; or null. */
-    json_t *problems; /* For each entry, the worst problem that the status has for it; or null. */
+    /* For each entry, a word for the worst problem that the status has for it, or NULL. May be NULL. */
+    const char **problems;
 };
 
 /* NETWORK and the errors are as for inventory_open(). WITH_DRAINS: it asks the holders for the counts

@@ -13,6 +13,7 @@
 #include "rules/keys/balance_config.h"
 #include "rules/keys/per_port_key.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 /* NULL: none of TARGETS has PORT of BACKEND, with its status. */
@@ -42,9 +43,9 @@ static void append_heading(struct buffer *out, const char *name, const char *add
                            const json_t *marked)
 {
     buffer_append_string(out, "  ");
-    text_escape(out, name, strlen(name));
+    text_escape_string(out, name);
     buffer_append_string(out, " (");
-    text_escape(out, address, strlen(address));
+    text_escape_string(out, address);
     buffer_append_string(out, "):");
     backend_state_append(out, " ", marked, "");
     buffer_append_char(out, '\n');
@@ -68,7 +69,7 @@ static void append_backend(struct buffer *out, const char *name, const json_t *b
         buffer_append_string(out, "    - ");
         traffic_text_member(out, port, "protocol");
         buffer_printf(out, "/%" JSON_INTEGER_FORMAT, member_integer(port, "port"));
-        traffic_text_check(out, port);
+        traffic_text_check(out, member_integer(port, "listen_port"));
         buffer_append_string(out, ": ");
         if (member_flag(port, "other_role")) {
             buffer_append_string(out, "other role");
@@ -76,22 +77,18 @@ static void append_backend(struct buffer *out, const char *name, const json_t *b
             traffic_text_member(out, port, "status");
         }
         if (target != NULL) {
-            traffic_text_transition(out, target);
+            traffic_text_transition(out, member_integer(target, "since"),
+                                    member_text(target, "reason"));
         }
         buffer_append_char(out, '\n');
     }
     buffer_append_char(out, '\n');
 }
 
-static double get_seconds(const json_t *check, const char *key)
+static void append_silence(struct buffer *out, const struct rpc_check_settings *check)
 {
-    return (double)member_integer(check, key) / 1000;
-}
-
-static void append_silence(struct buffer *out, const json_t *check)
-{
-    const double offline_s = get_seconds(check, "offline_within_ms");
-    const double replaced_s = get_seconds(check, "replaced_within_ms");
+    const double offline_s = (double)check->offline_within_ms / 1000;
+    const double replaced_s = (double)check->replaced_within_ms / 1000;
 
     if (offline_s > 0) {
         buffer_printf(out, "  A target that falls silent is taken out within %.0f s", offline_s);
@@ -102,31 +99,29 @@ static void append_silence(struct buffer *out, const json_t *check)
     }
 }
 
-static void append_check(struct buffer *out, const json_t *check)
+static void append_check(struct buffer *out, const struct rpc_check_settings *check)
 {
-    const double timeout_s = get_seconds(check, "probe_timeout_ms");
-    const double connect_s = get_seconds(check, "connect_timeout_ms");
+    const double timeout_s = (double)check->probe_timeout_ms / 1000;
+    const double connect_s = (double)check->connect_timeout_ms / 1000;
 
     buffer_append_string(out, "Check of ");
-    traffic_text_member(out, check, "protocol");
+    text_escape_string(out, check->protocol);
     buffer_append_string(out, "/");
-    traffic_text_member(out, check, "listen_port");
+    text_escape_string(out, check->listen_port);
     buffer_append_string(out, ": ");
-    traffic_text_member(out, check, "type");
-    if (member_integer(check, "port") != 0) {
-        buffer_printf(out, " on port %" JSON_INTEGER_FORMAT, member_integer(check, "port"));
+    text_escape_string(out, check->type);
+    if (check->port != 0) {
+        buffer_printf(out, " on port %" PRId64, check->port);
     }
-    buffer_printf(out, " every %" JSON_INTEGER_FORMAT " s, timeout %.10g s",
-                  member_integer(check, "interval_ms") / 1000, timeout_s);
+    buffer_printf(out, " every %" PRId64 " s, timeout %.10g s", check->interval_ms / 1000,
+                  timeout_s);
     if (connect_s > 0 && connect_s < timeout_s) {
         buffer_printf(out, " (%.10g s for connecting)", connect_s);
     }
-    buffer_printf(out,
-                  ", failure count %" JSON_INTEGER_FORMAT ", success count %" JSON_INTEGER_FORMAT
-                  "%s%s\n",
-                  member_integer(check, "failure_count"), member_integer(check, "success_count"),
-                  member_flag(check, "role") ? ", asks for a role" : "",
-                  member_flag(check, "second_try") ? "" : ", no second try");
+    buffer_printf(out, ", failure count %" PRId64 ", success count %" PRId64 "%s%s\n",
+                  check->failure_count, check->success_count,
+                  check->role ? ", asks for a role" : "",
+                  check->second_try ? "" : ", no second try");
     append_silence(out, check);
 }
 
@@ -154,7 +149,8 @@ static int print_holder(struct ctl *ctl, const json_t *info, const json_t *lb,
                         struct lbstate_error *error)
 {
     json_t *config = json_object_get(lb, "config");
-    const json_t *checks = json_object_get(info, "checks");
+    struct arena arena = {0};
+    const struct rpc_backends figures = traffic_get_figures(info, &arena);
     struct buffer text = {0};
     int rv;
 
@@ -168,11 +164,13 @@ static int print_holder(struct ctl *ctl, const json_t *info, const json_t *lb,
     traffic_text_move_line(&text, info);
     traffic_text_timeouts(&text, config);
     append_balancing(&text, config);
-    for (size_t i = 0; i < json_array_size(checks); i++) {
-        append_check(&text, json_array_get(checks, i));
+    for (size_t i = 0; i < figures.n_checks; i++) {
+        append_check(&text, &figures.checks[i]);
     }
     rv = traffic_text_print(ctl, &text, error);
-    return rv != LBSTATE_OK ? rv : backend_figures_print(ctl, info, error);
+    rv = rv != LBSTATE_OK ? rv : backend_figures_print(ctl, info, &figures, error);
+    arena_close(&arena);
+    return rv;
 }
 
 /* LB is the record of /2.0, or NULL. */

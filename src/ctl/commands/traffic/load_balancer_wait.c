@@ -3,6 +3,7 @@
 #include "ctl/commands/frontends/load_balancer.h"
 
 #include "base/clock.h"
+#include "base/traffic_rpc.h"
 #include "base/xalloc.h"
 #include "ctl/commands/frontends/record_parts.h"
 #include "ctl/commands/traffic/backend_figures.h"
@@ -230,14 +231,15 @@ static bool needs_count(const struct waiter *waiter)
            waiter->disconnection.code == LBSTATE_OK && clock_monotonic_us() >= waiter->count_due_us;
 }
 
-static bool has_connections(const struct waiter *waiter, const json_t *answer)
+static bool has_connections(const struct waiter *waiter, struct traffic_question *question)
 {
     bool has = false;
 
     for (size_t i = 0; i < json_array_size(waiter->backends); i++) {
-        has |=
-            member_integer(json_object_get(json_object_get(answer, "backends"), name_at(waiter, i)),
-                           "open_connections") > 0;
+        struct rpc_backend backend;
+
+        has |= traffic_get_backend(question, name_at(waiter, i), &backend) &&
+               backend.open_connections > 0;
     }
     return has;
 }
@@ -248,42 +250,42 @@ static int ask_offerers(struct waiter *waiter, struct lbstate_error *error)
 {
     struct traffic_reader reader = {.ctl = waiter->ctl, .collection = "load-balancers"};
     json_t *traffic = NULL;
-    json_t *answers = NULL;
+    struct offerers offerers = {0};
     int rv = traffic_read_holder(&reader, &traffic, error);
     struct mention busy = {0};
     bool is_behind = false; /* A member still has the backend active. */
-    const char *member;
-    json_t *answer;
 
     if (rv == LBSTATE_OK) {
-        rv = offerers_ask(&reader, traffic, ANSWER_WAIT_MS, &answers, error);
+        rv = offerers_ask(&reader, traffic, ANSWER_WAIT_MS, &offerers, error);
     }
-    json_decref(traffic);
     waiter->count.has_open = false;
-    json_object_foreach(answers, member, answer)
-    {
-        waiter->count.has_open |= offerers_has_offer(answer) && has_connections(waiter, answer);
-        is_behind |=
-            offerers_has_offer(answer) && member_integer(answer, "revision") < waiter->revision;
-        if (traffic_is_busy(answer) && mention_add(&busy)) {
-            buffer_printf(&busy.text, "%s (%s)", traffic_member_name(member),
-                          member_text(answer, "unanswered"));
+    for (size_t i = 0; i < offerers.n; i++) {
+        struct traffic_question *question = &offerers.all[i];
+
+        waiter->count.has_open |= offerers_has_offer(question) && has_connections(waiter, question);
+        is_behind |= offerers_has_offer(question) &&
+                     question->backends.totals.revision.value < waiter->revision;
+        if (strcmp(question->refusal.code, RPC_CODE_BUSY) == 0 && mention_add(&busy)) {
+            buffer_printf(&busy.text, "%s (%s)", traffic_member_name(question->member),
+                          question->refusal.cause);
         }
     }
     waiter->is_awaited = waiter->count.has_open || is_behind || busy.n > 0;
     drain_count_name_silent(&waiter->count, &busy);
     buffer_close(&busy.text);
-    json_object_foreach(answers, member, answer)
-    {
-        if (!waiter->is_awaited && json_object_get(answer, "unanswered") != NULL &&
+    for (size_t i = 0; i < offerers.n; i++) {
+        struct traffic_question *question = &offerers.all[i];
+
+        if (!waiter->is_awaited && question->refusal.cause[0] != '\0' &&
             waiter->ctl->arguments->values[OPTION_QUIET] == NULL) {
             fprintf(waiter->ctl->err,
                     "Warning: %s doesn't answer. If it still announces the address, its "
                     "connections are unknown\n",
-                    traffic_member_name(member));
+                    traffic_member_name(question->member));
         }
     }
-    json_decref(answers);
+    offerers_close(&offerers);
+    json_decref(traffic);
     return rv;
 }
 

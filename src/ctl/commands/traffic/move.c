@@ -79,23 +79,22 @@ static int send_order(struct move *move, const char *taker, struct lbstate_error
     return rv == LBSTATE_REFUSED && error->http_status == 404 ? explain_404(move, error) : rv;
 }
 
-/* Returns why the holder with the ANSWER to a check serves no clients, or NULL. A failed backend
- * doesn't count: a port without any has a step of its own. */
-static const char *find_failure(const json_t *answer)
+/* Returns why the holder that has answered the check QUESTION serves no clients, or NULL. A failed
+ * backend doesn't count: a port without any has a step of its own. */
+static const char *find_failure(const struct traffic_question *question)
 {
-    const json_t *steps = json_object_get(answer, "steps");
+    const struct rpc_check *check = &question->check;
 
-    if (steps == NULL) {
-        return member_text(answer, "unanswered");
+    if (!check->has_steps) {
+        return question->refusal.cause;
     }
-    for (size_t i = 0; i < json_array_size(steps); i++) {
-        const json_t *step = json_array_get(steps, i);
-
-        if (member_is(step, "result", "failed") && !member_is(step, "step", "backend")) {
-            return member_text(step, "detail");
+    for (size_t i = 0; i < check->n_steps; i++) {
+        if (strcmp(check->steps[i].result, "failed") == 0 &&
+            strcmp(check->steps[i].name, "backend") != 0) {
+            return check->steps[i].detail;
         }
     }
-    return member_flag(answer, "ready") ? NULL : "It hasn't taken the address yet";
+    return check->state.ready ? NULL : "It hasn't taken the address yet";
 }
 
 /* A provider may need long to change its route, and only another member sees that, as a client. One
@@ -104,19 +103,16 @@ static int ask_visitor(struct move *move, const char **ret_failure, struct lbsta
 {
     struct traffic_question question = {.member = member_text(move->result, "previous_member")};
     int rv = traffic_ask(&move->reader, &question, RPC_VISIT, ANSWER_WAIT_MS, error);
-    const json_t *steps;
 
     rv = rv != LBSTATE_OK ? rv : traffic_await(&move->reader, &question, 1, error);
-    steps = json_object_get(question.answer, "steps");
-    for (size_t i = 0; i < json_array_size(steps) && !member_flag(question.answer, "reached");
-         i++) {
-        const json_t *step = json_array_get(steps, i);
+    for (size_t i = 0; i < question.check.n_steps && !question.check.state.reached.value; i++) {
+        const struct rpc_step *step = &question.check.steps[i];
 
-        if (member_is(step, "step", "connection") && member_is(step, "result", "failed")) {
+        if (strcmp(step->name, "connection") == 0 && strcmp(step->result, "failed") == 0) {
             *ret_failure = "The former holder can't connect to it. Check the provider's route";
         }
     }
-    json_decref(question.answer);
+    traffic_question_close(&question);
     return rv;
 }
 
@@ -131,8 +127,8 @@ static int ask_holder(struct move *move, bool *ret_is_served, struct lbstate_err
     int rv = traffic_ask(&move->reader, &question, RPC_CHECK, ANSWER_WAIT_MS, error);
 
     rv = rv != LBSTATE_OK ? rv : traffic_await(&move->reader, &question, 1, error);
-    failure = find_failure(question.answer);
-    if (rv == LBSTATE_OK && failure == NULL && member_flag(question.answer, "by_notify") &&
+    failure = rv == LBSTATE_OK ? find_failure(&question) : "";
+    if (rv == LBSTATE_OK && failure == NULL && question.check.state.by_notify &&
         member_integer(move->result, "moved") > 0 &&
         !member_is(move->result, "previous_member", "")) {
         rv = ask_visitor(move, &failure, error);
@@ -148,7 +144,7 @@ static int ask_holder(struct move *move, bool *ret_is_served, struct lbstate_err
                     move->address, name, failure);
     }
     free(holder);
-    json_decref(question.answer);
+    traffic_question_close(&question);
     return rv;
 }
 

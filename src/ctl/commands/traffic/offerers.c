@@ -6,90 +6,81 @@
 #include "ctl/commands/traffic/traffic_text.h"
 #include "ctl/io/text.h"
 #include "ctl/io/xjson.h"
+#include "rules/traffic/health.h"
 
 #include <stdlib.h>
+#include <string.h>
 
-/* After an error the questions that were started still end, because they refer to QUESTIONS. */
-static int ask_all(const struct traffic_reader *reader, const json_t *members,
-                   struct traffic_question *questions, unsigned timeout_ms,
-                   struct lbstate_error *error)
+int offerers_ask(const struct traffic_reader *reader, const json_t *traffic, unsigned timeout_ms,
+                 struct offerers *offerers, struct lbstate_error *error)
 {
+    const json_t *members = json_object_get(traffic, "bgp_members");
     struct lbstate_error later;
     int rv = LBSTATE_OK;
-    size_t n = 0;
     int waited;
 
-    for (; rv == LBSTATE_OK && n < json_array_size(members); n++) {
-        const char *member = json_string_value(json_array_get(members, n));
+    offerers->all = xcalloc(json_array_size(members), sizeof *offerers->all);
+    for (; rv == LBSTATE_OK && offerers->n < json_array_size(members); offerers->n++) {
+        const char *member = json_string_value(json_array_get(members, offerers->n));
 
-        questions[n].member = member != NULL ? member : "";
-        rv = traffic_ask(reader, &questions[n], RPC_BACKENDS, timeout_ms, error);
+        offerers->all[offerers->n].member = member != NULL ? member : "";
+        rv = traffic_ask(reader, &offerers->all[offerers->n], RPC_BACKENDS, timeout_ms, error);
     }
-    waited = traffic_await(reader, questions, n, rv == LBSTATE_OK ? error : &later);
+    /* The questions that were started must end after an error, too. */
+    waited = traffic_await(reader, offerers->all, offerers->n, rv == LBSTATE_OK ? error : &later);
+    if (rv != LBSTATE_OK || waited != LBSTATE_OK) {
+        offerers_close(offerers);
+    }
     return rv != LBSTATE_OK ? rv : waited;
 }
 
-int offerers_ask(const struct traffic_reader *reader, const json_t *traffic, unsigned timeout_ms,
-                 json_t **ret_answers, struct lbstate_error *error)
+void offerers_close(struct offerers *offerers)
 {
-    const json_t *members = json_object_get(traffic, "bgp_members");
-    size_t n = json_array_size(members);
-    struct traffic_question *questions = xcalloc(n, sizeof *questions);
-    json_t *answers = xalloc_check(json_object());
-    int rv = ask_all(reader, members, questions, timeout_ms, error);
-
-    for (size_t i = 0; i < n; i++) {
-        if (rv == LBSTATE_OK) {
-            xjson_set(answers, questions[i].member, json_incref(questions[i].answer));
-        }
-        json_decref(questions[i].answer);
+    for (size_t i = 0; i < offerers->n; i++) {
+        traffic_question_close(&offerers->all[i]);
     }
-    free(questions);
-    if (rv != LBSTATE_OK) {
-        json_decref(answers);
-        return rv;
-    }
-    *ret_answers = answers;
-    return LBSTATE_OK;
+    free(offerers->all);
+    *offerers = (struct offerers){0};
 }
 
-bool offerers_has_offer(const json_t *answer)
+bool offerers_has_offer(const struct traffic_question *question)
 {
-    return member_is(answer, "offer", "preferred") || member_is(answer, "offer", "standby");
+    const char *rank = question->backends.totals.offer;
+
+    return strcmp(rank, "preferred") == 0 || strcmp(rank, "standby") == 0;
 }
 
-/* Returns the names of the backends that fail a check of the member with ANSWER. */
-static json_t *list_failing(const json_t *answer)
+/* Returns the names of the backends that fail a check of the member of QUESTION. */
+static json_t *list_failing(struct traffic_question *question)
 {
-    json_t *backends = json_object_get(answer, "backends");
+    json_t *backends = json_object_get(question->answer, "backends");
     json_t *names = xalloc_check(json_array());
-    const char *name;
-    json_t *backend;
 
-    json_object_foreach(backends, name, backend)
-    {
-        if (member_is(backend, "health", "offline") || member_is(backend, "health", "degraded")) {
-            xjson_append(names, json_string(name));
+    for (void *i = json_object_iter(backends); i != NULL; i = json_object_iter_next(backends, i)) {
+        struct rpc_backend backend;
+
+        if (traffic_get_backend(question, json_object_iter_key(i), &backend) &&
+            backend_health_has_failed(backend.health)) {
+            xjson_append(names, json_string(json_object_iter_key(i)));
         }
     }
     return names;
 }
 
-json_t *offerers_describe(json_t *answers)
+json_t *offerers_describe(const struct offerers *offerers)
 {
     json_t *offers = xalloc_check(json_array());
-    const char *member;
-    json_t *answer;
 
-    json_object_foreach(answers, member, answer)
-    {
-        bool is_known = json_object_get(answer, "offer") != NULL;
-        json_t *item = json_pack("{ss ss ss so}", "member", member, "rank",
-                                 is_known ? member_text(answer, "offer") : "unknown", "reason",
-                                 member_text(answer, is_known ? "offer_reason" : "unanswered"),
-                                 "failing_backends", list_failing(answer));
+    for (size_t i = 0; i < offerers->n; i++) {
+        struct traffic_question *question = &offerers->all[i];
+        const struct rpc_totals *totals = &question->backends.totals;
 
-        xjson_append(offers, item);
+        xjson_append(offers,
+                     json_pack("{ss ss ss so}", "member", question->member, "rank",
+                               totals->offer[0] != '\0' ? totals->offer : "unknown", "reason",
+                               totals->offer_reason.set ? totals->offer_reason.value
+                                                        : question->refusal.cause,
+                               "failing_backends", list_failing(question)));
     }
     return offers;
 }
@@ -102,7 +93,7 @@ void offerers_append(struct buffer *out, const json_t *offers)
         const json_t *failing = json_object_get(offer, "failing_backends");
 
         buffer_append_string(out, "  ");
-        traffic_text_name(out, offer);
+        traffic_text_name(out, member_text(offer, "member"));
         buffer_append_string(out, ": ");
         traffic_text_member(out, offer, "rank");
         if (member_text(offer, "reason")[0] != '\0') {

@@ -5,17 +5,24 @@
 #include "base/buffer.h"
 #include "ctl/commands/traffic/traffic_read.h"
 
-/* Asks the members that TRAFFIC, from traffic_read_holder(), names for their backends. RET_ANSWERS gets
- * an object of the answers by the members' names, for json_decref(). A member that doesn't answer is no
- * error. */
+/* Begins zeroed. */
+struct offerers {
+    struct traffic_question *all; /* RPC_BACKENDS, to each member. */
+    size_t n;
+};
+
+/* Asks the members that TRAFFIC, from traffic_read_holder(), names for their backends. OFFERERS borrows
+ * the names. A member that doesn't answer is no error. After an error OFFERERS is empty. */
 int offerers_ask(const struct traffic_reader *reader, const json_t *traffic, unsigned timeout_ms,
-                 json_t **ret_answers, struct lbstate_error *error);
+                 struct offerers *offerers, struct lbstate_error *error);
 
-/* True: the member with ANSWER says that it offers the address. */
-bool offerers_has_offer(const json_t *answer);
+void offerers_close(struct offerers *offerers);
 
-/* Returns the array "offers" of `lb info`, with an item for each of ANSWERS. */
-json_t *offerers_describe(json_t *answers);
+/* True: the member of QUESTION says that it offers the address. */
+bool offerers_has_offer(const struct traffic_question *question);
+
+/* Returns the array "offers" of `lb info`, with an item for each member. */
+json_t *offerers_describe(const struct offerers *offerers);
 
 /* Appends a line for each item of that array. */
 void offerers_append(struct buffer *out, const json_t *offers);

@@ -1,58 +1,60 @@
 #include "ctl/commands/traffic/own_view.h"
 
-#include "client/kind.h"
+#include "base/xalloc.h"
 #include "ctl/commands/mention.h"
 #include "ctl/commands/record.h"
 #include "ctl/commands/traffic/traffic_read.h"
-#include "ctl/io/xjson.h"
 
-static bool has_all_offline(const json_t *status)
+#include <string.h>
+
+static bool have_all_told(const struct traffic_status *status)
 {
-    return member_integer(status, "offline_targets") ==
-           (int64_t)json_array_size(json_object_get(status, "offline"));
-}
-
-static bool have_all_told(const json_t *status)
-{
-    const json_t *members = json_object_get(status, "members");
-
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        if (member_flag(json_array_get(members, i), "health_unknown")) {
+    for (size_t i = 0; i < status->n_members; i++) {
+        if (status->members[i].health_unknown) {
             return false;
         }
     }
     return true;
 }
 
-/* Returns the offline targets that STATUS lists for ENTRY. NULL: they are malformed. */
-static struct lbstate_health *new_offline(const json_t *status, const struct inventory_entry *entry)
+/* Returns what stored_health.h needs of the offline targets of ENTRY, in the memory of STATUS. */
+static const struct lbstate_health *find_offline(struct status_reading *status,
+                                                 const struct inventory_entry *entry)
 {
-    const json_t *items = json_object_get(status, "offline");
-    json_t *json = xalloc_check(
-        json_pack("{s[] s[] si si}", "targets", "drained", "record_revision", 0, "revision", 0));
-    struct lbstate_error error;
-    void *health = NULL;
-    int rv;
+    struct lbstate_health *health = xalloc_check(arena_calloc(&status->arena, 1, sizeof *health));
+    struct buffer targets = {0};
 
-    for (size_t i = 0; i < json_array_size(items); i++) {
-        const json_t *item = json_array_get(items, i);
-        json_t *target = json_object_get(item, "target");
+    for (size_t i = 0; i < status->body.n_offline; i++) {
+        const struct held_address *place = &status->body.offline[i].place;
+        const struct traffic_target *target = status->body.offline[i].target;
 
-        if (target != NULL && member_is(item, "listen_address", entry->address) &&
-            member_is(item, "network", entry->network->name) &&
-            member_is(item, "project", entry->network->project)) {
-            xjson_append(json_object_get(json, "targets"), json_incref(target));
+        if (target != NULL && strcmp(place->address, entry->address) == 0 &&
+            strcmp(place->network, entry->network->name) == 0 &&
+            strcmp(place->project, entry->network->project) == 0) {
+            const struct lbstate_health_target copy = {.address = target->address,
+                                                       .protocol = target->protocol,
+                                                       .port = target->port,
+                                                       .last_port = target->last_port,
+                                                       .status = LBSTATE_HEALTH_STATUS_OFFLINE,
+                                                       .listen_port = target->listen_port,
+                                                       .other_role = target->other_role,
+                                                       .cause = target->cause};
+
+            buffer_append(&targets, &copy, sizeof copy);
+            health->n_targets++;
         }
     }
-    rv = shape_decode(kind_table[LBSTATE_KIND_HEALTH - 1]->shape, json, &health, &error);
-    json_decref(json);
-    return rv == LBSTATE_OK ? health : NULL;
+    health->targets =
+        xalloc_check(arena_memdup(&status->arena, xalloc_string(&targets), targets.size));
+    buffer_close(&targets);
+    return health;
 }
 
-static void update(struct inventory_entry *entry, const json_t *status)
+static void update(struct inventory_entry *entry, struct status_reading *reading)
 {
+    const struct traffic_status *status = &reading->body;
     const char *holder = entry->holder != NULL ? entry->holder->member : "";
-    const json_t *server;
+    const struct status_node *server;
     bool has_told;
 
     if (entry->holder != NULL && !entry->network->is_bgp) {
@@ -63,13 +65,12 @@ static void update(struct inventory_entry *entry, const json_t *status)
             traffic_find_stand_in(status, holder, entry->address, entry->holder->stranded);
     }
     server = traffic_find_member(status, entry->stand_in != NULL ? entry->stand_in : holder);
-    has_told = entry->network->is_bgp
-                   ? have_all_told(status)
-                   : traffic_is_heard(server) && !member_flag(server, "health_unknown");
+    has_told = entry->network->is_bgp ? have_all_told(status)
+                                      : traffic_is_heard(server) && !server->health_unknown;
     entry->is_outdated = true;
     entry->is_unheard = server != NULL && !traffic_is_heard(server);
-    entry->offline = new_offline(status, entry);
-    entry->has_all_offline = entry->offline != NULL && has_told && has_all_offline(status);
+    entry->offline = find_offline(reading, entry);
+    entry->has_all_offline = has_told && status->offline_targets == (int64_t)status->n_offline;
 }
 
 void own_view_apply(struct inventory *inventory)
@@ -82,16 +83,14 @@ void own_view_apply(struct inventory *inventory)
         return;
     }
     /* Readers and tenants get no status. */
-    if (traffic_read_status(ctl, &inventory->own_status, &error) != LBSTATE_OK) {
-        inventory->own_status = NULL;
-    }
+    (void)traffic_read_status(ctl, &inventory->own_status, &error);
     for (size_t i = 0; i < inventory->n_entries; i++) {
         struct inventory_entry *entry = &inventory->entries[i];
 
         if (!entry->network->is_served) {
             continue;
         }
-        update(entry, inventory->own_status);
+        update(entry, &inventory->own_status);
         if (entry->lb != NULL && !entry->has_all_offline && mention_add(&unknown)) {
             inventory_append_place(&unknown.text, entry);
         }

@@ -4,6 +4,7 @@
 #include "ctl/commands/frontends/endpoint.h"
 #include "ctl/commands/frontends/port_list.h"
 #include "ctl/io/text.h"
+#include "rules/traffic/health.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -18,14 +19,6 @@ struct check {
     long listen_port; /* That in the keys of its own; 0: it has none. */
     bool is_on;
     bool asks_role;
-};
-
-/* Numbers of target ports. */
-struct tally {
-    size_t n_all;
-    size_t n_online;
-    size_t n_offline;
-    size_t n_other_role;
 };
 
 static bool has_port(const char *list, long number)
@@ -88,7 +81,7 @@ static const char *target_ports(const struct check *check, const struct lbstate_
     return backend->target_port[0] != '\0' ? backend->target_port : check->port->listen_port;
 }
 
-static void add_span(struct tally *tally, const struct check *check,
+static void add_span(struct backend_health *tally, const struct check *check,
                      const struct lbstate_backend *backend, struct port_span span)
 {
     const struct inventory_entry *entry = check->entry;
@@ -114,7 +107,7 @@ static void add_span(struct tally *tally, const struct check *check,
     }
 }
 
-static void add_backend(struct tally *tally, const struct check *check,
+static void add_backend(struct backend_health *tally, const struct check *check,
                         const struct lbstate_backend *backend)
 {
     const char *list = target_ports(check, backend);
@@ -140,7 +133,7 @@ const char *stored_health_of(const struct inventory_entry *entry,
 {
     /* A list of the offline targets doesn't tell who has a role. */
     bool is_rest_online = entry->has_all_offline;
-    struct tally tally = {0};
+    struct backend_health tally = {0};
 
     for (size_t i = 0; i < entry->lb->n_ports; i++) {
         if (stored_health_leads_to(&entry->lb->ports[i], backend)) {
@@ -150,17 +143,10 @@ const char *stored_health_of(const struct inventory_entry *entry,
             add_backend(&tally, &check, backend);
         }
     }
-    if (tally.n_all == 0) {
-        return "unchecked";
+    if (is_rest_online) {
+        tally.n_online = tally.n_all;
     }
-    if (tally.n_offline > 0) {
-        return tally.n_offline >= tally.n_all ? "offline" : "degraded";
-    }
-    if (tally.n_other_role >= tally.n_all) {
-        return "other role";
-    }
-    return is_rest_online || tally.n_online + tally.n_other_role >= tally.n_all ? "online"
-                                                                                : "unknown";
+    return backend_health_is_other_role(&tally) ? "other role" : backend_health_word(&tally);
 }
 
 bool stored_health_is_drained(const struct inventory_entry *entry,
@@ -292,7 +278,7 @@ size_t stored_health_count_awaited(const struct inventory_entry *entry,
         const char *list = target_ports(&check, backend);
 
         for (struct port_span span; is_checked && port_list_take(&list, &span);) {
-            struct tally tally = {0};
+            struct backend_health tally = {0};
 
             add_span(&tally, &check, backend, span);
             n += tally.n_offline > 0 ||

@@ -58,9 +58,8 @@ struct transfer {
     struct ctl *ctl;
     const struct direction *direction;
     struct staged_vips vips;
-    json_t *owners;   /* The items of the last status' list "staged", by their addresses. */
-    json_t *status;   /* May be NULL. */
-    int64_t revision; /* The newest one of the VIPs' records. */
+    struct status_reading status; /* The last one; may be none. */
+    int64_t revision;             /* The newest one of the VIPs' records. */
 };
 
 static bool is_pending(const struct transfer *transfer, const struct staged_vip *vip)
@@ -78,16 +77,34 @@ static bool has_pending(const struct transfer *transfer)
     return false;
 }
 
+/* Returns who has ADDRESS by the last status. Its texts are "" if that doesn't list it. */
+static const struct status_staged *find_owner(const struct transfer *transfer, const char *address)
+{
+    static const struct status_staged none = {
+        .address = "", .stage = "", .holder = "", .answered_by = "", .member = ""};
+    const struct traffic_status *status = &transfer->status.body;
+
+    for (size_t i = 0; i < status->n_staged; i++) {
+        if (strcmp(status->staged[i].address, address) == 0) {
+            return &status->staged[i];
+        }
+    }
+    return &none;
+}
+
+static const char *mac_of(const struct status_staged *owner)
+{
+    return owner->mac.set ? owner->mac.value : "";
+}
+
 /* Returns the node or the MAC address at which the other program has the address of OWNER, or else
  * its holder; or "". */
-static const char *name_machine(const json_t *owner)
+static const char *name_machine(const struct status_staged *owner)
 {
-    if (!member_is(owner, "answered_by", "other")) {
-        return traffic_member_name(member_text(owner, "holder"));
+    if (strcmp(owner->answered_by, "other") != 0) {
+        return traffic_member_name(owner->holder);
     }
-    return json_object_get(owner, "member") != NULL
-               ? traffic_member_name(member_text(owner, "member"))
-               : member_text(owner, "mac");
+    return owner->member[0] != '\0' ? traffic_member_name(owner->member) : mac_of(owner);
 }
 
 /* Appends "192.0.2.80 (n1), 192.0.2.81 (n2)". */
@@ -97,7 +114,7 @@ static void append_pending(struct buffer *out, const struct transfer *transfer)
 
     for (size_t i = 0; i < transfer->vips.n; i++) {
         const struct staged_vip *vip = &transfer->vips.all[i];
-        const char *machine = name_machine(json_object_get(transfer->owners, vip->address));
+        const char *machine = name_machine(find_owner(transfer, vip->address));
 
         if (is_pending(transfer, vip) && mention_add(&names)) {
             buffer_append_string(&names.text, vip->address);
@@ -110,43 +127,32 @@ static void append_pending(struct buffer *out, const struct transfer *transfer)
     buffer_close(&names.text);
 }
 
-/* Renews OWNERS and STATUS. LBSTATE_TIMEOUT: no leader has answered. */
+/* Renews the status. LBSTATE_TIMEOUT: no leader has answered. */
 static int read_owners(struct transfer *transfer, struct lbstate_error *error)
 {
-    json_t *status = NULL;
-    const json_t *staged;
-    int rv = traffic_read_problems(transfer->ctl, &status, error);
+    int rv = traffic_read_problems(transfer->ctl, &transfer->status, error);
 
-    if (rv == LBSTATE_OK && member_flag(status, "own_view")) {
-        rv = client_fail(error, LBSTATE_TIMEOUT, "No leader answers");
-    }
-    json_object_clear(transfer->owners);
-    json_decref(transfer->status);
-    transfer->status = status;
-    staged = json_object_get(status, "staged");
-    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(staged); i++) {
-        json_t *owner = json_array_get(staged, i);
-
-        xjson_set(transfer->owners, member_text(owner, "address"), json_incref(owner));
+    if (transfer->status.body.own_view) {
+        status_reading_close(&transfer->status);
+        return client_fail(error, LBSTATE_TIMEOUT, "No leader answers");
     }
     return rv;
 }
 
-static bool is_serving(const json_t *member)
+static bool is_serving(const struct status_node *member)
 {
-    const json_t *lease = json_object_get(member, "lease");
-
-    return member_flag(lease, "fresh") && member_is(lease, "phase", "serving");
+    return traffic_lease_of(member)->fresh && member->lease->body.phase == LEASE_SERVING;
 }
 
 /* The status doesn't tell which member has MAC. Nor does it tell a witness from a node on which
  * lbtrafficd has yet to be installed. So the operator must see all members that it may be. */
-static void explain_unknown_machine(struct buffer *out, const json_t *members, const char *mac)
+static void explain_unknown_machine(struct buffer *out, const struct traffic_status *status,
+                                    const char *mac)
 {
     size_t n = 0;
 
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *member = json_array_get(members, i);
+    for (size_t i = 0; i < status->n_members; i++) {
+        const struct status_node *member = &status->members[i];
 
         if (is_serving(member)) {
             continue;
@@ -154,7 +160,7 @@ static void explain_unknown_machine(struct buffer *out, const json_t *members, c
         if (n++ == 0) {
             buffer_printf(out, "The machine %s has it. That may be ", mac);
         }
-        buffer_printf(out, "%s%s", n > 1 ? " or " : "", member_text(member, "name"));
+        buffer_printf(out, "%s%s", n > 1 ? " or " : "", member->name);
     }
     if (n > 0) {
         buffer_append_string(out, ", whose lbtrafficd doesn't serve, so another node would get it. "
@@ -165,28 +171,28 @@ static void explain_unknown_machine(struct buffer *out, const json_t *members, c
 
 /* Appends to the empty OUT why the node on which the other program has the address of OWNER wouldn't
  * serve it, if so. The clients of a database would then reach its replica, which may pass all checks.
- * WITH is the item of the VIP that its traffic.with names, or NULL. */
-static void explain_node_change(struct buffer *out, const json_t *members, const json_t *owner,
-                                const json_t *with)
+ * WITH is the item of the VIP that its traffic.with names. */
+static void explain_node_change(struct buffer *out, const struct traffic_status *status,
+                                const struct status_staged *owner, const struct status_staged *with)
 {
-    const char *node = member_text(owner, "member");
-    const char *mac = member_text(owner, "mac");
+    const char *node = owner->member;
+    const char *mac = mac_of(owner);
 
     if (mac[0] != '\0') {
-        explain_unknown_machine(out, members, mac);
+        explain_unknown_machine(out, status, mac);
     }
-    for (size_t i = 0; i < json_array_size(members) && out->size == 0; i++) {
-        const json_t *member = json_array_get(members, i);
-        const char *name = member_text(member, "name");
+    for (size_t i = 0; i < status->n_members && out->size == 0; i++) {
+        const struct status_node *member = &status->members[i];
+        const char *name = member->name;
 
-        if (strcmp(name, node) == 0 && member_flag(member, "evacuated")) {
+        if (strcmp(name, node) == 0 && member->evacuated) {
             buffer_printf(out,
                           "The other program has it on %s, which is evacuated, so another node "
                           "would get it. Run `lbctl cluster restore %s`.",
                           name, name);
         } else if (strcmp(name, node) == 0 &&
-                   (!member_is(owner, "holder", name) ||
-                    (with != NULL && !member_is(with, "holder", name)))) {
+                   (strcmp(owner->holder, name) != 0 ||
+                    (with->address[0] != '\0' && strcmp(with->holder, name) != 0))) {
             buffer_printf(out,
                           "The other program has it on %s, but another node would get it. Check "
                           "the VIPs that traffic.with ties to it.",
@@ -196,19 +202,18 @@ static void explain_node_change(struct buffer *out, const json_t *members, const
 }
 
 /* Appends to the empty OUT why the status may not show yet who has the address of OWNER, if so. */
-static void explain_missing_report(struct buffer *out, const json_t *members, const json_t *owner,
-                                   int64_t revision)
+static void explain_missing_report(struct buffer *out, const struct traffic_status *status,
+                                   const struct status_staged *owner, int64_t revision)
 {
-    for (size_t i = 0; i < json_array_size(members) && out->size == 0; i++) {
-        const json_t *member = json_array_get(members, i);
+    for (size_t i = 0; i < status->n_members && out->size == 0; i++) {
+        const struct status_node *member = &status->members[i];
 
-        if (is_serving(member) &&
-            member_integer(json_object_get(member, "lease"), "revision") < revision) {
+        if (is_serving(member) && member->lease->body.revision < revision) {
             buffer_printf(out, "%s has yet to report on this record. Repeat the command.",
-                          member_text(member, "name"));
+                          member->name);
         }
     }
-    if (out->size == 0 && member_is(owner, "answered_by", "unknown")) {
+    if (out->size == 0 && strcmp(owner->answered_by, "unknown") == 0) {
         buffer_append_string(out, "No node has reported who has it. See `lbctl status`.");
     }
 }
@@ -217,12 +222,11 @@ static void explain_missing_report(struct buffer *out, const json_t *members, co
 static void explain_doubt(struct buffer *out, const struct transfer *transfer,
                           const struct staged_vip *vip)
 {
-    const json_t *members = json_object_get(transfer->status, "members");
-    const json_t *owner = json_object_get(transfer->owners, vip->address);
+    const struct status_staged *owner = find_owner(transfer, vip->address);
 
-    explain_missing_report(out, members, owner, transfer->revision);
+    explain_missing_report(out, &transfer->status.body, owner, transfer->revision);
     if (out->size == 0) {
-        explain_node_change(out, members, owner, json_object_get(transfer->owners, vip->with));
+        explain_node_change(out, &transfer->status.body, owner, find_owner(transfer, vip->with));
     }
 }
 
@@ -254,24 +258,22 @@ static void append_doubt(struct buffer *out, const struct transfer *transfer,
 }
 
 /* A local check may rightly fail on a standby. But one that can't run there prevents each failover. */
-static void append_broken_checks(struct buffer *out, const json_t *status, const char *address)
+static void append_broken_checks(struct buffer *out, const struct traffic_status *status,
+                                 const char *address)
 {
-    const json_t *problems = json_object_get(status, "problems");
+    for (size_t i = 0; i < status->n_problems; i++) {
+        const struct status_problem *problem = &status->problems[i];
+        const bool is_broken = strcmp(problem->code, "local_check_broken") == 0 ||
+                               strcmp(problem->code, "local_check_unreported") == 0;
 
-    for (size_t i = 0; i < json_array_size(problems); i++) {
-        const json_t *problem = json_array_get(problems, i);
-        const json_t *places = json_object_get(problem, "places");
-        const bool is_broken = member_is(problem, "code", "local_check_broken") ||
-                               member_is(problem, "code", "local_check_unreported");
-
-        for (size_t k = 0; is_broken && k < json_array_size(places); k++) {
-            if (member_is(json_array_get(places, k), "listen_address", address)) {
+        for (size_t k = 0; is_broken && k < problem->n_places; k++) {
+            if (strcmp(problem->places[k].address, address) == 0) {
                 buffer_append_string(out, "failed   service (");
-                traffic_text_name(out, problem);
+                traffic_text_name(out, problem->member);
                 buffer_append_string(out, "): ");
-                traffic_text_member(out, problem, "cause");
+                text_escape_string(out, problem->cause);
                 buffer_append_string(out, ".\n         Next: ");
-                traffic_text_member(out, problem, "remedy");
+                text_escape_string(out, problem->remedy);
                 buffer_append_string(out, ".\n");
             }
         }
@@ -302,7 +304,7 @@ static int read_revision(struct transfer *transfer, struct lbstate_error *error)
     return rv;
 }
 
-/* Renews OWNERS and STATUS until they leave no doubt, or for WAIT_MS. Just after `apply`, the nodes
+/* Renews the status until it leaves no doubt, or for WAIT_MS. Just after `apply`, the nodes
  * have yet to report who has the VIPs, and the leader has yet to assign each to that node. */
 static int await_reports(struct transfer *transfer, unsigned wait_ms, struct lbstate_error *error)
 {
@@ -328,7 +330,7 @@ static int check_all(struct transfer *transfer, unsigned wait_ms, struct lbstate
 
         rv = traffic_check_append_faults(make_reader(transfer, vip), &faults, error);
         if (faults.size == 0) {
-            append_broken_checks(&faults, transfer->status, vip->address);
+            append_broken_checks(&faults, &transfer->status.body, vip->address);
         }
         append_doubt(&faults, transfer, vip);
         if (faults.size > 0) {
@@ -350,7 +352,7 @@ static int check_all(struct transfer *transfer, unsigned wait_ms, struct lbstate
 static int print_done(const struct transfer *transfer, const struct staged_vip *vip,
                       struct lbstate_error *error)
 {
-    const char *machine = name_machine(json_object_get(transfer->owners, vip->address));
+    const char *machine = name_machine(find_owner(transfer, vip->address));
     struct buffer text = {0};
     int rv;
 
@@ -371,19 +373,19 @@ static int finish_steady(struct transfer *transfer, struct lbstate_error *error)
     int rv;
 
     for (struct staged_vip *vip = transfer->vips.all; vip < end; vip++) {
-        const json_t *owner = json_object_get(transfer->owners, vip->address);
+        const struct status_staged *owner = find_owner(transfer, vip->address);
 
         if (!is_pending(transfer, vip)) {
             continue;
         }
-        if (!member_is(owner, "stage", stage_name(STAGE_YIELD))) {
+        if (strcmp(owner->stage, stage_name(STAGE_YIELD)) != 0) {
             return client_fail(error, LBSTATE_REFUSED,
                                "Somebody has changed " STAGED_KEY
                                " of %s, or has deleted that VIP. "
                                "See `lbctl status`",
                                vip->address);
         }
-        if (!member_is(owner, "answered_by", transfer->direction->answered_by)) {
+        if (strcmp(owner->answered_by, transfer->direction->answered_by) != 0) {
             vip->since_us = 0;
         } else if (vip->since_us == 0) {
             vip->since_us = now_us;
@@ -407,7 +409,7 @@ static bool needs_operator(const struct transfer *transfer)
     for (size_t i = 0; i < transfer->vips.n; i++) {
         const struct staged_vip *vip = &transfer->vips.all[i];
         const bool is_with_other =
-            member_is(json_object_get(transfer->owners, vip->address), "answered_by", "other");
+            strcmp(find_owner(transfer, vip->address)->answered_by, "other") == 0;
 
         if (is_pending(transfer, vip) && is_with_other == (transfer->direction == &to_lbstate)) {
             return true;
@@ -501,8 +503,7 @@ static int run(struct ctl *ctl, const struct direction *direction, struct lbstat
     const unsigned timeout_ms = ctl->arguments->timeout_ms;
     struct arguments arguments = *ctl->arguments;
     struct ctl each_request = *ctl;
-    struct transfer transfer = {
-        .ctl = &each_request, .direction = direction, .owners = xalloc_check(json_object())};
+    struct transfer transfer = {.ctl = &each_request, .direction = direction};
     int rv;
 
     arguments.timeout_ms = 0; /* It limits the whole wait, not that for the leader's answer. */
@@ -517,8 +518,7 @@ static int run(struct ctl *ctl, const struct direction *direction, struct lbstat
                          "", error);
     }
     staged_vips_close(&transfer.vips);
-    json_decref(transfer.owners);
-    json_decref(transfer.status);
+    status_reading_close(&transfer.status);
     return rv;
 }
 

@@ -11,15 +11,28 @@
 #include "ctl/io/xjson.h"
 
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define VISITORS_MAX 4
+
+/* Steps that lbctl adds: three about the holder, one for each silent member, and a last one. */
+#define OWN_STEPS_MAX (3 + 1 + VISITORS_MAX + 1)
 
 /* A change that was just made takes a moment to reach the holder's kernel and the link. */
 #define SETTLE_MS 2000
 #define PAUSE_MS  100
 
 #define ANSWER_WAIT_MS (RPC_ANSWER_MS + 1500)
+
+struct step {
+    const char *name;
+    const char *member;
+    const char *subject;
+    const char *result;
+    const char *detail;
+    const char *remedy;
+};
 
 struct check {
     struct traffic_reader reader;
@@ -32,14 +45,15 @@ struct check {
     struct traffic_question questions[1 + VISITORS_MAX]; /* The first is for the holder. */
     size_t n_questions;
 
-    json_t *steps;
+    struct step *steps; /* They borrow the texts of the last round. */
+    size_t n_steps;
     bool has_warned_port; /* Test connections to a port have ended with a warning. */
     bool has_served_port; /* Real clients were served at such a port. */
 };
 
-static bool has_result(const json_t *step, const char *result)
+static bool has_result(const struct step *step, const char *result)
 {
-    return member_is(step, "result", result);
+    return strcmp(step->result, result) == 0;
 }
 
 /* -- Asking ---------------------------------------------------------------- */
@@ -59,7 +73,7 @@ static int read_members(struct check *check, struct lbstate_error *error)
 static void forget_round(struct check *check)
 {
     while (check->n_questions > 0) {
-        json_decref(check->questions[--check->n_questions].answer);
+        traffic_question_close(&check->questions[--check->n_questions]);
     }
     json_decref(check->traffic);
     check->traffic = NULL;
@@ -101,25 +115,25 @@ static int run_round(struct check *check, struct lbstate_error *error)
     return rv != LBSTATE_OK ? rv : waited;
 }
 
-/* NULL: there is no holder, or it didn't answer. */
-static const json_t *holder_answer(const struct check *check)
+/* It has no steps if there is no holder, or if that didn't answer. */
+static const struct rpc_check *holder_answer(const struct check *check)
 {
-    const json_t *answer = check->n_questions > 0 ? check->questions[0].answer : NULL;
+    static const struct rpc_check none;
 
-    return json_object_get(answer, "steps") != NULL ? answer : NULL;
+    return check->n_questions > 0 ? &check->questions[0].check : &none;
 }
 
 static bool holder_lags(const struct check *check)
 {
-    return holder_answer(check) != NULL && member_integer(holder_answer(check), "revision") <
-                                               member_integer(check->record, "revision");
+    return holder_answer(check)->has_steps &&
+           holder_answer(check)->state.revision < member_integer(check->record, "revision");
 }
 
 /* NULL: the holder serves the address itself, or no member stands in. */
 static const char *find_stand_in(const struct check *check)
 {
-    for (size_t i = 1; i < check->n_questions && !member_flag(holder_answer(check), "ready"); i++) {
-        if (member_flag(check->questions[i].answer, "stands_in")) {
+    for (size_t i = 1; i < check->n_questions && !holder_answer(check)->state.ready; i++) {
+        if (check->questions[i].check.state.stands_in.value) {
             return check->questions[i].member;
         }
     }
@@ -132,7 +146,7 @@ static bool may_settle(const struct check *check)
         return member_flag(check->traffic, "served");
     }
     return holder_lags(check) || find_stand_in(check) != NULL ||
-           (holder_answer(check) != NULL && !member_flag(holder_answer(check), "ready"));
+           (holder_answer(check)->has_steps && !holder_answer(check)->state.ready);
 }
 
 /* A slow first round is repeated, too: its visits may have begun before the address appeared. */
@@ -153,44 +167,32 @@ static int run_rounds(struct check *check, struct lbstate_error *error)
 
 /* -- Judging --------------------------------------------------------------- */
 
-struct step {
-    const char *name;
-    const char *member;
-    const char *subject;
-    const char *result;
-    const char *detail;
-    const char *remedy;
-};
-
 static void add(struct check *check, struct step step)
 {
-    json_t *item = json_pack("{ss ss ss ss ss ss}", "step", step.name, "member", step.member,
-                             "subject", step.subject, "result", step.result, "detail", step.detail,
-                             "remedy", step.remedy);
-
-    xjson_append(check->steps, item);
+    check->steps[check->n_steps++] = step;
 }
 
-/* True: some answer has the flag KEY. */
-static bool has_flag(const struct check *check, const char *key)
+static bool is_reached(const struct check *check)
 {
-    bool has = false;
+    bool is = false;
 
     for (size_t i = 0; i < check->n_questions; i++) {
-        has |= member_flag(check->questions[i].answer, key);
+        is |= check->questions[i].check.state.reached.value;
     }
-    return has;
+    return is;
 }
 
-/* True: a visitor hears the holder say on the link that its clients don't fail, and none hears otherwise. */
-static bool is_heard_serving(const struct check *check)
+/* Returns whether some visitor hears the holder say on the link that its clients fail. It is unset if
+ * none hears its verdict. */
+static struct opt_bool holder_fails(const struct check *check)
 {
-    bool is_heard = false;
+    struct opt_bool fails = {0};
 
     for (size_t i = 0; i < check->n_questions; i++) {
-        is_heard |= json_object_get(check->questions[i].answer, "holder_fails") != NULL;
+        fails.set |= check->questions[i].check.state.holder_fails.set;
+        fails.value |= check->questions[i].check.state.holder_fails.value;
     }
-    return is_heard && !has_flag(check, "holder_fails");
+    return fails;
 }
 
 static void add_holder(struct check *check)
@@ -210,13 +212,13 @@ static void add_holder(struct check *check)
         step.member = check->stand_in;
         step.result = "warning";
         step.detail = "It stands in for the holder";
-    } else if (member_flag(holder, "stranded") && !member_flag(holder_answer(check), "ready")) {
+    } else if (member_flag(holder, "stranded") && !holder_answer(check)->state.ready) {
         step.detail = "It doesn't serve the address, and no other member can take it";
-    } else if (holder_answer(check) == NULL && has_flag(check, "holder_fails")) {
+    } else if (!holder_answer(check)->has_steps && holder_fails(check).value) {
         step.result = "unknown";
         step.detail = "It says on the link that clients of one of its addresses fail";
         step.remedy = "Read the log of its lbtrafficd, or check again when its lbstated answers";
-    } else if (holder_answer(check) == NULL) {
+    } else if (!holder_answer(check)->has_steps) {
         step.result = "unknown";
         step.detail = "The address is assigned to it, but it doesn't confirm that";
         step.remedy = "";
@@ -242,12 +244,8 @@ static void add_holder(struct check *check)
 static bool is_port_served(const struct check *check, const char *port)
 {
     for (size_t i = 0; i < check->n_questions; i++) {
-        const json_t *ports = json_object_get(check->questions[i].answer, "served");
-
-        for (size_t k = 0; k < json_array_size(ports); k++) {
-            const char *text = json_string_value(json_array_get(ports, k));
-
-            if (text != NULL && strcmp(text, port) == 0) {
+        for (size_t k = 0; k < check->questions[i].check.n_served; k++) {
+            if (strcmp(check->questions[i].check.served[k], port) == 0) {
                 return true;
             }
         }
@@ -262,55 +260,50 @@ static bool are_sessions_proven(const struct check *check)
     bool is_proven = false;
 
     for (size_t i = 0; i < check->n_questions; i++) {
-        const json_t *answer = check->questions[i].answer;
+        const struct rpc_check *answer = &check->questions[i].check;
 
-        if (member_flag(answer, "reached") && json_object_get(answer, "sessions") == NULL) {
+        if (answer->state.reached.value && answer->sessions[0] == '\0') {
             return false;
         }
-        is_proven |= member_is(answer, "sessions", "proven");
+        is_proven |= strcmp(answer->sessions, "proven") == 0;
     }
     return is_proven;
 }
 
 static void add_answer(struct check *check, const struct traffic_question *question)
 {
-    const json_t *steps = json_object_get(question->answer, "steps");
+    const struct rpc_check *answer = &question->check;
     bool is_holder = question == &check->questions[0];
-    bool fails_status = member_flag(question->answer, "self_test_fails");
     /* A member that reaches nothing, while another one does, has a fault of its own. If that lasts, it
      * fails the status, and so it does here. */
-    bool is_excused = !is_holder && !member_flag(question->answer, "reached") && !fails_status &&
-                      has_flag(check, "reached");
+    bool is_excused = !is_holder && !answer->state.reached.value &&
+                      !answer->state.self_test_fails && is_reached(check);
 
-    if (steps == NULL) {
+    if (!answer->has_steps) {
         add(check, (struct step){is_holder ? "holder" : "connection", question->member,
                                  is_holder ? "link, rules, forwarding and backends" : "", "unknown",
-                                 member_text(question->answer, "unanswered"),
-                                 member_text(question->answer, "remedy")});
+                                 question->refusal.cause, question->refusal.remedy});
     }
-    for (size_t i = 0; i < json_array_size(steps); i++) {
-        const json_t *item = json_array_get(steps, i);
-        const char *code = member_text(item, "code");
-        struct step step = {member_text(item, "step"),    question->member,
-                            member_text(item, "subject"), member_text(item, "result"),
-                            member_text(item, "detail"),  member_text(item, "remedy")};
+    for (size_t i = 0; i < answer->n_steps; i++) {
+        const struct rpc_step *item = &answer->steps[i];
+        struct step step = {item->name,   question->member, item->subject,
+                            item->result, item->detail,     item->remedy};
 
-        if (strcmp(code, RPC_STEP_NO_SESSION) == 0 && are_sessions_proven(check)) {
+        if (strcmp(item->code, RPC_STEP_NO_SESSION) == 0 && are_sessions_proven(check)) {
             step.result = "ok";
             step.detail = "It offers the address, and one BGP session carries both families";
             step.remedy = "";
-        } else if (is_excused && has_result(item, "failed")) {
+        } else if (is_excused && has_result(&step, "failed")) {
             step.result = "warning";
             /* Behind BGP the other steps know their cause. */
-            if (json_object_get(question->answer, "ready") == NULL ||
-                strcmp(step.name, "connection") == 0) {
+            if (!answer->state.is_check || strcmp(step.name, "connection") == 0) {
                 step.remedy =
                     "Another member gets through, so check this member's link and firewall";
             }
         }
-        if (strcmp(code, RPC_STEP_TRIED_PORT) == 0 && strcmp(step.result, "warning") == 0) {
+        if (strcmp(item->code, RPC_STEP_TRIED_PORT) == 0 && strcmp(step.result, "warning") == 0) {
             check->has_warned_port = true;
-            check->has_served_port |= is_port_served(check, member_text(item, "port"));
+            check->has_served_port |= is_port_served(check, item->port);
         }
         add(check, step);
     }
@@ -322,22 +315,22 @@ static void sort_steps(struct check *check)
     static const char *const order[] = {"holder", "link",       "address", "service", "firewall",
                                         "rules",  "forwarding", "backend", "port",    "connection"};
     const size_t n = sizeof order / sizeof order[0];
-    json_t *sorted = json_array();
+    struct step *sorted = xcalloc(check->n_steps, sizeof *sorted);
+    size_t n_sorted = 0;
 
     for (size_t rank = 0; rank <= n; rank++) {
-        for (size_t i = 0; i < json_array_size(check->steps); i++) {
-            json_t *step = json_array_get(check->steps, i);
+        for (size_t i = 0; i < check->n_steps; i++) {
             size_t own = 0;
 
-            while (own < n && strcmp(order[own], member_text(step, "step")) != 0) {
+            while (own < n && strcmp(order[own], check->steps[i].name) != 0) {
                 own++;
             }
             if (own == rank) {
-                xjson_append(sorted, json_incref(step));
+                sorted[n_sorted++] = check->steps[i];
             }
         }
     }
-    json_decref(check->steps);
+    free(check->steps);
     check->steps = sorted;
 }
 
@@ -345,8 +338,8 @@ static bool has_step(const struct check *check, const char *result)
 {
     bool has = false;
 
-    for (size_t i = 0; i < json_array_size(check->steps); i++) {
-        has |= has_result(json_array_get(check->steps, i), result);
+    for (size_t i = 0; i < check->n_steps; i++) {
+        has |= has_result(&check->steps[i], result);
     }
     return has;
 }
@@ -355,10 +348,10 @@ static bool has_connected(const struct check *check)
 {
     bool has = false;
 
-    for (size_t i = 0; i < json_array_size(check->steps); i++) {
-        const json_t *step = json_array_get(check->steps, i);
+    for (size_t i = 0; i < check->n_steps; i++) {
+        const struct step *step = &check->steps[i];
 
-        has |= member_is(step, "step", "connection") && has_result(step, "ok");
+        has |= strcmp(step->name, "connection") == 0 && has_result(step, "ok");
     }
     return has;
 }
@@ -373,12 +366,17 @@ static bool lacks_evidence(const struct check *check)
 /* Makes the steps, and returns the result of all. */
 static const char *judge(struct check *check)
 {
-    check->steps = json_array();
+    size_t n_max = OWN_STEPS_MAX;
+
+    for (size_t i = 0; i < check->n_questions; i++) {
+        n_max += check->questions[i].check.n_steps;
+    }
+    check->steps = xcalloc(n_max, sizeof *check->steps);
     add_holder(check);
     for (size_t i = 0; i < check->n_questions; i++) {
         add_answer(check, &check->questions[i]);
     }
-    if (member_flag(holder_answer(check), "staged")) {
+    if (holder_answer(check)->state.staged) {
         add(check, (struct step){"connection", "", "", "unknown",
                                  "Connections can be tried only after the take-over", ""});
     } else if (check->n_questions == 1) {
@@ -389,38 +387,40 @@ static const char *judge(struct check *check)
     if (has_step(check, "failed")) {
         return "failed";
     }
-    if (holder_answer(check) == NULL) {
+    if (!holder_answer(check)->has_steps) {
         /* A visitor tests only the handshake, which a hanging server completes, too. */
-        return has_flag(check, "reached") && is_heard_serving(check) ? "warning" : "unknown";
+        return is_reached(check) && holder_fails(check).set && !holder_fails(check).value
+                   ? "warning"
+                   : "unknown";
     }
     return has_step(check, "warning") ? "warning" : "ok";
 }
 
 /* -- Printing -------------------------------------------------------------- */
 
-static void append_step(struct buffer *out, const json_t *step)
+static void append_step(struct buffer *out, const struct step *step)
 {
-    const char *member = traffic_member_name(member_text(step, "member"));
+    const char *member = traffic_member_name(step->member);
     size_t start = out->size;
 
-    traffic_text_member(out, step, "result");
+    text_escape_string(out, step->result);
     buffer_printf(out, "%*s", out->size < start + 9 ? (int)(start + 9 - out->size) : 1, "");
-    traffic_text_member(out, step, "step");
-    if (member_text(step, "subject")[0] != '\0') {
+    text_escape_string(out, step->name);
+    if (step->subject[0] != '\0') {
         buffer_append_char(out, ' ');
-        traffic_text_member(out, step, "subject");
+        text_escape_string(out, step->subject);
     }
     if (member[0] != '\0') {
         buffer_append_string(out, " (");
-        text_escape(out, member, strlen(member));
+        text_escape_string(out, member);
         buffer_append_char(out, ')');
     }
     buffer_append_string(out, ": ");
-    traffic_text_member(out, step, "detail");
+    text_escape_string(out, step->detail);
     buffer_append_string(out, ".\n");
-    if (member_text(step, "remedy")[0] != '\0') {
+    if (step->remedy[0] != '\0') {
         buffer_append_string(out, "         Next: ");
-        traffic_text_member(out, step, "remedy");
+        text_escape_string(out, step->remedy);
         buffer_append_string(out, ".\n");
     }
 }
@@ -429,10 +429,10 @@ static int print_text(const struct check *check, const char *result, struct lbst
 {
     struct buffer text = {0};
 
-    for (size_t i = 0; i < json_array_size(check->steps); i++) {
-        append_step(&text, json_array_get(check->steps, i));
+    for (size_t i = 0; i < check->n_steps; i++) {
+        append_step(&text, &check->steps[i]);
     }
-    if (member_flag(holder_answer(check), "staged")) {
+    if (holder_answer(check)->state.staged) {
         buffer_printf(&text, "\nThe record is staged. After a take-over, clients would %s.\n",
                       strcmp(result, "failed") == 0 ? "fail"
                                                     : "be served, as far as could be tested");
@@ -450,11 +450,20 @@ static int print_text(const struct check *check, const char *result, struct lbst
 
 static int print_record(const struct check *check, const char *result, struct lbstate_error *error)
 {
+    json_t *steps = xalloc_check(json_array());
     json_t *report =
-        json_pack("{ss ss sb sO}", "listen_address", member_text(check->record, "listen_address"),
-                  "result", result, "own_view", check->reader.is_own_view, "steps", check->steps);
-    int rv = format_record(check->reader.ctl, xalloc_check(report), error);
+        json_pack("{ss ss sb so}", "listen_address", member_text(check->record, "listen_address"),
+                  "result", result, "own_view", check->reader.is_own_view, "steps", steps);
+    int rv;
 
+    xalloc_check(report);
+    for (const struct step *step = check->steps; step < check->steps + check->n_steps; step++) {
+        xjson_append(steps,
+                     json_pack("{ss ss ss ss ss ss}", "step", step->name, "member", step->member,
+                               "subject", step->subject, "result", step->result, "detail",
+                               step->detail, "remedy", step->remedy));
+    }
+    rv = format_record(check->reader.ctl, report, error);
     json_decref(report);
     return rv;
 }
@@ -490,7 +499,7 @@ static int run_check(struct check *check, struct lbstate_error *error)
 static void close_check(struct check *check)
 {
     forget_round(check);
-    json_decref(check->steps);
+    free(check->steps);
     json_decref(check->members);
     json_decref(check->record);
 }
@@ -502,11 +511,11 @@ int traffic_check_append_faults(struct traffic_reader reader, struct buffer *out
     int rv = run_check(&check, error);
     const bool is_unknown = rv == LBSTATE_OK && strcmp(judge(&check), "unknown") == 0;
 
-    for (size_t i = 0; i < json_array_size(check.steps); i++) {
-        const json_t *step = json_array_get(check.steps, i);
+    for (size_t i = 0; i < check.n_steps; i++) {
+        const struct step *step = &check.steps[i];
 
         if (has_result(step, "failed") || (is_unknown && has_result(step, "unknown")) ||
-            (member_is(step, "step", "backend") && has_result(step, "warning"))) {
+            (strcmp(step->name, "backend") == 0 && has_result(step, "warning"))) {
             append_step(out, step);
         }
     }

@@ -5,12 +5,52 @@
 #include "client/call.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/xjson.h"
+#include "entity/rpc_body.mapper.h"
+#include "entity/traffic_status.mapper.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 /* Short, because without a majority the daemon's own view follows, which takes up to 0.6 s. */
 #define LEADER_WAIT_MS 700
+
+#define STATUS_PATH "/internal/traffic/status"
+
+/* LBSTATE_PROTOCOL: a member of JSON has another type. */
+static int decode(const struct json_type *type, json_t *json, struct arena *arena, void *ret_object,
+                  struct lbstate_error *error)
+{
+    struct error cause;
+    int rv = json_type_read(type, json, JSON_MODE_MESSAGE, arena, ret_object, NULL, &cause);
+
+    if (rv == ERROR_NO_MEMORY) {
+        xalloc_die();
+    }
+    return rv == ERROR_NONE
+               ? LBSTATE_OK
+               : client_fail(error, LBSTATE_PROTOCOL, "The answer is malformed: %s", cause.message);
+}
+
+void status_reading_close(struct status_reading *reading)
+{
+    json_decref(reading->json);
+    arena_close(&reading->arena);
+    *reading = (struct status_reading){0};
+}
+
+int status_reading_take(struct status_reading *reading, json_t *json, struct lbstate_error *error)
+{
+    int rv;
+
+    status_reading_close(reading);
+    reading->json = json;
+    rv = json == NULL ? LBSTATE_OK
+                      : decode(&traffic_status_json, json, &reading->arena, &reading->body, error);
+    if (rv != LBSTATE_OK) {
+        status_reading_close(reading);
+    }
+    return rv;
+}
 
 static const char *network_of(const struct traffic_reader *reader)
 {
@@ -109,35 +149,38 @@ static int read_path(struct traffic_reader *reader, char *path, json_t **ret_obj
     return rv;
 }
 
-static int read_status(struct traffic_reader *reader, json_t **ret_status,
-                       struct lbstate_error *error)
+static int read_status(struct traffic_reader *reader, const char *path,
+                       struct status_reading *reading, struct lbstate_error *error)
 {
-    char *path;
-    int rv = lbstate_path(&path, error, "internal", "traffic", "status", NULL);
+    json_t *json = NULL;
+    int rv = read_path(reader, xstrdup(path), &json, error);
 
-    return rv != LBSTATE_OK ? rv : read_path(reader, path, ret_status, error);
+    status_reading_close(reading);
+    return rv != LBSTATE_OK ? rv : status_reading_take(reading, json, error);
 }
 
-int traffic_read_status(struct ctl *ctl, json_t **ret_status, struct lbstate_error *error)
+int traffic_read_status(struct ctl *ctl, struct status_reading *reading,
+                        struct lbstate_error *error)
 {
     struct traffic_reader reader = {.ctl = ctl};
 
-    return read_status(&reader, ret_status, error);
+    return read_status(&reader, STATUS_PATH, reading, error);
 }
 
-int traffic_read_optional_status(struct traffic_reader *reader, json_t **ret_status,
+int traffic_read_optional_status(struct traffic_reader *reader, struct status_reading *reading,
                                  struct lbstate_error *error)
 {
-    int rv = read_status(reader, ret_status, error);
+    int rv = read_status(reader, STATUS_PATH, reading, error);
 
     return rv == LBSTATE_REFUSED && error->http_status == 403 ? LBSTATE_OK : rv;
 }
 
-int traffic_read_problems(struct ctl *ctl, json_t **ret_status, struct lbstate_error *error)
+int traffic_read_problems(struct ctl *ctl, struct status_reading *reading,
+                          struct lbstate_error *error)
 {
     struct traffic_reader reader = {.ctl = ctl};
 
-    return read_path(&reader, xstrdup("/internal/traffic/status?places=10000"), ret_status, error);
+    return read_status(&reader, STATUS_PATH "?places=10000", reading, error);
 }
 
 int traffic_read_record(struct traffic_reader *reader, json_t **ret_object,
@@ -170,16 +213,21 @@ int traffic_read_holder(struct traffic_reader *reader, json_t **ret_object,
     return rv != LBSTATE_OK ? rv : read_path(reader, path, ret_object, error);
 }
 
-const json_t *traffic_find_member(const json_t *status, const char *name)
+const struct status_node *traffic_find_member(const struct traffic_status *status, const char *name)
 {
-    const json_t *members = json_object_get(status, "members");
-
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        if (member_is(json_array_get(members, i), "name", name)) {
-            return json_array_get(members, i);
+    for (size_t i = 0; i < status->n_members; i++) {
+        if (strcmp(status->members[i].name, name) == 0) {
+            return &status->members[i];
         }
     }
     return NULL;
+}
+
+const struct aged_lease *traffic_lease_of(const struct status_node *node)
+{
+    static const struct aged_lease none = {.body.failure = ""};
+
+    return node != NULL && node->lease != NULL ? node->lease : &none;
 }
 
 bool traffic_is_stranded(const json_t *info)
@@ -188,12 +236,14 @@ bool traffic_is_stranded(const json_t *info)
            json_object_get(info, "bgp_members") == NULL;
 }
 
-bool traffic_serves_stranded(const json_t *status, const char *holder)
+bool traffic_serves_stranded(const struct traffic_status *status, const char *holder)
 {
-    return member_flag(traffic_find_member(status, holder), "serves_stranded");
+    const struct status_node *node = traffic_find_member(status, holder);
+
+    return node != NULL && node->serves_stranded;
 }
 
-void traffic_update_stranded(json_t *info, const json_t *status)
+void traffic_update_stranded(json_t *info, const struct traffic_status *status)
 {
     json_t *holder = json_object_get(info, "holder");
 
@@ -203,35 +253,51 @@ void traffic_update_stranded(json_t *info, const json_t *status)
     }
 }
 
-void traffic_add_stand_in(json_t *info, const json_t *status)
+void traffic_add_stand_in(json_t *info, const struct traffic_status *status)
 {
     const char *holder = member_text(json_object_get(info, "holder"), "member");
-    const char *stand_in = member_text(traffic_find_member(status, holder), "stand_in");
+    const struct status_node *node = traffic_find_member(status, holder);
 
-    if (traffic_is_stranded(info) && stand_in[0] != '\0') {
-        xjson_set(info, "stand_in", json_string(stand_in));
+    if (traffic_is_stranded(info) && node != NULL && node->stand_in[0] != '\0') {
+        xjson_set(info, "stand_in", json_string(node->stand_in));
     }
 }
 
-bool traffic_is_heard(const json_t *member)
+bool traffic_is_heard(const struct status_node *node)
 {
-    return member_flag(member, "online") && member_flag(json_object_get(member, "lease"), "fresh");
+    return node != NULL && node->online.value && traffic_lease_of(node)->fresh;
 }
 
-const char *traffic_find_stand_in(const json_t *status, const char *holder, const char *address,
-                                  bool is_stranded)
+const char *traffic_find_stand_in(const struct traffic_status *status, const char *holder,
+                                  const char *address, bool is_stranded)
 {
-    const json_t *addresses = json_object_get(status, "addresses");
-    const json_t *member = traffic_find_member(status, holder);
-    const json_t *item = is_stranded || !traffic_is_heard(member) ? member : NULL;
+    const struct status_node *node = traffic_find_member(status, holder);
+    const char *stand_in =
+        node != NULL && (is_stranded || !traffic_is_heard(node)) ? node->stand_in : NULL;
 
     /* The list is cut, so it can't replace the member's item. */
-    for (size_t i = 0; item == NULL && i < json_array_size(addresses); i++) {
-        if (member_is(json_array_get(addresses, i), "listen_address", address)) {
-            item = json_array_get(addresses, i);
+    for (size_t i = 0; stand_in == NULL && i < status->n_addresses; i++) {
+        if (strcmp(status->addresses[i].place.address, address) == 0) {
+            stand_in = status->addresses[i].stand_in;
         }
     }
-    return json_string_value(json_object_get(item, "stand_in"));
+    return stand_in != NULL && stand_in[0] != '\0' ? stand_in : NULL;
+}
+
+/* Takes ownership of JSON, which is NULL after a failure. */
+static void take_answer(struct traffic_question *question, json_t *json)
+{
+    struct lbstate_error *error = &question->failure;
+    struct arena *arena = &question->arena;
+
+    if (json != NULL &&
+        decode(&rpc_refusal_json, json, arena, &question->refusal, error) == LBSTATE_OK &&
+        (strcmp(question->name, RPC_BACKENDS) == 0
+             ? decode(&rpc_backends_json, json, arena, &question->backends, error)
+             : decode(&rpc_check_json, json, arena, &question->check, error)) == LBSTATE_OK) {
+        question->answer = json_incref(json);
+    }
+    json_decref(json);
 }
 
 static void on_answer(void *data, const struct lbstate_response *response,
@@ -240,9 +306,11 @@ static void on_answer(void *data, const struct lbstate_response *response,
     struct traffic_question *question = data;
     const char *code = RPC_CODE_OTHER;
     const char *cause = "It didn't answer in time";
+    json_t *json = NULL;
 
     if (error == NULL) {
-        record_decode(response, JSON_OBJECT, &question->answer, &question->failure);
+        record_decode(response, JSON_OBJECT, &json, &question->failure);
+        take_answer(question, json);
         return;
     }
     if (error->code == LBSTATE_REFUSED) {
@@ -252,8 +320,9 @@ static void on_answer(void *data, const struct lbstate_response *response,
         question->failure = *error;
         return;
     }
-    question->answer = xalloc_check(
-        json_pack("{ss ss ss}", "unanswered", cause, "code", code, "remedy", "See `lbctl status`"));
+    json =
+        json_pack("{ss ss ss}", "unanswered", cause, "code", code, "remedy", "See `lbctl status`");
+    take_answer(question, xalloc_check(json));
 }
 
 int traffic_ask(const struct traffic_reader *reader, struct traffic_question *question,
@@ -265,6 +334,7 @@ int traffic_ask(const struct traffic_reader *reader, struct traffic_question *qu
     int rv = lbstate_path(&path, error, "internal", "traffic", "members", question->member,
                           "addresses", address_of(reader), name, NULL);
 
+    question->name = name;
     if (rv == LBSTATE_OK) {
         request.path = path;
         rv = lbstate_start(reader->ctl->client, &request, on_answer, question, error);
@@ -287,9 +357,29 @@ int traffic_await(const struct traffic_reader *reader, const struct traffic_ques
     return rv;
 }
 
-bool traffic_is_busy(const json_t *answer)
+void traffic_question_close(struct traffic_question *question)
 {
-    return member_is(answer, "code", RPC_CODE_BUSY);
+    json_decref(question->answer);
+    arena_close(&question->arena);
+}
+
+bool traffic_get_backend(struct traffic_question *question, const char *name,
+                         struct rpc_backend *ret_backend)
+{
+    json_t *json = json_object_get(json_object_get(question->answer, "backends"), name);
+    struct lbstate_error ignored;
+
+    return json != NULL &&
+           decode(&rpc_backend_json, json, &question->arena, ret_backend, &ignored) == LBSTATE_OK;
+}
+
+struct rpc_backends traffic_get_figures(const json_t *info, struct arena *arena)
+{
+    struct rpc_backends figures = {.targets_unknown = ""};
+    struct lbstate_error ignored; /* The answer has passed the same reading. */
+
+    (void)decode(&rpc_backends_json, (json_t *)info, arena, &figures, &ignored);
+    return figures;
 }
 
 const char *traffic_member_name(const char *member)
@@ -305,15 +395,16 @@ int traffic_read_stand_in(struct traffic_reader *reader, json_t *info, struct lb
     const bool is_stranded = traffic_is_stranded(info);
     const bool may_be_outdated =
         reader->is_own_view && holder[0] != '\0' && json_object_get(info, "bgp_members") == NULL;
-    json_t *status = NULL;
+    struct status_reading status = {0};
     int rv = is_stranded || may_be_outdated ? traffic_read_optional_status(reader, &status, error)
                                             : LBSTATE_OK;
-    const char *stand_in = traffic_find_stand_in(status, holder, address_of(reader), is_stranded);
+    const char *stand_in =
+        traffic_find_stand_in(&status.body, holder, address_of(reader), is_stranded);
 
-    if (stand_in != NULL && stand_in[0] != '\0') {
+    if (stand_in != NULL) {
         xjson_set(info, "stand_in", json_string(stand_in));
     }
-    traffic_update_stranded(info, status);
-    json_decref(status);
+    traffic_update_stranded(info, &status.body);
+    status_reading_close(&status);
     return rv;
 }

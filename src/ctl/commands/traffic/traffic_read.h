@@ -2,15 +2,34 @@
 #ifndef LBSTATE_CTL_TRAFFIC_READ_H
 #define LBSTATE_CTL_TRAFFIC_READ_H
 
+#include "base/arena.h"
 #include "ctl/ctl.h"
+#include "entity/rpc_body.h"
+#include "entity/traffic_status.h"
 
 #include <jansson.h>
 
-/* Gets the status for json_decref(). The errors are those of lbstate_call(). */
-int traffic_read_status(struct ctl *ctl, json_t **ret_status, struct lbstate_error *error);
+/* A status that was read. It begins zeroed, which stands for none: its lists are empty. */
+struct status_reading {
+    struct traffic_status body;
+    json_t *json;       /* As the daemon has sent it; NULL: there is none. */
+    struct arena arena; /* Has all that BODY points to. */
+};
+
+/* Replaces READING by JSON, of which it takes ownership. After an error, or if JSON is NULL, there is
+ * none. LBSTATE_PROTOCOL: JSON is no status. */
+int status_reading_take(struct status_reading *reading, json_t *json, struct lbstate_error *error);
+
+/* READING is zeroed afterwards. */
+void status_reading_close(struct status_reading *reading);
+
+/* Replaces READING by the present status, or by none after an error of lbstate_call(). */
+int traffic_read_status(struct ctl *ctl, struct status_reading *reading,
+                        struct lbstate_error *error);
 
 /* The same, but each problem names as many addresses as it can. */
-int traffic_read_problems(struct ctl *ctl, json_t **ret_status, struct lbstate_error *error);
+int traffic_read_problems(struct ctl *ctl, struct status_reading *reading,
+                          struct lbstate_error *error);
 
 /* True: no leader has answered a read within a second. */
 bool traffic_lacks_leader(struct ctl *ctl);
@@ -27,8 +46,8 @@ struct traffic_reader {
 };
 
 /* Like traffic_read_status(), but doesn't wait again for a leader that hasn't answered READER. The
- * socket for readers has no status: there it succeeds, and leaves *RET_STATUS alone. */
-int traffic_read_optional_status(struct traffic_reader *reader, json_t **ret_status,
+ * socket for readers has no status: there it succeeds with none. */
+int traffic_read_optional_status(struct traffic_reader *reader, struct status_reading *reading,
                                  struct lbstate_error *error);
 
 /* These get an object about the address of READER, for json_decref(). Their
@@ -48,42 +67,54 @@ int traffic_read_holder(struct traffic_reader *reader, json_t **ret_object,
                         struct lbstate_error *error);
 
 /* NULL: STATUS has no member with that NAME. */
-const json_t *traffic_find_member(const json_t *status, const char *name);
+const struct status_node *traffic_find_member(const struct traffic_status *status,
+                                              const char *name);
+
+/* Returns the lease of NODE, or else an empty one that isn't fresh. NODE may be NULL. */
+const struct aged_lease *traffic_lease_of(const struct status_node *node);
 
 /* True: INFO, which traffic_read_holder() has got, has a holder on a link that doesn't serve. */
 bool traffic_is_stranded(const json_t *info);
 
-/* True: STATUS, which may be NULL, says that the member HOLDER serves its stranded addresses on links.
+/* True: STATUS says that the member HOLDER serves its stranded addresses on links.
  * That can't be stored without a leader or a disk. */
-bool traffic_serves_stranded(const json_t *status, const char *holder);
+bool traffic_serves_stranded(const struct traffic_status *status, const char *holder);
 
 /* Clears "stranded" of the holder in INFO in that case. */
-void traffic_update_stranded(json_t *info, const json_t *status);
+void traffic_update_stranded(json_t *info, const struct traffic_status *status);
 
 /* Adds "stand_in" to INFO if its holder is stranded, and STATUS names the member that answers. */
-void traffic_add_stand_in(json_t *info, const json_t *status);
+void traffic_add_stand_in(json_t *info, const struct traffic_status *status);
 
 /* Reads the status if another member may answer for the address of READER, and adds "stand_in" to
  * INFO, which traffic_read_holder() has got. The errors are those of lbstate_call(). */
 int traffic_read_stand_in(struct traffic_reader *reader, json_t *info, struct lbstate_error *error);
 
-/* True: the lbtrafficd of MEMBER, an item of a status, has sent a lease lately. */
-bool traffic_is_heard(const json_t *member);
+/* True: the lbtrafficd of NODE, which may be NULL, has sent a lease lately. */
+bool traffic_is_heard(const struct status_node *node);
 
-/* Returns the member that answers for ADDRESS in place of HOLDER. NULL: STATUS names none, or is NULL. */
-const char *traffic_find_stand_in(const json_t *status, const char *holder, const char *address,
-                                  bool is_stranded);
+/* Returns the member that answers for ADDRESS in place of HOLDER. NULL: STATUS names none. */
+const char *traffic_find_stand_in(const struct traffic_status *status, const char *holder,
+                                  const char *address, bool is_stranded);
 
 /* A question to the lbtrafficd of MEMBER. */
 struct traffic_question {
     const char *member;
 
-    /* The result, for json_decref(). If the member didn't answer, its members are "unanswered" with
-     * the cause, "code" (base/traffic_rpc.h) and "remedy". */
+    /* Read-only, after traffic_await() has succeeded. */
     json_t *answer;
+    struct rpc_refusal refusal;
+    struct rpc_backends backends; /* Of RPC_BACKENDS. */
+    struct rpc_check check;       /* Of RPC_CHECK and RPC_VISIT. */
 
-    struct lbstate_error failure; /* Private: why ANSWER is NULL. */
+    /* Private. */
+    const char *name;
+    struct arena arena;
+    struct lbstate_error failure; /* Why ANSWER is NULL. */
 };
+
+/* QUESTION may be zeroed. */
+void traffic_question_close(struct traffic_question *question);
 
 /* Queues QUESTION, which must live until traffic_await() has returned. NAME is one of
  * base/traffic_rpc.h. The errors are those of lbstate_start(). */
@@ -95,8 +126,13 @@ int traffic_ask(const struct traffic_reader *reader, struct traffic_question *qu
 int traffic_await(const struct traffic_reader *reader, const struct traffic_question *questions,
                   size_t n, struct lbstate_error *error);
 
-/* True: ANSWER is a refusal that may pass, of a member that may well run. */
-bool traffic_is_busy(const json_t *answer);
+/* False: the answer to QUESTION has no figures of the backend NAME. */
+bool traffic_get_backend(struct traffic_question *question, const char *name,
+                         struct rpc_backend *ret_backend);
+
+/* Reads the members "checks", "targets" and "targets_unknown" that were copied from an answer to
+ * RPC_BACKENDS into INFO. The result is in ARENA. */
+struct rpc_backends traffic_get_figures(const json_t *info, struct arena *arena);
 
 /* Returns the name of MEMBER for people. */
 const char *traffic_member_name(const char *member);

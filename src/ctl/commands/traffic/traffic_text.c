@@ -1,5 +1,6 @@
 #include "ctl/commands/traffic/traffic_text.h"
 
+#include "ctl/commands/traffic/traffic_read.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
 #include "rules/keys/idle_timeout.h"
@@ -13,25 +14,23 @@
 
 void traffic_text_member(struct buffer *out, const json_t *object, const char *key)
 {
-    const char *text = member_text(object, key);
-
-    text_escape(out, text, strlen(text));
+    text_escape_string(out, member_text(object, key));
 }
 
-void traffic_text_place(struct buffer *out, const json_t *object)
+void traffic_text_place(struct buffer *out, const struct held_address *place)
 {
-    if (!member_is(object, "project", "default")) {
-        traffic_text_member(out, object, "project");
+    if (strcmp(place->project, "default") != 0) {
+        text_escape_string(out, place->project);
         buffer_append_char(out, '/');
     }
-    traffic_text_member(out, object, "network");
+    text_escape_string(out, place->network);
     buffer_append_char(out, ' ');
-    traffic_text_member(out, object, "listen_address");
+    text_escape_string(out, place->address);
 }
 
-void traffic_text_time(struct buffer *out, const char *lead, const json_t *object, const char *key)
+void traffic_text_time(struct buffer *out, const char *lead, int64_t time_s)
 {
-    time_t seconds = (time_t)member_integer(object, key);
+    const time_t seconds = (time_t)time_s;
     char text[64];
     struct tm tm;
 
@@ -40,48 +39,40 @@ void traffic_text_time(struct buffer *out, const char *lead, const json_t *objec
     }
 }
 
-void traffic_text_check(struct buffer *out, const json_t *target)
+void traffic_text_check(struct buffer *out, int64_t listen_port)
 {
-    if (member_integer(target, "listen_port") != 0) {
-        buffer_printf(out, " for port %" JSON_INTEGER_FORMAT,
-                      member_integer(target, "listen_port"));
+    if (listen_port != 0) {
+        buffer_printf(out, " for port %" PRId64, listen_port);
     }
 }
 
-void traffic_text_transition(struct buffer *out, const json_t *target)
+void traffic_text_transition(struct buffer *out, int64_t since_s, const char *reason)
 {
-    traffic_text_time(out, " since ", target, "since");
-    if (member_text(target, "reason")[0] != '\0') {
-        buffer_append_string(out, ": ");
-        traffic_text_member(out, target, "reason");
-    }
+    traffic_text_time(out, " since ", since_s);
+    buffer_append_string(out, reason[0] != '\0' ? ": " : "");
+    text_escape_string(out, reason);
 }
 
-void traffic_text_name(struct buffer *out, const json_t *object)
+void traffic_text_name(struct buffer *out, const char *member)
 {
-    /* A single server has no name. */
-    if (member_is(object, "member", "none")) {
-        buffer_append_string(out, "this server");
-    } else {
-        traffic_text_member(out, object, "member");
-    }
+    text_escape_string(out, traffic_member_name(member));
 }
 
-void traffic_text_holder(struct buffer *out, const json_t *holder)
+void traffic_text_holder(struct buffer *out, const char *member, int64_t since_s, bool is_stranded)
 {
-    traffic_text_name(out, holder);
-    if (member_flag(holder, "stranded")) {
+    traffic_text_name(out, member);
+    if (is_stranded) {
         buffer_append_string(out, ", which doesn't serve it");
     } else {
-        traffic_text_time(out, " since ", holder, "since");
+        traffic_text_time(out, " since ", since_s);
     }
 }
 
-void traffic_text_stand_in(struct buffer *out, const json_t *object)
+void traffic_text_stand_in(struct buffer *out, const char *member)
 {
-    if (json_object_get(object, "stand_in") != NULL) {
+    if (member[0] != '\0') {
         buffer_append_string(out, "; ");
-        traffic_text_member(out, object, "stand_in");
+        text_escape_string(out, member);
         buffer_append_string(out, " stands in");
     }
 }
@@ -92,11 +83,12 @@ void traffic_text_holder_line(struct buffer *out, const json_t *info)
 
     buffer_append_string(out, "Holder: ");
     if (json_is_object(holder)) {
-        traffic_text_holder(out, holder);
+        traffic_text_holder(out, member_text(holder, "member"), member_integer(holder, "since"),
+                            member_flag(holder, "stranded"));
     } else {
         buffer_append_string(out, "none; see `lbctl status`");
     }
-    traffic_text_stand_in(out, info);
+    traffic_text_stand_in(out, member_text(info, "stand_in"));
     buffer_append_char(out, '\n');
     if (json_object_get(info, "stage") != NULL) {
         buffer_append_string(out,

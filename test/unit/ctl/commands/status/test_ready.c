@@ -1,5 +1,6 @@
 /* Which refusals and findings let `lbctl status --ready` fail. */
 #include "ctl/commands/status/status_ready.h"
+#include "ctl/commands/traffic/traffic_read.h"
 #include "test/lib/cmocka_all.h"
 
 #include <stdbool.h>
@@ -28,11 +29,13 @@ static bool is_ready(int n_addresses, json_t *refused, json_t *found)
     json_t *status = json_pack("{si s[{ss so}]}", "served_addresses", n_addresses, "members",
                                "name", "n1", "lease", lease);
     struct lbstate_error error;
+    struct status_reading reading = {0};
     int rv;
 
     assert_non_null(status);
-    rv = status_ready_check(status, "n1", &error);
-    json_decref(status);
+    assert_int_equal(status_reading_take(&reading, status, &error), LBSTATE_OK);
+    rv = status_ready_check(&reading.body, "n1", &error);
+    status_reading_close(&reading);
     return rv == LBSTATE_OK;
 }
 

@@ -1,6 +1,7 @@
 /* For which nodes `status --wait` and `cluster evacuate` wait. */
 #include "ctl/commands/traffic/catch_up.h"
 #include "base/clock.h"
+#include "ctl/commands/traffic/traffic_read.h"
 #include "test/lib/cmocka_all.h"
 
 #include <stdio.h>
@@ -23,6 +24,8 @@ static bool must_wait(const struct example *example, const char *evacuated)
 {
     struct catch_up wait = {.holder = evacuated, .deadline_us = CLOCK_NEVER_US};
     char text[512];
+    struct status_reading reading = {0};
+    struct lbstate_error error;
     json_t *status;
     bool waits;
 
@@ -34,8 +37,9 @@ static bool must_wait(const struct example *example, const char *evacuated)
              example->n1, example->is_n2_evacuated ? "true" : "false", example->n2);
     status = json_loads(text, 0, NULL);
     assert_non_null(status);
-    waits = catch_up_must_wait(&wait, status);
-    json_decref(status);
+    assert_int_equal(status_reading_take(&reading, status, &error), LBSTATE_OK);
+    waits = catch_up_must_wait(&wait, &reading.body);
+    status_reading_close(&reading);
     return waits;
 }
 
