@@ -9,8 +9,8 @@
 
 #include <stddef.h>
 
-/* Sets how xalloc_die() ends the process. END must not return, and must not use this file. With
- * NULL, as at the start, xalloc_die() prints "Out of memory" and exits with status 1. */
+/* Sets how xalloc_die() ends the process. END must not return. If it uses this file, it may be
+ * called again. With NULL, as at the start, xalloc_die() prints "Out of memory" and exits with status 1. */
 void xalloc_set_end(void (*end)(void *data), void *data);
 
 _Noreturn void xalloc_die(void);

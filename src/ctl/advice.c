@@ -1,6 +1,7 @@
 #include "ctl/advice.h"
 
 #include "base/guess.h"
+#include "base/xalloc.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
@@ -79,13 +80,12 @@ static bool has_effect(json_t *config, const char *key, const char *types)
     return is_used;
 }
 
-static bool add_idle_keys(json_t *warnings, const json_t *before, const json_t *lb)
+static void add_idle_keys(json_t *warnings, const json_t *before, const json_t *lb)
 {
     json_t *config = json_object_get(lb, "config");
     struct warning_parts idle = {0};
     struct warning_parts unused = {0};
     struct buffer cure = {0};
-    bool ok;
 
     for (void *i = json_object_iter(config); i != NULL; i = json_object_iter_next(config, i)) {
         const char *key = json_object_iter_key(i);
@@ -109,13 +109,12 @@ static bool add_idle_keys(json_t *warnings, const json_t *before, const json_t *
             warning_note(&unused, key);
         }
     }
-    ok = buffer_string(&cure) != NULL &&
-         warning_add(warnings, "The key", &idle, "has no effect without healthcheck=true",
-                     "Set that, too") &&
-         warning_add(warnings, "The key", &unused, "has no effect on a check of this type",
-                     cure.data);
+
+    warning_add(warnings, "The key", &idle, "has no effect without healthcheck=true",
+                "Set that, too");
+    warning_add(warnings, "The key", &unused, "has no effect on a check of this type",
+                xalloc_string(&cure));
     buffer_close(&cure);
-    return ok;
 }
 
 /* True: the check that KEY belongs to is on and asks for a role, but reads no answer. */
@@ -151,7 +150,7 @@ static const char *find_blind_role(json_t *config)
     return is_general_blind ? general : NULL;
 }
 
-static bool add_blind_role(json_t *warnings, const json_t *before, const json_t *record)
+static void add_blind_role(json_t *warnings, const json_t *before, const json_t *record)
 {
     const char *key = find_blind_role(json_object_get(record, "config"));
     const char *former = find_blind_role(json_object_get(before, "config"));
@@ -160,11 +159,11 @@ static bool add_blind_role(json_t *warnings, const json_t *before, const json_t 
     if (key != NULL && (former == NULL || strcmp(key, former) != 0)) {
         warning_note(&blind, key);
     }
-    return warning_add(warnings, "The key", &blind, "has no effect on a check that reads no answer",
-                       "Set healthcheck.http_path or healthcheck.expect");
+    warning_add(warnings, "The key", &blind, "has no effect on a check that reads no answer",
+                "Set healthcheck.http_path or healthcheck.expect");
 }
 
-static bool add_ended_checks(json_t *warnings, const json_t *before, const json_t *lb)
+static void add_ended_checks(json_t *warnings, const json_t *before, const json_t *lb)
 {
     const json_t *config = json_object_get(lb, "config");
     struct warning_parts ended = {0};
@@ -174,14 +173,14 @@ static bool add_ended_checks(json_t *warnings, const json_t *before, const json_
         check_uses(json_object_get(before, "config"), CHECK_KEY, NULL)) {
         warning_note(&ended, "traffic.mode");
     }
-    return warning_add(warnings, "The change of", &ended,
-                       "ends the health checks that direct return has by default",
-                       "Set healthcheck=true to keep them");
+    warning_add(warnings, "The change of", &ended,
+                "ends the health checks that direct return has by default",
+                "Set healthcheck=true to keep them");
 }
 
 /* Of the types that a network gets if it names none, only a bridge accepts routes. They serve the
  * OVN networks behind it, which need ranges, too. */
-static bool add_forgotten_type(json_t *warnings, const json_t *before, const json_t *network,
+static void add_forgotten_type(json_t *warnings, const json_t *before, const json_t *network,
                                enum advice_source source)
 {
     const json_t *config = json_object_get(network, "config");
@@ -199,7 +198,7 @@ static bool add_forgotten_type(json_t *warnings, const json_t *before, const jso
         member_text(config, "ipv6.ovn.ranges")[0] == '\0') {
         warning_note(&bridge, member_text(network, "name"));
     }
-    return warning_add(
+    warning_add(
         warnings, "The network", &bridge,
         "has the default type, bridge, so it can have no load balancers or forwards",
         source == ADVICE_OF_FILE
@@ -210,16 +209,14 @@ static bool add_forgotten_type(json_t *warnings, const json_t *before, const jso
 json_t *advice_new(const json_t *before, const json_t *record, enum advice_source source)
 {
     const json_t *known = source == ADVICE_OF_COMMAND ? before : NULL;
-    json_t *warnings = json_array();
+    json_t *warnings = xalloc_check(json_array());
 
-    if (warnings == NULL || !add_forgotten_type(warnings, before, record, source) ||
-        !add_idle_keys(warnings, known, record) || !add_blind_role(warnings, known, record) ||
-        !add_ended_checks(warnings, before, record) ||
-        !advice_add_times(warnings, before, record) ||
-        !advice_add_ports(warnings, before, record, source)) {
-        json_decref(warnings);
-        return NULL;
-    }
+    add_forgotten_type(warnings, before, record, source);
+    add_idle_keys(warnings, known, record);
+    add_blind_role(warnings, known, record);
+    add_ended_checks(warnings, before, record);
+    advice_add_times(warnings, before, record);
+    advice_add_ports(warnings, before, record, source);
     return warnings;
 }
 

@@ -13,7 +13,7 @@ enum advice_source {
 };
 
 /* Compares RECORD with BEFORE, the record that it replaces; NULL if there is none or if it is unknown.
- * Returns an array of warnings, for json_decref(); NULL: no memory. There is at most one of each sort,
+ * Returns an array of warnings, for json_decref(). There is at most one of each sort,
  * however large the record is, and they are escaped for a terminal. RECORD may be of any kind, and
  * needn't be valid. A pure function. */
 json_t *advice_new(const json_t *before, const json_t *record, enum advice_source source);
@@ -26,10 +26,10 @@ void advice_drop_lan(json_t *warnings);
  * because the warning names its condition. */
 bool advice_may_be_lan(struct ctl *ctl, const char *project, const char *network);
 
-/* Its parts in advice_ports.c and advice_times.c. False: no memory. */
-bool advice_add_ports(json_t *warnings, const json_t *before, const json_t *record,
+/* Its parts in advice_ports.c and advice_times.c. */
+void advice_add_ports(json_t *warnings, const json_t *before, const json_t *record,
                       enum advice_source source);
-bool advice_add_times(json_t *warnings, const json_t *before, const json_t *record);
+void advice_add_times(json_t *warnings, const json_t *before, const json_t *record);
 
 /* False with --quiet, which keeps a script silent. The next two functions then print nothing. */
 bool advice_is_wanted(const struct ctl *ctl);

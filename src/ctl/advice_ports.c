@@ -1,6 +1,7 @@
 /* The warnings about ports and backends. */
 #include "ctl/advice.h"
 
+#include "base/xalloc.h"
 #include "ctl/commands/frontends/port_list.h"
 #include "ctl/io/format.h"
 #include "ctl/warning.h"
@@ -81,17 +82,13 @@ static void add_port_to_use(struct use *use, const json_t *port)
     }
 }
 
-/* False: no memory. */
-static bool layout_init(struct layout *layout, const json_t *record)
+static void layout_init(struct layout *layout, const json_t *record)
 {
     const json_t *backends = json_object_get(record, "backends");
     const size_t n = json_array_size(backends);
 
     *layout = (struct layout){.record = record, .ports = json_object_get(record, "ports")};
-    layout->uses = n > 0 ? calloc(n, sizeof *layout->uses) : NULL;
-    if (layout->uses == NULL) {
-        return n == 0;
-    }
+    layout->uses = xcalloc(n, sizeof *layout->uses);
     for (; layout->n_uses < n; layout->n_uses++) {
         const json_t *backend = json_array_get(backends, layout->n_uses);
 
@@ -112,12 +109,11 @@ static bool layout_init(struct layout *layout, const json_t *record)
             }
         }
     }
-    return true;
 }
 
 /* -- Parts without effect -------------------------------------------------- */
 
-static bool add_idle_backends(json_t *warnings, const struct layout *before,
+static void add_idle_backends(json_t *warnings, const struct layout *before,
                               const struct layout *now, enum advice_source source)
 {
     /* A removed port has its own warning. */
@@ -133,12 +129,11 @@ static bool add_idle_backends(json_t *warnings, const struct layout *before,
             warning_note(&idle, now->uses[i].name);
         }
     }
-    return warning_add(
-        warnings, "The backend", &idle, "belongs to no port, so it gets no connections",
-        source == ADVICE_OF_FILE
-            ? "Name it in the target_backend of a port"
-            : "Name it in a new port with `lbctl lb port add`, or in the target_backend of "
-              "a port with `lbctl lb port set`. --port does that for a new backend");
+    warning_add(warnings, "The backend", &idle, "belongs to no port, so it gets no connections",
+                source == ADVICE_OF_FILE
+                    ? "Name it in the target_backend of a port"
+                    : "Name it in a new port with `lbctl lb port add`, or in the target_backend of "
+                      "a port with `lbctl lb port set`. --port does that for a new backend");
 }
 
 static bool has_active_backend(const struct layout *layout, const json_t *port)
@@ -155,7 +150,7 @@ static bool has_active_backend(const struct layout *layout, const json_t *port)
 }
 
 /* A command learns of inactive backends from closed_ports.h, which knows their health, too. */
-static bool add_idle_ports(json_t *warnings, const struct layout *before, const struct layout *now,
+static void add_idle_ports(json_t *warnings, const struct layout *before, const struct layout *now,
                            enum advice_source source)
 {
     struct warning_parts empty = {0};
@@ -175,13 +170,12 @@ static bool add_idle_ports(json_t *warnings, const struct layout *before, const 
             warning_note(&inactive, member_text(port, "listen_port"));
         }
     }
-    return warning_add(warnings, "The port", &empty, "has no backend, so its clients get no answer",
-                       source == ADVICE_OF_FILE ? "Name one in its target_backend"
-                                                : "Add one with `lbctl lb backend add NETWORK "
-                                                  "LISTEN_ADDRESS ADDRESS[:PORT]`") &&
-           warning_add(warnings, "The port", &inactive,
-                       "has no active backend, so new clients are refused",
-                       "Give one the state active");
+    warning_add(warnings, "The port", &empty, "has no backend, so its clients get no answer",
+                source == ADVICE_OF_FILE ? "Name one in its target_backend"
+                                         : "Add one with `lbctl lb backend add NETWORK "
+                                           "LISTEN_ADDRESS ADDRESS[:PORT]`");
+    warning_add(warnings, "The port", &inactive,
+                "has no active backend, so new clients are refused", "Give one the state active");
 }
 
 /* -- Removed parts --------------------------------------------------------- */
@@ -226,7 +220,7 @@ static void append_removed(struct buffer *text, const struct layout *before,
     }
 }
 
-static bool add_removed_ports(json_t *warnings, const struct layout *before,
+static void add_removed_ports(json_t *warnings, const struct layout *before,
                               const struct layout *now)
 {
     const char *fallback = member_text(json_object_get(now->record, "config"), "target_address");
@@ -234,7 +228,7 @@ static bool add_removed_ports(json_t *warnings, const struct layout *before,
     size_t n_spans = 0;
 
     if (port_list_has_same_entries(before->record, now->record)) {
-        return true;
+        return;
     }
     append_removed(&text, before, now, "tcp", &n_spans);
     append_removed(&text, before, now, "udp", &n_spans);
@@ -248,18 +242,18 @@ static bool add_removed_ports(json_t *warnings, const struct layout *before,
                                         ? ". No port is left, so all clients are now refused"
                                         : ". Clients are now refused there");
     }
-    return warning_add_text(warnings, &text);
+    warning_add_text(warnings, &text);
 }
 
 /* An address stands for all its backends, so one word can remove several. */
-static bool add_removed_backends(json_t *warnings, const struct layout *before,
+static void add_removed_backends(json_t *warnings, const struct layout *before,
                                  const struct layout *now, enum advice_source source)
 {
     struct buffer text = {0};
     size_t n_removed = 0;
 
     if (source != ADVICE_OF_COMMAND || before->n_uses < now->n_uses + 2) {
-        return true;
+        return;
     }
     for (size_t i = 0; i < before->n_uses; i++) {
         if (find_use(now, before->uses[i].name) == NULL && ++n_removed <= NAMED_MAX) {
@@ -271,7 +265,7 @@ static bool add_removed_backends(json_t *warnings, const struct layout *before,
     if (n_removed > NAMED_MAX) {
         buffer_printf(&text, " and %zu more", n_removed - NAMED_MAX);
     }
-    return warning_add_text(warnings, &text);
+    warning_add_text(warnings, &text);
 }
 
 /* -- Targets that the user hasn't named ------------------------------------ */
@@ -383,7 +377,7 @@ static void write_joined_ports(struct buffer *text, const struct layout *before,
     }
 }
 
-static bool add_unnamed_targets(json_t *warnings, const struct layout *before,
+static void add_unnamed_targets(json_t *warnings, const struct layout *before,
                                 const struct layout *now, enum advice_source source)
 {
     const size_t n_ports = json_array_size(now->ports);
@@ -409,22 +403,22 @@ static bool add_unnamed_targets(json_t *warnings, const struct layout *before,
                       : now->n_uses == 0       ? "use `lbctl forward port set`"
                                          : "use `lbctl lb backend set` or `lbctl lb port set`");
     }
-    return warning_add_text(warnings, &text);
+    warning_add_text(warnings, &text);
 }
 
-bool advice_add_ports(json_t *warnings, const json_t *before, const json_t *record,
+void advice_add_ports(json_t *warnings, const json_t *before, const json_t *record,
                       enum advice_source source)
 {
-    struct layout former = {0};
-    struct layout now = {0};
-    const bool ok = layout_init(&former, before) && layout_init(&now, record) &&
-                    add_removed_ports(warnings, &former, &now) &&
-                    add_removed_backends(warnings, &former, &now, source) &&
-                    add_idle_backends(warnings, &former, &now, source) &&
-                    add_idle_ports(warnings, &former, &now, source) &&
-                    add_unnamed_targets(warnings, &former, &now, source);
+    struct layout former;
+    struct layout now;
 
+    layout_init(&former, before);
+    layout_init(&now, record);
+    add_removed_ports(warnings, &former, &now);
+    add_removed_backends(warnings, &former, &now, source);
+    add_idle_backends(warnings, &former, &now, source);
+    add_idle_ports(warnings, &former, &now, source);
+    add_unnamed_targets(warnings, &former, &now, source);
     free(former.uses);
     free(now.uses);
-    return ok;
 }

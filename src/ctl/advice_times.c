@@ -18,7 +18,7 @@
 
 #define LAN_PREFIX "On a lan network, this also changes"
 
-static bool add_long_time(json_t *warnings, const json_t *former, json_t *config)
+static void add_long_time(json_t *warnings, const json_t *former, json_t *config)
 {
     struct buffer text = {0};
 
@@ -37,7 +37,7 @@ static bool add_long_time(json_t *warnings, const json_t *former, json_t *config
                 key, time_s, time_s / 60);
         }
     }
-    return warning_add_text(warnings, &text);
+    warning_add_text(warnings, &text);
 }
 
 static void read_checks(json_t *config, struct check_config *ret_checks)
@@ -114,7 +114,7 @@ static void write_changes(struct buffer *text, struct times before, struct times
 }
 
 /* A port that gets another number takes its keys along, so only the same ports can be compared. */
-static bool add_changed_times(json_t *warnings, json_t *former, json_t *config, bool has_same_ports)
+static void add_changed_times(json_t *warnings, json_t *former, json_t *config, bool has_same_ports)
 {
     struct check_config before;
     struct check_config now;
@@ -129,17 +129,17 @@ static bool add_changed_times(json_t *warnings, json_t *former, json_t *config, 
 
         write_changes(&text, read_times(former, &before, port), read_times(config, &now, port));
     }
-    return warning_add_text(warnings, &text);
+    warning_add_text(warnings, &text);
 }
 
-bool advice_add_times(json_t *warnings, const json_t *before, const json_t *record)
+void advice_add_times(json_t *warnings, const json_t *before, const json_t *record)
 {
     json_t *former = json_object_get(before, "config");
     json_t *config = json_object_get(record, "config");
 
-    return add_long_time(warnings, former, config) &&
-           add_changed_times(warnings, former, config,
-                             before == NULL || port_list_has_same_entries(before, record));
+    add_long_time(warnings, former, config);
+    add_changed_times(warnings, former, config,
+                      before == NULL || port_list_has_same_entries(before, record));
 }
 
 /* Returns the size of WARNINGS if none is about default times. */

@@ -28,6 +28,12 @@ enum ctl_exit {
     CTL_EXIT_DIFFERS = 5 /* No error: lbctl diff has found differences. */
 };
 
+/* What a verb must still do if a lack of memory ends lbctl. A second failure ends it at once. */
+struct ctl_exit_hook {
+    void (*run)(void *data); /* NULL: nothing. */
+    void *data;
+};
+
 struct ctl {
     FILE *in;
     FILE *out;
@@ -38,6 +44,7 @@ struct ctl {
     struct json_t *saved; /* That remote, as client/saved.h reads it. */
     bool error_printed;   /* The verb has printed the error that it returns. */
     bool differs;         /* If the verb succeeds, the exit code is CTL_EXIT_DIFFERS. */
+    struct ctl_exit_hook exit_hook;
 };
 
 /* Runs lbctl; the caller has set the locale. The order of ARGV changes. If memory runs out, it may

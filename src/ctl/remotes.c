@@ -1,5 +1,6 @@
 #include "config.h"
 
+#include "base/xalloc.h"
 #include "ctl/remotes.h"
 
 #include "client/call.h"
@@ -39,12 +40,6 @@ static int read_line(const char *file, char **ret_line, struct lbstate_error *er
     return rv;
 }
 
-static int copy_name(const char *name, char **ret_name, struct lbstate_error *error)
-{
-    *ret_name = strdup(name);
-    return *ret_name != NULL ? LBSTATE_OK : client_no_memory(error);
-}
-
 int remotes_default(char **ret_name, struct lbstate_error *error)
 {
     char *name = NULL;
@@ -52,7 +47,7 @@ int remotes_default(char **ret_name, struct lbstate_error *error)
     int rv = folder_has(DEFAULT_FILE) ? read_line(DEFAULT_FILE, &name, error) : LBSTATE_OK;
 
     if (rv == LBSTATE_OK) {
-        rv = copy_name(name != NULL ? name : REMOTES_LOCAL, ret_name, error);
+        *ret_name = xstrdup(name != NULL ? name : REMOTES_LOCAL);
     }
     free(name);
     return rv;
@@ -73,7 +68,8 @@ int remotes_choose(const struct ctl *ctl, char **ret_name, struct lbstate_error 
         return client_fail(error, LBSTATE_INVALID, "Give either --remote or --socket");
     }
     if (option != NULL) {
-        return copy_name(option, ret_name, error);
+        *ret_name = xstrdup(option);
+        return LBSTATE_OK;
     }
     /* A script that sets one of them must not reach another cluster because its user set the other. */
     if (!has_socket && is_set(variable) && strcmp(variable, REMOTES_LOCAL) != 0 &&
@@ -83,10 +79,12 @@ int remotes_choose(const struct ctl *ctl, char **ret_name, struct lbstate_error 
                            "--remote");
     }
     if (!has_socket && is_set(variable)) {
-        return copy_name(variable, ret_name, error);
+        *ret_name = xstrdup(variable);
+        return LBSTATE_OK;
     }
     if (has_socket || is_set(getenv("LBSTATE_SOCKET"))) {
-        return copy_name(REMOTES_LOCAL, ret_name, error);
+        *ret_name = xstrdup(REMOTES_LOCAL);
+        return LBSTATE_OK;
     }
     return remotes_default(ret_name, error);
 }
@@ -174,9 +172,8 @@ int remotes_set_default(const char *name, struct lbstate_error *error)
 
 int remotes_write(const char *name, const json_t *remote, struct lbstate_error *error)
 {
-    char *text = json_text(remote, JSON_INDENT(2));
-    int rv = text != NULL ? folder_write(file_of(name, "json").text, text, error)
-                          : client_no_memory(error);
+    char *text = xalloc_check(json_text(remote, JSON_INDENT(2)));
+    int rv = folder_write(file_of(name, "json").text, text, error);
 
     free(text);
     return rv;

@@ -16,7 +16,7 @@
 
 /* Returns the name of the remote that this command would use, for free(): by --remote or --socket,
  * else by $LBSTATE_REMOTE or $LBSTATE_SOCKET, else the default. LBSTATE_INVALID: both of a pair are
- * given, or a file can't be read. LBSTATE_NO_MEMORY. */
+ * given, or a file can't be read. */
 int remotes_choose(const struct ctl *ctl, char **ret_name, struct lbstate_error *error);
 
 /* The same for the choice of `lbctl remote switch` alone. */

@@ -124,8 +124,13 @@ static int run(struct ctl *ctl, struct arguments *arguments, struct lbstate_erro
 /* Prints the same as ctl_main() does for LBSTATE_NO_MEMORY, but needs no memory for that. */
 static void on_no_memory(void *data)
 {
-    const struct ctl *ctl = data;
+    struct ctl *ctl = data;
+    const struct ctl_exit_hook hook = ctl->exit_hook;
 
+    ctl->exit_hook.run = NULL;
+    if (hook.run != NULL) {
+        hook.run(hook.data);
+    }
     fflush(ctl->out);
     fputs("Error: Out of memory\n", ctl->err);
     exit((int)ctl_exit_of(LBSTATE_NO_MEMORY));

@@ -15,13 +15,13 @@ struct warning_parts {
 
 void warning_note(struct warning_parts *parts, const char *name);
 
-/* These append to the array WARNINGS, with escapes for a terminal. False: no memory. */
+/* These append to the array WARNINGS, with escapes for a terminal. */
 
 /* Appends "KIND NAME FAULT. CURE" unless PARTS is empty. */
-bool warning_add(json_t *warnings, const char *kind, const struct warning_parts *parts,
+void warning_add(json_t *warnings, const char *kind, const struct warning_parts *parts,
                  const char *fault, const char *cure);
 
 /* Appends TEXT unless it is empty, and closes it. */
-bool warning_add_text(json_t *warnings, struct buffer *text);
+void warning_add_text(json_t *warnings, struct buffer *text);
 
 #endif

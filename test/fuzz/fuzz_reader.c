@@ -76,7 +76,7 @@ static int enter_all(struct reader *reader, struct lbstate_error *error)
 
     while ((rv = reader_next(reader, &item, error)) == LBSTATE_OK && item.type != READER_END) {
         if (item.type != READER_SCALAR) {
-            CHECK(reader_enter(reader, error) == LBSTATE_OK);
+            reader_enter(reader);
             rv = enter_all(reader, error);
         }
         if (rv != LBSTATE_OK) {

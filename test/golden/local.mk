@@ -78,7 +78,8 @@ EXTRA_DIST += \
 	test/golden/right/label/expect.mapper.h \
 	test/golden/right/marshal/input.h test/golden/right/marshal/schema.sql \
 	test/golden/right/marshal/expect.mapper.h \
-	test/golden/right/message/input.h test/golden/right/message/expect.mapper.h \
+	test/golden/right/message/input.h test/golden/right/message/schema.sql \
+	test/golden/right/message/expect.mapper.h \
 	test/golden/right/minimal/input.h test/golden/right/minimal/schema.sql \
 	test/golden/right/minimal/expect.mapper.h \
 	test/golden/right/references/input.h test/golden/right/references/schema.sql \

@@ -78,9 +78,7 @@ int create_record(struct ctl *ctl, const char *path, const struct file_kind *kin
     int rv = ctl_is_terminal(ctl->in) ? LBSTATE_OK : read_input(ctl, kind, &input, error);
 
     if (rv == LBSTATE_OK) {
-        rv = record_input_body(&input, kind, &record, error);
-    }
-    if (rv == LBSTATE_OK) {
+        record = record_input_body(&input, kind);
         rv = add_arguments(ctl, kind, record, error);
     }
     if (rv == LBSTATE_OK && complete != NULL) {

@@ -123,9 +123,10 @@ static int replace(struct ctl *ctl, const struct edit *edit, const struct origin
 {
     const bool compares = edit->kind->is_in_network && advice_is_wanted(ctl);
     json_t *before = json_incref(original->record);
-    json_t *record = original->is_v2 ? json_deep_copy(edit->record) : json_incref(edit->record);
+    json_t *record =
+        original->is_v2 ? xalloc_check(json_deep_copy(edit->record)) : json_incref(edit->record);
     struct mention lost = {0};
-    int rv = record != NULL ? LBSTATE_OK : client_no_memory(error);
+    int rv = LBSTATE_OK;
 
     /* Unlike /1.0, /2.0 would reset what the text lacks. */
     if (original->is_v2) {
@@ -162,7 +163,7 @@ static int replace(struct ctl *ctl, const struct edit *edit, const struct origin
 static int replace_in_v2(struct ctl *ctl, void *data, struct lbstate_error *error)
 {
     const struct edit *edit = data;
-    struct original original = {.path = xalloc_check(strdup(edit->path)), .is_v2 = true};
+    struct original original = {.path = xstrdup(edit->path), .is_v2 = true};
     int rv;
 
     record_path_to_v2(original.path);
@@ -187,16 +188,14 @@ static int put(struct ctl *ctl, const struct original *original, const struct fi
     if (edit.input.json == NULL) {
         return client_fail(error, LBSTATE_INVALID, RECORD_INPUT_EMPTY);
     }
-    rv = record_input_body(&edit.input, kind, &edit.record, error);
-    if (rv == LBSTATE_OK) {
-        if (kind->name_field != NULL) {
-            warn_of_other_name(ctl, &edit.input, kind);
-        }
-        rv = !original->is_v2 && fields_need_v2(edit.record, kind->fields)
-                 ? record_repeat(ctl, replace_in_v2, &edit, error)
-                 : replace(ctl, &edit, original, error);
-        json_decref(edit.record);
+    edit.record = record_input_body(&edit.input, kind);
+    if (kind->name_field != NULL) {
+        warn_of_other_name(ctl, &edit.input, kind);
     }
+    rv = !original->is_v2 && fields_need_v2(edit.record, kind->fields)
+             ? record_repeat(ctl, replace_in_v2, &edit, error)
+             : replace(ctl, &edit, original, error);
+    json_decref(edit.record);
     input_close(&edit.input);
     return rv;
 }
@@ -272,7 +271,7 @@ static int read_original(struct ctl *ctl, const struct file_kind *kind, struct o
     int rv = LBSTATE_OK;
 
     if (kind == &file_kinds[FILE_KIND_LOAD_BALANCER] || fields_have_added(kind->fields)) {
-        char *path = xalloc_check(strdup(original->path));
+        char *path = xstrdup(original->path);
 
         record_path_to_v2(path);
         rv = record_get_v2(ctl, NULL, path, &original->record, &original->etag, error);
@@ -292,11 +291,23 @@ static int read_original(struct ctl *ctl, const struct file_kind *kind, struct o
     return LBSTATE_OK;
 }
 
+struct text_file {
+    FILE *err;
+    char path[EDITOR_PATH_SIZE];
+};
+
+static void name_file(void *data)
+{
+    const struct text_file *file = data;
+
+    fprintf(file->err, "Your text is in %s\n", file->path);
+}
+
 static int edit_on_terminal(struct ctl *ctl, struct original *original,
                             const struct file_kind *kind, const char *notes,
                             struct lbstate_error *error)
 {
-    char file[EDITOR_PATH_SIZE];
+    struct text_file file = {.err = ctl->err};
     struct buffer text = {0};
     int rv = read_original(ctl, kind, original, error);
 
@@ -307,10 +318,12 @@ static int edit_on_terminal(struct ctl *ctl, struct original *original,
     buffer_append_string(&text, notes);
     buffer_append_char(&text, '\n');
     yaml_write(&text, original->record);
-    rv = editor_file(xalloc_string(&text), text.size, file, error);
+    rv = editor_file(xalloc_string(&text), text.size, file.path, error);
     if (rv == LBSTATE_OK) {
-        rv = edit_file(ctl, original, kind, file, text.data, error);
-        rv = end_file(file, rv, error);
+        ctl->exit_hook = (struct ctl_exit_hook){name_file, &file};
+        rv = edit_file(ctl, original, kind, file.path, text.data, error);
+        ctl->exit_hook.run = NULL;
+        rv = end_file(file.path, rv, error);
     }
     buffer_close(&text);
     return rv;

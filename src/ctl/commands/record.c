@@ -22,10 +22,7 @@ int record_decode(const struct lbstate_response *response, json_type type, json_
         return client_fail(error, LBSTATE_PROTOCOL, "The answer isn't JSON: %s", json_error.text);
     }
     if (type == JSON_ARRAY && json_is_null(value)) {
-        value = json_array();
-        if (value == NULL) {
-            return client_no_memory(error);
-        }
+        value = xalloc_check(json_array());
     }
     if (json_typeof(value) != type) {
         json_decref(value);
@@ -77,10 +74,9 @@ int record_read(struct ctl *ctl, const char *project, const char *path,
 
     if (ctl->arguments->values[OPTION_LOCAL] != NULL) {
         buffer_printf(&local, "%s%cconsistency=local", path, strchr(path, '?') != NULL ? '&' : '?');
-        request.path = buffer_string(&local);
+        request.path = xalloc_string(&local);
     }
-    rv = request.path != NULL ? lbstate_call(ctl->client, &request, ret_response, error)
-                              : client_no_memory(error);
+    rv = lbstate_call(ctl->client, &request, ret_response, error);
     buffer_close(&local);
     return rv;
 }
@@ -235,7 +231,7 @@ int record_info(struct ctl *ctl, record_path make_path, record_print print,
 
 char *record_text(const json_t *record)
 {
-    return json_text(record, JSON_COMPACT);
+    return xalloc_check(json_text(record, JSON_COMPACT));
 }
 
 int record_send(struct ctl *ctl, const char *method, const char *path, const json_t *record,
@@ -243,15 +239,9 @@ int record_send(struct ctl *ctl, const char *method, const char *path, const jso
 {
     struct lbstate_request request = {.method = method, .path = path, .if_match = if_match};
     struct lbstate_response response;
-    char *body = NULL;
+    char *body = record != NULL ? record_text(record) : NULL;
     int rv;
 
-    if (record != NULL) {
-        body = record_text(record);
-        if (body == NULL) {
-            return client_no_memory(error);
-        }
-    }
     request.body = body;
     rv = lbstate_call(ctl->client, &request, &response, error);
     if (rv == LBSTATE_OK) {

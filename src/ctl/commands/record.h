@@ -106,7 +106,7 @@ int record_unset(struct ctl *ctl, json_t *record, size_t first, struct lbstate_e
 int record_show_key(struct ctl *ctl, record_path make_path, size_t key_word,
                     struct lbstate_error *error);
 
-/* Returns the JSON text for a body, for free(); NULL: no memory. */
+/* Returns the JSON text for a body, for free(). */
 char *record_text(const json_t *record);
 
 /* Decodes the metadata of a response. LBSTATE_PROTOCOL: it isn't of TYPE. A list that is null

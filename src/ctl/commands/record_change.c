@@ -63,7 +63,7 @@ static int put(struct ctl *ctl, const char *path, const json_t *before, json_t *
                const char *etag, struct lbstate_error *error)
 {
     const struct file_kind *kind = frontend_kind_of(record);
-    json_t *advice = xalloc_check(advice_new(before, record, ADVICE_OF_COMMAND));
+    json_t *advice = advice_new(before, record, ADVICE_OF_COMMAND);
     json_t *writable = record_writable(record);
     int rv = record_send(ctl, "PUT", path, writable, etag, error);
 

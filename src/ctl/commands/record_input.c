@@ -4,6 +4,7 @@
 #include "ctl/advice.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -64,15 +65,12 @@ int record_input_read(struct ctl *ctl, const char *file, const struct file_kind 
     return LBSTATE_OK;
 }
 
-static int fill(const json_t *record, const struct field *fields, json_t *body,
-                struct lbstate_error *error);
+static void fill(const json_t *record, const struct field *fields, json_t *body);
 
 /* Adds VALUE, which may be NULL, to BODY. Callers change the collections, so those are copies. */
-static int add_field(json_t *value, const struct field *field, json_t *body,
-                     struct lbstate_error *error)
+static void add_field(json_t *value, const struct field *field, json_t *body)
 {
     json_t *copy;
-    int rv = LBSTATE_OK;
 
     if (field->type == FIELD_TEXT_MAP) {
         copy = json_object();
@@ -83,50 +81,40 @@ static int add_field(json_t *value, const struct field *field, json_t *body,
     } else if (field->type == FIELD_TEXT) {
         copy = json_string("");
     } else {
-        return LBSTATE_OK;
+        return;
     }
-    if (json_object_set_new(body, field->name, copy) != 0 ||
-        (value != NULL && field->type == FIELD_TEXT_MAP && json_object_update(copy, value) != 0) ||
-        (value != NULL && field->type == FIELD_TEXT_LIST && json_array_extend(copy, value) != 0)) {
-        return client_no_memory(error);
+    xjson_set(body, field->name, copy);
+    if (value != NULL && field->type == FIELD_TEXT_MAP) {
+        xjson_update(copy, value);
     }
-    for (size_t i = 0;
-         field->type == FIELD_RECORD_LIST && rv == LBSTATE_OK && i < json_array_size(value); i++) {
-        rv = json_array_append_new(copy, json_object()) == 0
-                 ? fill(json_array_get(value, i), field->fields, json_array_get(copy, i), error)
-                 : client_no_memory(error);
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        if (field->type == FIELD_RECORD_LIST) {
+            xjson_append(copy, json_object());
+            fill(json_array_get(value, i), field->fields, json_array_get(copy, i));
+        } else if (field->type == FIELD_TEXT_LIST) {
+            xjson_append(copy, json_incref(json_array_get(value, i)));
+        }
     }
-    return rv;
 }
 
-static int fill(const json_t *record, const struct field *fields, json_t *body,
-                struct lbstate_error *error)
+static void fill(const json_t *record, const struct field *fields, json_t *body)
 {
-    int rv = LBSTATE_OK;
-
-    for (const struct field *field = fields; rv == LBSTATE_OK && field->name != NULL; field++) {
+    for (const struct field *field = fields; field->name != NULL; field++) {
         json_t *value = json_object_get(record, field->name);
 
         if ((field->use == FIELD_API_2 && value != NULL) ||
             (field->use == FIELD_EDITED && field->type != FIELD_IGNORED)) {
-            rv = add_field(value, field, body, error);
+            add_field(value, field, body);
         }
     }
-    return rv;
 }
 
-int record_input_body(const struct input *input, const struct file_kind *kind, json_t **ret_body,
-                      struct lbstate_error *error)
+json_t *record_input_body(const struct input *input, const struct file_kind *kind)
 {
-    json_t *body = json_object();
-    int rv = body != NULL ? fill(input->json, kind->fields, body, error) : client_no_memory(error);
+    json_t *body = xalloc_check(json_object());
 
-    if (rv != LBSTATE_OK) {
-        json_decref(body);
-        return rv;
-    }
-    *ret_body = body;
-    return LBSTATE_OK;
+    fill(input->json, kind->fields, body);
+    return body;
 }
 
 size_t record_input_name_word(const struct file_kind *kind)
@@ -134,7 +122,7 @@ size_t record_input_name_word(const struct file_kind *kind)
     return kind->is_in_network ? 1 : 0;
 }
 
-/* Returns the text of a dry run with BODY, for free(); NULL: no memory. */
+/* Returns the text of a dry run with BODY, for free(). */
 static char *make_dry_run(struct ctl *ctl, const struct file_kind *kind, const char *op,
                           json_t *body)
 {
@@ -145,7 +133,7 @@ static char *make_dry_run(struct ctl *ctl, const struct file_kind *kind, const c
         json_pack("{s:b, s:[{s:s, s:s, s:s*, s:s*, s:s*, s:O}]}", "dry_run", 1, "operations", "op",
                   op, "kind", kind->name, "project", project, "network",
                   kind->is_in_network ? words[0] : NULL, "name", name, "record", body);
-    char *text = transaction != NULL ? record_text(transaction) : NULL;
+    char *text = record_text(xalloc_check(transaction));
 
     json_decref(transaction);
     return text;
@@ -181,11 +169,8 @@ static int check_empty_keys(struct ctl *ctl, const struct input *input,
     }
     record = json_pack("{s:s, s:s*, s:O}", kind->name_field, ctl->arguments->words[0], "type", type,
                        "config", config);
-    text = record != NULL ? make_dry_run(ctl, kind, "apply", record) : NULL;
+    text = make_dry_run(ctl, kind, "apply", xalloc_check(record));
     json_decref(record);
-    if (text == NULL) {
-        return client_no_memory(error);
-    }
     client_post_start(ctl->client, text, NULL, &post);
     if (client_post_wait(ctl->client, &post) == LBSTATE_OK) {
         lbstate_response_close(&post.response);
@@ -202,16 +187,15 @@ static int check_empty_keys(struct ctl *ctl, const struct input *input,
 static bool is_from_input(const struct input *input, const struct file_kind *kind,
                           const json_t *body, const char *field)
 {
-    struct lbstate_error unwanted;
     char member[PATH_SIZE];
     json_t *original;
     bool is_same;
 
     snprintf(member, sizeof member, "%.*s", (int)strcspn(field, ".["), field);
-    if (json_object_get(input->json, member) == NULL ||
-        record_input_body(input, kind, &original, &unwanted) != LBSTATE_OK) {
+    if (json_object_get(input->json, member) == NULL) {
         return false;
     }
+    original = record_input_body(input, kind);
     is_same = json_equal(json_object_get(original, member), json_object_get(body, member));
     json_decref(original);
     return is_same;
@@ -282,8 +266,7 @@ int record_input_send(struct ctl *ctl, const struct input *input, const struct f
         return rv;
     }
     advice = advice_new(before, body, ADVICE_OF_INPUT);
-    rv = advice != NULL ? record_send(ctl, method, path, body, if_match, error)
-                        : client_no_memory(error);
+    rv = record_send(ctl, method, path, body, if_match, error);
     if (rv == LBSTATE_OK) {
         advice_print(ctl, advice);
     } else {

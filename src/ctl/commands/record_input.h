@@ -15,8 +15,7 @@ int record_input_read(struct ctl *ctl, const char *file, const struct file_kind 
 
 /* Makes the body of a PUT or POST, for json_decref(): all edited fields in their order. Those that
  * INPUT lacks are empty, but a flag and a field of /2.0 are left out. */
-int record_input_body(const struct input *input, const struct file_kind *kind, json_t **ret_body,
-                      struct lbstate_error *error);
+json_t *record_input_body(const struct input *input, const struct file_kind *kind);
 
 /* Returns the index of the word of the command line that names a record of KIND. */
 size_t record_input_name_word(const struct file_kind *kind);

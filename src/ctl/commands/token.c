@@ -76,7 +76,7 @@ static char *encode(enum token_kind kind, const json_t *operation)
 int token_create(struct ctl *ctl, enum token_kind kind, const char *name, const json_t *body,
                  struct lbstate_error *error)
 {
-    char *text = xalloc_check(record_text(body));
+    char *text = record_text(body);
     const struct lbstate_request request = {
         .method = "POST", .path = kinds[kind].path, .body = text};
     json_t *operation;

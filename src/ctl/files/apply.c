@@ -1,11 +1,32 @@
 /* lbctl apply and lbctl diff: read the files, plan, commit, report. */
 #include "ctl/files/apply.h"
 
+#include "base/xalloc.h"
 #include "ctl/args.h"
 #include "ctl/commands/projects/project_current.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+static size_t count_done(const struct apply *apply)
+{
+    size_t n_done = 0;
+
+    for (size_t i = 0; i < apply->n_steps; i++) {
+        n_done += apply->steps[i].is_done;
+    }
+    return n_done;
+}
+
+static void tell_progress(void *data)
+{
+    const struct apply *apply = data;
+
+    if (count_done(apply) > 0) {
+        fprintf(apply->ctl->err, "Note: %zu of %zu changes were made%s\n", count_done(apply),
+                apply->n_steps, apply->hint_to_repeat);
+    }
+}
 
 int apply_open(struct apply *apply, struct lbstate_error *error)
 {
@@ -14,18 +35,17 @@ int apply_open(struct apply *apply, struct lbstate_error *error)
     if (format != FORMAT_DEFAULT && format != FORMAT_JSON && format != FORMAT_YAML) {
         return client_fail(error, LBSTATE_INVALID, "--format must be json or yaml");
     }
-    apply->files = json_array();
-    apply->places = json_object();
-    apply->faults = json_array();
-    apply->warnings = json_array();
-    return apply->files == NULL || apply->places == NULL || apply->faults == NULL ||
-                   apply->warnings == NULL
-               ? client_no_memory(error)
-               : LBSTATE_OK;
+    apply->files = xalloc_check(json_array());
+    apply->places = xalloc_check(json_object());
+    apply->faults = xalloc_check(json_array());
+    apply->warnings = xalloc_check(json_array());
+    apply->ctl->exit_hook = (struct ctl_exit_hook){tell_progress, apply};
+    return LBSTATE_OK;
 }
 
 void apply_close(struct apply *apply)
 {
+    apply->ctl->exit_hook.run = NULL;
     for (size_t i = 0; i < apply->n_steps; i++) {
         step_close(&apply->steps[i]);
     }
@@ -66,7 +86,7 @@ static int read_files(struct apply *apply, struct lbstate_error *error)
         rv = apply_read(apply, json_string_value(json_array_get(apply->files, i)), error);
     }
     if (rv == LBSTATE_OK && apply->n_steps == 0 && json_array_size(apply->faults) == 0) {
-        rv = apply_fault(apply, error, "The input has no records");
+        apply_fault(apply, "The input has no records");
     }
     return rv;
 }
@@ -114,11 +134,8 @@ static void explain_failure(const struct apply *apply, struct lbstate_error *err
 {
     const struct lbstate_error cause = *error;
     const char *repeat = cause.http_status == 412 ? apply->hint_if_changed : apply->hint_to_repeat;
-    size_t n_done = 0;
+    const size_t n_done = count_done(apply);
 
-    for (size_t i = 0; i < apply->n_steps; i++) {
-        n_done += apply->steps[i].is_done;
-    }
     if (n_done > 0) {
         client_fail(error, cause.code, "%.800s. %zu of %zu changes were made%s", cause.message,
                     n_done, apply->n_steps, repeat);
@@ -132,14 +149,10 @@ static void explain_failure(const struct apply *apply, struct lbstate_error *err
 
 static int commit(struct apply *apply, struct lbstate_error *error)
 {
-    struct plan *plan;
-    int rv = plan_new(apply->ctl, apply->set, &plan, error);
+    struct plan *plan = plan_new(apply->ctl, apply->set);
+    int rv = apply->is_split ? LBSTATE_TOO_LARGE
+                             : plan_commit_at_once(plan, apply->steps, apply->n_steps, error);
 
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
-    rv = apply->is_split ? LBSTATE_TOO_LARGE
-                         : plan_commit_at_once(plan, apply->steps, apply->n_steps, error);
     if (rv == LBSTATE_TOO_LARGE) {
         announce_split(apply);
         rv = plan_commit(plan, apply->steps, apply->n_steps, error);

@@ -72,14 +72,13 @@ bool apply_is_of_other_project(const struct apply *apply, const struct step *ste
 /* Takes STEP, also if it fails. */
 int apply_add_step(struct apply *apply, struct step *step, struct lbstate_error *error);
 
-/* Returns the key of a record in apply->places, which KEY owns. NULL: no memory. */
+/* Returns the key of a record in apply->places, which KEY owns. */
 const char *apply_key(struct buffer *key, enum file_kind_id kind, const char *project,
                       const char *network, const char *name);
 
-/* Adds the record of STEP to apply->places. If it is there already, that is a fault, and
- * *RET_IS_NEW is false. */
-int apply_claim(struct apply *apply, const struct step *step, bool *ret_is_new,
-                struct lbstate_error *error);
+/* Adds the record of STEP to apply->places. If it is there already, that is a fault, and the
+ * result is false. */
+bool apply_claim(struct apply *apply, const struct step *step);
 
 /* apply_plan.c: lets the daemon check the steps, adds those that prune, and finds an order in which
  * it accepts them. */
@@ -97,23 +96,22 @@ int apply_compare_set(struct apply *apply, struct lbstate_error *error);
 int apply_accept_emptied(struct apply *apply, struct lbstate_error *error);
 
 /* apply_report.c: prints and counts a fault. */
-int apply_fault(struct apply *apply, struct lbstate_error *error, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+void apply_fault(struct apply *apply, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
 /* The same for a FIELD of INPUT. */
-int apply_fault_in(struct apply *apply, const struct input *input, const char *field,
-                   struct lbstate_error *error, const char *format, ...)
-    __attribute__((format(printf, 5, 6)));
+void apply_fault_in(struct apply *apply, const struct input *input, const char *field,
+                    const char *format, ...) __attribute__((format(printf, 4, 5)));
 
 /* Prints a warning, and adds it to the report. */
-int apply_warning(struct apply *apply, const char *message, struct lbstate_error *error);
+void apply_warning(struct apply *apply, const char *message);
 
 /* Sets step->may_get_advice. STEP isn't packed yet. */
-int apply_note_advice(struct step *step, struct lbstate_error *error);
+void apply_note_advice(struct step *step);
 
 /* Prints the daemon's warnings about the first APPLY_ADVICE_MAX steps that have some, but change
  * nothing. Call it before such steps are dropped. */
-int apply_warn_of_unchanged(struct apply *apply, struct lbstate_error *error);
+void apply_warn_of_unchanged(struct apply *apply);
 
 /* Prints the daemon's warnings about the steps, those of advice.h, and apply->outsiders. */
 int apply_warn(struct apply *apply, struct lbstate_error *error);

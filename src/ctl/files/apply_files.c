@@ -1,6 +1,8 @@
 /* Finds the files of lbctl apply in directories. */
 #include "ctl/files/apply.h"
 
+#include "ctl/io/xjson.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -30,18 +32,15 @@ static bool has_known_suffix(const char *path)
                               strcasecmp(suffix, ".json") == 0);
 }
 
-static int refuse(struct apply *apply, const char *path, const char *reason,
-                  struct lbstate_error *error)
+static void refuse(struct apply *apply, const char *path, const char *reason)
 {
     apply->may_lack_parents = true;
-    return apply_fault(apply, error, "Can't read %s: %s", path, reason);
+    apply_fault(apply, "Can't read %s: %s", path, reason);
 }
 
-static int add_file(struct apply *apply, const char *path, struct lbstate_error *error)
+static void add_file(struct apply *apply, const char *path)
 {
-    return json_array_append_new(apply->files, json_string_nocheck(path)) == 0
-               ? LBSTATE_OK
-               : client_no_memory(error);
+    xjson_append(apply->files, json_string_nocheck(path));
 }
 
 static int add_directory(struct apply *apply, const char *path, size_t depth,
@@ -54,16 +53,15 @@ static int add_entry(struct apply *apply, const char *path, size_t depth,
 
     /* A dangling link of any name may stand for a directory, whose records would be pruned. */
     if (stat(path, &status) != 0) {
-        return refuse(apply, path, strerror(errno), error);
-    }
-    if (S_ISDIR(status.st_mode)) {
+        refuse(apply, path, strerror(errno));
+    } else if (S_ISDIR(status.st_mode)) {
         return add_directory(apply, path, depth + 1, error);
+    } else if (has_known_suffix(path) && S_ISREG(status.st_mode)) {
+        add_file(apply, path);
+    } else if (has_known_suffix(path)) {
+        refuse(apply, path, "It isn't a regular file");
     }
-    if (!has_known_suffix(path)) {
-        return LBSTATE_OK;
-    }
-    return S_ISREG(status.st_mode) ? add_file(apply, path, error)
-                                   : refuse(apply, path, "It isn't a regular file", error);
+    return LBSTATE_OK;
 }
 
 static int add_directory(struct apply *apply, const char *path, size_t depth,
@@ -83,14 +81,14 @@ static int add_directory(struct apply *apply, const char *path, size_t depth,
     }
     n = scandir(path, &entries, is_visible, compare_names);
     if (n < 0) {
-        return refuse(apply, path, strerror(errno), error);
+        refuse(apply, path, strerror(errno));
+        return LBSTATE_OK;
     }
     for (int i = 0; i < n; i++) {
         if (rv == LBSTATE_OK) {
             buffer_reset(&inner);
             buffer_printf(&inner, "%s%s%s", path, slash, entries[i]->d_name);
-            rv = buffer_string(&inner) != NULL ? add_entry(apply, inner.data, depth, error)
-                                               : client_no_memory(error);
+            rv = add_entry(apply, xalloc_string(&inner), depth, error);
         }
         free(entries[i]);
     }
@@ -107,13 +105,14 @@ int apply_find_files(struct apply *apply, const char *word, struct lbstate_error
     int rv;
 
     if (strcmp(word, "-") == 0 || stat(word, &status) != 0 || !S_ISDIR(status.st_mode)) {
-        return add_file(apply, word, error); /* The reader reports a missing file. */
+        add_file(apply, word); /* The reader reports a missing file. */
+        return LBSTATE_OK;
     }
     rv = add_directory(apply, word, 0, error);
     if (rv == LBSTATE_OK && json_array_size(apply->files) == n_files &&
         json_array_size(apply->faults) == n_faults) {
         apply->may_lack_parents = true;
-        return apply_fault(apply, error, "%s has no files named *.yaml, *.yml or *.json", word);
+        apply_fault(apply, "%s has no files named *.yaml, *.yml or *.json", word);
     }
     return rv;
 }

@@ -6,6 +6,7 @@
 #include "ctl/files/apply.h"
 
 #include "ctl/io/format.h"
+#include "ctl/io/xjson.h"
 #include "lbstate/transaction.h"
 
 #include <stdlib.h>
@@ -66,15 +67,11 @@ static size_t rank_by_refusal(const struct step *step)
 }
 
 /* Steps of equal RANK, which is below N_RANKS, keep their order. */
-static int sort(struct apply *apply, size_t (*rank)(const struct step *),
-                struct lbstate_error *error)
+static void sort(struct apply *apply, size_t (*rank)(const struct step *))
 {
-    struct step *sorted = calloc(apply->n_steps + 1, sizeof *sorted);
+    struct step *sorted = xcalloc(apply->n_steps + 1, sizeof *sorted);
     size_t next[N_RANKS + 1] = {0};
 
-    if (sorted == NULL) {
-        return client_no_memory(error);
-    }
     for (size_t i = 0; i < apply->n_steps; i++) {
         next[rank(&apply->steps[i]) + 1]++;
     }
@@ -87,16 +84,14 @@ static int sort(struct apply *apply, size_t (*rank)(const struct step *),
     free(apply->steps);
     apply->steps = sorted;
     apply->capacity = apply->n_steps + 1;
-    return LBSTATE_OK;
 }
 
 /* Also reverses the refused steps, so that one more round solves a chain in which each waits for
  * the next. */
-static int postpone_refused(struct apply *apply, size_t n_refused, struct lbstate_error *error)
+static void postpone_refused(struct apply *apply, size_t n_refused)
 {
-    int rv = sort(apply, rank_by_refusal, error);
-
-    for (size_t i = 0; rv == LBSTATE_OK && i < n_refused / 2; i++) {
+    sort(apply, rank_by_refusal);
+    for (size_t i = 0; i < n_refused / 2; i++) {
         struct step *a = &apply->steps[apply->n_steps - n_refused + i];
         struct step *b = &apply->steps[apply->n_steps - 1 - i];
         struct step swap = *a;
@@ -104,35 +99,26 @@ static int postpone_refused(struct apply *apply, size_t n_refused, struct lbstat
         *a = *b;
         *b = swap;
     }
-    return rv;
 }
 
 /* Only the daemon knows which records belong to the default project, although they name another. */
-static int claim_in_default(struct apply *apply, struct step *step, struct lbstate_error *error)
+static void claim_in_default(struct apply *apply, struct step *step)
 {
     struct buffer key = {0};
-    bool is_new = true;
-    int rv = LBSTATE_OK;
 
-    if (apply_key(&key, step->kind, step->project, step->network, step->name) == NULL) {
-        rv = client_no_memory(error);
-    } else if (json_object_del(apply->places, key.data) == 0) {
-        rv = apply_claim(apply, step, &is_new, error);
+    if (json_object_del(apply->places, apply_key(&key, step->kind, step->project, step->network,
+                                                 step->name)) == 0) {
+        step->is_skipped |= !apply_claim(apply, step);
     }
     buffer_close(&key);
-    step->is_skipped |= !is_new;
-    return rv;
 }
 
 /* *RET_IS_EXACT: see plan_is_exact(). */
 static int check(struct apply *apply, bool *ret_is_exact, struct lbstate_error *error)
 {
-    struct plan *plan;
-    int rv = plan_new(apply->ctl, apply->set, &plan, error);
+    struct plan *plan = plan_new(apply->ctl, apply->set);
+    int rv;
 
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
     if (!apply->reports_fields) {
         plan_omit_after(plan);
     }
@@ -141,7 +127,7 @@ static int check(struct apply *apply, bool *ret_is_exact, struct lbstate_error *
     plan_free(plan);
     for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
         if (apply->steps[i].is_in_default) {
-            rv = claim_in_default(apply, &apply->steps[i], error);
+            claim_in_default(apply, &apply->steps[i]);
         }
     }
     return rv == LBSTATE_OK && !*ret_is_exact ? apply_accept_emptied(apply, error) : rv;
@@ -174,25 +160,25 @@ static int find_changes(struct apply *apply, bool *ret_is_exact, bool *ret_is_fi
 {
     const size_t n_records = apply->n_steps;
     bool has_deletes;
-    int rv = sort(apply, rank_by_kind, error);
+    int rv;
 
-    if (rv == LBSTATE_OK) {
-        rv = check(apply, ret_is_exact, error);
-    }
+    sort(apply, rank_by_kind);
+    rv = check(apply, ret_is_exact, error);
     if (rv == LBSTATE_OK && apply->set != NULL) {
         rv = apply_compare_set(apply, error);
-    }
-    if (rv == LBSTATE_OK) {
-        rv = apply_warn_of_unchanged(apply, error);
     }
     if (rv != LBSTATE_OK) {
         return rv;
     }
+    apply_warn_of_unchanged(apply);
     has_deletes = apply->n_steps > n_records;
     drop_idle(apply);
     *ret_is_final = !has_deletes && (*ret_is_exact || apply->n_unchanged == 0 ||
                                      apply->n_steps > LBSTATE_OPERATIONS_MAX);
-    return has_deletes ? sort(apply, rank_by_kind, error) : LBSTATE_OK;
+    if (has_deletes) {
+        sort(apply, rank_by_kind);
+    }
+    return LBSTATE_OK;
 }
 
 static int compare_places(const void *a, const void *b)
@@ -220,37 +206,34 @@ static bool lacks_parent(const struct step *step, const json_t *missing, struct 
 
 /* Reports the refused steps in the order of the files. Omits those that only lack a project or
  * network that was refused. */
-static int report_refused(struct apply *apply, struct lbstate_error *error)
+static void report_refused(struct apply *apply)
 {
     const size_t n_faults = json_array_size(apply->faults);
-    json_t *missing = json_object();
+    json_t *missing = xalloc_check(json_object());
     struct buffer key = {0};
-    int rv = missing != NULL ? LBSTATE_OK : client_no_memory(error);
 
     qsort(apply->steps, apply->n_steps, sizeof *apply->steps, compare_places);
-    for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
+    for (size_t i = 0; i < apply->n_steps; i++) {
         const struct step *step = &apply->steps[i];
 
-        if (step->action == STEP_REFUSED && step->revision == 0 && step->network == NULL &&
-            json_object_set_new_nocheck(
-                missing, apply_key(&key, step->kind, step_project(step), NULL, step->name),
-                json_null()) != 0) {
-            rv = client_no_memory(error);
+        if (step->action == STEP_REFUSED && step->revision == 0 && step->network == NULL) {
+            xjson_set_nocheck(missing,
+                              apply_key(&key, step->kind, step_project(step), NULL, step->name),
+                              json_null());
         }
     }
     /* If networks name each other as uplinks, the first pass omits all of them. */
     for (int pass = 0; pass < 2 && json_array_size(apply->faults) == n_faults; pass++) {
-        for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
+        for (size_t i = 0; i < apply->n_steps; i++) {
             const struct step *step = &apply->steps[i];
 
             if (step->action == STEP_REFUSED && (pass == 1 || !lacks_parent(step, missing, &key))) {
-                rv = apply_fault(apply, error, "%s", step->problem);
+                apply_fault(apply, "%s", step->problem);
             }
         }
     }
     json_decref(missing);
     buffer_close(&key);
-    return rv;
 }
 
 int apply_plan(struct apply *apply, struct lbstate_error *error)
@@ -272,15 +255,16 @@ int apply_plan(struct apply *apply, struct lbstate_error *error)
                         n_refused < apply->n_steps;
          round++) {
         n_refused_before = n_refused;
-        rv = postpone_refused(apply, n_refused, error);
-        if (rv == LBSTATE_OK) {
-            rv = check(apply, &is_exact, error);
-        }
+        postpone_refused(apply, n_refused);
+        rv = check(apply, &is_exact, error);
         if (rv != LBSTATE_OK) {
             return rv;
         }
         n_refused = drop_idle(apply);
     }
     apply->is_split = apply->n_steps > LBSTATE_OPERATIONS_MAX;
-    return n_refused > 0 ? report_refused(apply, error) : LBSTATE_OK;
+    if (n_refused > 0) {
+        report_refused(apply);
+    }
+    return LBSTATE_OK;
 }

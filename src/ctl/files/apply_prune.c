@@ -5,6 +5,7 @@
 #include "client/call.h"
 #include "client/path.h"
 #include "ctl/io/format.h"
+#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -30,10 +31,8 @@ static int fetch(struct apply *apply, const char *version, const char *collectio
     buffer_append_string(&target, path);
     free(path);
     path_add_query(&target, "cursor", cursor);
-    request.path = buffer_string(&target);
-    rv = request.path != NULL
-             ? client_call(apply->ctl->client, &request, false, &response, &problem)
-             : client_no_memory(&problem.error);
+    request.path = xalloc_string(&target);
+    rv = client_call(apply->ctl->client, &request, false, &response, &problem);
     buffer_close(&target);
     if (rv != LBSTATE_OK) {
         *error = problem.error;
@@ -81,19 +80,12 @@ static int find_scope(struct apply *apply, const char **ret_scope, struct lbstat
     return LBSTATE_OK;
 }
 
-static bool copy_if(bool is_wanted, const json_t *item, const char *field, char **ret_text)
-{
-    *ret_text = is_wanted ? strdup(member_text(item, field)) : NULL;
-    return !is_wanted || *ret_text != NULL;
-}
-
 /* ITEM is a record in the list of the set. If the files have it, its key is added to MEMBERS.
  * Otherwise --prune deletes it, if it is in the project SCOPE or that is NULL. */
 static int compare_item(struct apply *apply, const json_t *item, const char *scope, json_t *members,
                         struct buffer *key, struct lbstate_error *error)
 {
     struct step step = {.op = STEP_DELETE, .revision = member_integer(item, "revision")};
-    const struct file_kind *kind;
 
     while (step.kind < N_FILE_KINDS &&
            strcmp(file_kinds[step.kind].name, member_text(item, "kind")) != 0) {
@@ -103,30 +95,17 @@ static int compare_item(struct apply *apply, const json_t *item, const char *sco
     if (step.kind == N_FILE_KINDS) {
         return LBSTATE_OK;
     }
-    kind = &file_kinds[step.kind];
-    if (!copy_if(kind->is_in_project, item, "project", &step.project) ||
-        !copy_if(kind->is_in_network, item, "network", &step.network) ||
-        !copy_if(true, item, "name", &step.name) ||
-        apply_key(key, step.kind, step.project, step.network, step.name) == NULL) {
-        step_close(&step);
-        return client_no_memory(error);
+    step_copy_names(&step, item);
+    if (json_object_get(apply->places,
+                        apply_key(key, step.kind, step.project, step.network, step.name)) != NULL) {
+        xjson_set_nocheck(members, key->data, json_null());
+    } else if (apply->prunes &&
+               (scope == NULL || (step.project != NULL && strcmp(step.project, scope) == 0))) {
+        xjson_set_nocheck(apply->places, key->data, json_null());
+        return apply_add_step(apply, &step, error);
     }
-    if (json_object_get(apply->places, key->data) != NULL) {
-        step_close(&step);
-        return json_object_set_new_nocheck(members, key->data, json_null()) == 0
-                   ? LBSTATE_OK
-                   : client_no_memory(error);
-    }
-    if (!apply->prunes ||
-        (scope != NULL && (step.project == NULL || strcmp(step.project, scope) != 0))) {
-        step_close(&step);
-        return LBSTATE_OK;
-    }
-    if (json_object_set_new_nocheck(apply->places, key->data, json_null()) != 0) {
-        step_close(&step);
-        return client_no_memory(error);
-    }
-    return apply_add_step(apply, &step, error);
+    step_close(&step);
+    return LBSTATE_OK;
 }
 
 /* Reports it if STEP needs a record that is to be pruned. Its FIELD names that record. */
@@ -135,20 +114,15 @@ static int check_parent(struct apply *apply, struct step *step, const char *fiel
 {
     int rv;
 
-    if (key == NULL) {
-        return client_no_memory(error);
-    }
     if (!json_is_null(json_object_get(apply->places, key))) {
         return LBSTATE_OK;
     }
     apply->may_lack_parents = true;
-    if (json_object_set_new_nocheck(apply->places, key, json_false()) != 0) { /* Once is enough. */
-        return client_no_memory(error);
-    }
+    xjson_set_nocheck(apply->places, key, json_false()); /* Once is enough. */
     rv = step_load(step, error);
     if (rv == LBSTATE_OK) {
-        rv = apply_fault_in(apply, &step->input, field, error,
-                            "--prune would delete %s, because the files lack it", key);
+        apply_fault_in(apply, &step->input, field,
+                       "--prune would delete %s, because the files lack it", key);
         step_unload(step);
     }
     return rv;
@@ -186,8 +160,7 @@ static bool could_be_member(const struct step *step)
 }
 
 /* Sets apply->outsiders. The daemon refuses the records of other sets, so these are in none. */
-static int find_outsiders(struct apply *apply, const json_t *members, struct buffer *key,
-                          struct lbstate_error *error)
+static void find_outsiders(struct apply *apply, const json_t *members, struct buffer *key)
 {
     struct buffer *text = &apply->outsiders;
     size_t n = 0;
@@ -199,9 +172,7 @@ static int find_outsiders(struct apply *apply, const json_t *members, struct buf
             apply_is_of_other_project(apply, step)) {
             continue;
         }
-        if (apply_key(key, step->kind, step_project(step), step->network, step->name) == NULL) {
-            return client_no_memory(error);
-        }
+        apply_key(key, step->kind, step_project(step), step->network, step->name);
         if (json_object_get(members, key->data) == NULL && ++n <= OUTSIDERS_NAMED_MAX) {
             buffer_printf(text, "%s%s", n > 1 ? ", " : "", key->data);
         }
@@ -218,21 +189,18 @@ static int find_outsiders(struct apply *apply, const json_t *members, struct buf
             "%s to the set, use --adopt",
             n == 1 ? "isn't" : "aren't", apply->set, them, them);
     }
-    return buffer_failed(text) ? client_no_memory(error) : LBSTATE_OK;
+    xalloc_check_buffer(text);
 }
 
 int apply_compare_set(struct apply *apply, struct lbstate_error *error)
 {
     const size_t n_records = apply->n_steps;
-    json_t *members = json_object();
+    json_t *members = xalloc_check(json_object());
     struct buffer key = {0};
     json_t *page = NULL;
     const char *scope = NULL;
-    int rv = members != NULL ? LBSTATE_OK : client_no_memory(error);
+    int rv = apply->prunes ? find_scope(apply, &scope, error) : LBSTATE_OK;
 
-    if (rv == LBSTATE_OK && apply->prunes) {
-        rv = find_scope(apply, &scope, error);
-    }
     while (rv == LBSTATE_OK && (page == NULL || member_text(page, "next")[0] != '\0')) {
         json_t *previous = page;
         const json_t *items;
@@ -247,7 +215,7 @@ int apply_compare_set(struct apply *apply, struct lbstate_error *error)
         }
     }
     if (rv == LBSTATE_OK && !apply->adopts) {
-        rv = find_outsiders(apply, members, &key, error);
+        find_outsiders(apply, members, &key);
     }
     for (size_t i = 0; rv == LBSTATE_OK && apply->n_steps > n_records && i < n_records; i++) {
         if (apply->steps[i].project != NULL) {
@@ -260,26 +228,23 @@ int apply_compare_set(struct apply *apply, struct lbstate_error *error)
     return rv;
 }
 
-/* Adds 1 to the number of KEY in COUNTS. Returns false if there is no memory. */
-static bool count(json_t *counts, const char *key)
+/* Adds 1 to the number of KEY in COUNTS. */
+static void count(json_t *counts, const char *key)
 {
-    json_int_t n = member_integer(counts, key);
-
-    return json_object_set_new_nocheck(counts, key, json_integer(n + 1)) == 0;
+    xjson_set_nocheck(counts, key, json_integer(member_integer(counts, key) + 1));
 }
 
 /* Counts the deleted record of STEP for each record that it used. */
-static bool count_user(json_t *n_deleted, const struct step *step, struct buffer *key)
+static void count_user(json_t *n_deleted, const struct step *step, struct buffer *key)
 {
     const char *uplink = member_text(json_object_get(step->before, "config"), "network");
 
     if (step->network != NULL) {
-        return count(n_deleted,
-                     apply_key(key, FILE_KIND_NETWORK, step->project, NULL, step->network));
+        count(n_deleted, apply_key(key, FILE_KIND_NETWORK, step->project, NULL, step->network));
+    } else if (step->project != NULL) {
+        count(n_deleted, apply_key(key, FILE_KIND_PROJECT, NULL, NULL, step->project));
+        count(n_deleted, apply_key(key, FILE_KIND_NETWORK, "default", NULL, uplink));
     }
-    return step->project == NULL ||
-           (count(n_deleted, apply_key(key, FILE_KIND_PROJECT, NULL, NULL, step->project)) &&
-            count(n_deleted, apply_key(key, FILE_KIND_NETWORK, "default", NULL, uplink)));
 }
 
 /* RECORD is one of /1.0, which has more. */
@@ -315,9 +280,10 @@ static int accept_if_emptied(struct apply *apply, struct step *step, size_t n_de
 
 int apply_accept_emptied(struct apply *apply, struct lbstate_error *error)
 {
-    json_t *n_deleted = json_object(); /* Of the users of each record, by its key. */
+    /* Of the users of each record, by its key. */
+    json_t *n_deleted = xalloc_check(json_object());
     struct buffer key = {0};
-    int rv = n_deleted != NULL ? LBSTATE_OK : client_no_memory(error);
+    int rv = LBSTATE_OK;
 
     for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
         struct step *step = &apply->steps[i];
@@ -330,9 +296,8 @@ int apply_accept_emptied(struct apply *apply, struct lbstate_error *error)
                 rv = accept_if_emptied(apply, step, (size_t)json_integer_value(n), error);
             }
         }
-        if (buffer_failed(&key) ||
-            (step->action == STEP_DELETES && !count_user(n_deleted, step, &key))) {
-            rv = client_no_memory(error);
+        if (step->action == STEP_DELETES) {
+            count_user(n_deleted, step, &key);
         }
     }
     json_decref(n_deleted);

@@ -3,6 +3,7 @@
 
 #include "base/guess.h"
 #include "ctl/io/format.h"
+#include "ctl/io/xjson.h"
 
 #include <arpa/inet.h>
 #include <stdlib.h>
@@ -19,21 +20,14 @@ int apply_add_step(struct apply *apply, struct step *step, struct lbstate_error 
         return client_fail(error, LBSTATE_REFUSED, "There are more than %d records",
                            APPLY_RECORDS_MAX);
     }
-    if (apply_note_advice(step, error) != LBSTATE_OK ||
-        step_pack(step, &apply->spool, error) != LBSTATE_OK) {
+    apply_note_advice(step);
+    if (step_pack(step, &apply->spool, error) != LBSTATE_OK) {
         step_close(step);
         return (int)error->code;
     }
     if (apply->n_steps == apply->capacity) {
-        size_t capacity = 2 * apply->capacity + 16;
-        struct step *steps = reallocarray(apply->steps, capacity, sizeof *steps);
-
-        if (steps == NULL) {
-            step_close(step);
-            return client_no_memory(error);
-        }
-        apply->steps = steps;
-        apply->capacity = capacity;
+        apply->capacity = 2 * apply->capacity + 16;
+        apply->steps = xalloc_check(reallocarray(apply->steps, apply->capacity, sizeof *step));
     }
     apply->steps[apply->n_steps++] = *step;
     return LBSTATE_OK;
@@ -47,110 +41,89 @@ const char *apply_key(struct buffer *key, enum file_kind_id kind, const char *pr
 
     buffer_reset(key);
     step_describe(&step, key);
-    return buffer_string(key);
+    return xalloc_string(key);
 }
 
-int apply_claim(struct apply *apply, const struct step *step, bool *ret_is_new,
-                struct lbstate_error *error)
+bool apply_claim(struct apply *apply, const struct step *step)
 {
     struct buffer place = {0};
     struct buffer key = {0};
-    const json_t *other = NULL;
-    int rv = LBSTATE_OK;
+    const json_t *other = json_object_get(
+        apply->places, apply_key(&key, step->kind, step_project(step), step->network, step->name));
 
-    buffer_printf(&place, "%s:%zu", step->input.file, step->input.line);
-    if (apply_key(&key, step->kind, step_project(step), step->network, step->name) == NULL ||
-        buffer_string(&place) == NULL) {
-        rv = client_no_memory(error);
-    } else {
-        other = json_object_get(apply->places, key.data);
-    }
     if (other != NULL) {
-        rv = apply_fault_in(apply, &step->input, "", error, "%s is also %s%s", key.data,
-                            json_is_string(other) ? "at " : "to be pruned",
-                            json_is_string(other) ? json_string_value(other) : "");
-    } else if (rv == LBSTATE_OK &&
-               json_object_set_new_nocheck(apply->places, key.data,
-                                           json_string_nocheck(place.data)) != 0) {
-        rv = client_no_memory(error);
+        apply_fault_in(apply, &step->input, "", "%s is also %s%s", key.data,
+                       json_is_string(other) ? "at " : "to be pruned",
+                       json_is_string(other) ? json_string_value(other) : "");
+    } else {
+        buffer_printf(&place, "%s:%zu", step->input.file, step->input.line);
+        xjson_set_nocheck(apply->places, key.data, json_string_nocheck(xalloc_string(&place)));
     }
-    *ret_is_new = other == NULL;
     buffer_close(&place);
     buffer_close(&key);
-    return rv;
+    return other == NULL;
 }
 
 /* Reports a missing or unknown kind. */
-static int refuse_kind(struct apply *apply, const struct input *input, struct lbstate_error *error)
+static void refuse_kind(struct apply *apply, const struct input *input)
 {
     const char *name = member_text(input->json, "kind");
     struct guess guess = {.word = name, .size = strlen(name)};
     struct buffer kinds = {0};
-    int rv;
 
     for (size_t i = 0; i < N_FILE_KINDS; i++) {
         guess_try(&guess, file_kinds[i].name, strlen(file_kinds[i].name));
         buffer_append_string(&kinds, i == 0 ? "" : i + 1 < N_FILE_KINDS ? ", " : " or ");
         buffer_append_string(&kinds, file_kinds[i].name);
     }
-    if (buffer_string(&kinds) == NULL) {
-        rv = client_no_memory(error);
-    } else if (name[0] == '\0') {
-        rv = apply_fault_in(apply, input, "kind", error, "Missing; expected %s. " USE_IMPORT,
-                            kinds.data);
+    if (name[0] == '\0') {
+        apply_fault_in(apply, input, "kind", "Missing; expected %s. " USE_IMPORT,
+                       xalloc_string(&kinds));
     } else if (guess.best[0] != '\0') {
-        rv = apply_fault_in(apply, input, "kind", error,
-                            "Unknown kind \"%s\". Did you mean \"%s\"?", name, guess.best);
+        apply_fault_in(apply, input, "kind", "Unknown kind \"%s\". Did you mean \"%s\"?", name,
+                       guess.best);
     } else {
-        rv = apply_fault_in(apply, input, "kind", error, "Expected %s, found \"%s\"", kinds.data,
-                            name);
+        apply_fault_in(apply, input, "kind", "Expected %s, found \"%s\"", xalloc_string(&kinds),
+                       name);
     }
     buffer_close(&kinds);
-    return rv;
 }
 
-static int check_fields(struct apply *apply, struct step *step, struct lbstate_error *error)
+static void check_fields(struct apply *apply, struct step *step)
 {
     struct field fields[FILE_FIELDS_MAX];
     struct lbstate_error fault;
-    json_t *unknown = json_array();
-    int rv = LBSTATE_OK;
-    int verdict;
+    json_t *unknown = xalloc_check(json_array());
+    int rv;
 
-    if (unknown == NULL) {
-        return client_no_memory(error);
-    }
     file_kind_list_fields(&file_kinds[step->kind], fields);
-    verdict = fields_check(&step->input, fields, unknown, &fault);
-    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(unknown); i++) {
-        rv = apply_fault(apply, error, "%s", json_string_value(json_array_get(unknown, i)));
+    rv = fields_check(&step->input, fields, unknown, &fault);
+    for (size_t i = 0; i < json_array_size(unknown); i++) {
+        apply_fault(apply, "%s", json_string_value(json_array_get(unknown, i)));
     }
     json_decref(unknown);
-    if (rv != LBSTATE_OK || verdict == LBSTATE_OK) {
-        return rv;
+    if (rv != LBSTATE_OK) {
+        apply_fault(apply, "%s", fault.message);
     }
-    return verdict == LBSTATE_NO_MEMORY ? client_no_memory(error)
-                                        : apply_fault(apply, error, "%s", fault.message);
 }
 
 /* Copies the text of FIELD, or else FALLBACK, which may be NULL. */
-static int read_name(struct apply *apply, const struct step *step, const char *field,
-                     const char *fallback, char **ret_name, struct lbstate_error *error)
+static void read_name(struct apply *apply, const struct step *step, const char *field,
+                      const char *fallback, char **ret_name)
 {
     const char *name = json_string_value(json_object_get(step->input.json, field));
 
     name = name != NULL ? name : fallback;
     if (name == NULL || name[0] == '\0') {
-        return apply_fault_in(apply, &step->input, field, error, "%s",
-                              name == NULL ? "Missing" : "Empty");
+        apply_fault_in(apply, &step->input, field, "%s", name == NULL ? "Missing" : "Empty");
+    } else {
+        *ret_name = xstrdup(name);
     }
-    *ret_name = strdup(name);
-    return *ret_name != NULL ? LBSTATE_OK : client_no_memory(error);
 }
 
 /* Gives STEP the spelling of its listen address that the daemon uses. The daemon refuses text that
  * is no address. */
-static int respell_address(struct apply *apply, struct step *step, struct lbstate_error *error)
+static void respell_address(struct apply *apply, struct step *step)
 {
     int family = strchr(step->name, ':') != NULL ? AF_INET6 : AF_INET;
     char text[INET6_ADDRSTRLEN];
@@ -158,23 +131,22 @@ static int respell_address(struct apply *apply, struct step *step, struct lbstat
     const void *bytes = &address;
 
     if (inet_pton(family, step->name, &address) != 1) {
-        return LBSTATE_OK;
+        return;
     }
     if (family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&address)) {
         family = AF_INET;
         bytes = &address.s6_addr[12];
     }
     if (inet_ntop(family, bytes, text, sizeof text) == NULL) {
-        return LBSTATE_OK;
+        return;
     }
     if (strcmp(text, "0.0.0.0") == 0 || strcmp(text, "::") == 0) {
-        return apply_fault_in(apply, &step->input, file_kinds[step->kind].name_field, error,
-                              "A file must name its address: with %s each run would take another",
-                              text);
+        apply_fault_in(apply, &step->input, file_kinds[step->kind].name_field,
+                       "A file must name its address: with %s each run would take another", text);
+        return;
     }
     free(step->name);
-    step->name = strdup(text);
-    return step->name != NULL ? LBSTATE_OK : client_no_memory(error);
+    step->name = xstrdup(text);
 }
 
 /* The uplinks of all projects are in the default project. */
@@ -192,62 +164,61 @@ bool apply_is_of_other_project(const struct apply *apply, const struct step *ste
            strcmp(step->project, apply->project) != 0;
 }
 
-static int read_names(struct apply *apply, struct step *step, struct lbstate_error *error)
+static void read_names(struct apply *apply, struct step *step)
 {
     const struct file_kind *kind = &file_kinds[step->kind];
-    int rv = LBSTATE_OK;
 
     if (kind->is_in_project) {
-        rv = read_name(apply, step, "project", apply->project, &step->project, error);
+        read_name(apply, step, "project", apply->project, &step->project);
     }
-    if (rv == LBSTATE_OK && apply_is_of_other_project(apply, step) && !is_shared_uplink(step)) {
-        rv = apply_fault_in(apply, &step->input, "project", error,
-                            "Expected \"%s\", the value of --project, found \"%s\"", apply->project,
-                            step->project);
+    if (apply_is_of_other_project(apply, step) && !is_shared_uplink(step)) {
+        apply_fault_in(apply, &step->input, "project",
+                       "Expected \"%s\", the value of --project, found \"%s\"", apply->project,
+                       step->project);
     }
-    if (rv == LBSTATE_OK && kind->is_in_network) {
-        rv = read_name(apply, step, "network", NULL, &step->network, error);
+    if (kind->is_in_network) {
+        read_name(apply, step, "network", NULL, &step->network);
     }
-    if (rv == LBSTATE_OK && kind->name_field != NULL) {
-        rv = read_name(apply, step, kind->name_field, NULL, &step->name, error);
+    if (kind->name_field != NULL) {
+        read_name(apply, step, kind->name_field, NULL, &step->name);
     }
-    if (rv == LBSTATE_OK && kind->is_in_network && step->name != NULL) {
-        rv = respell_address(apply, step, error);
+    if (kind->is_in_network && step->name != NULL) {
+        respell_address(apply, step);
     }
     json_object_del(step->input.json, "project");
     json_object_del(step->input.json, "network");
-    return rv;
 }
 
 /* Sets all of STEP from its input, unless there is a fault. */
-static int make_step(struct apply *apply, struct step *step, struct lbstate_error *error)
+static void make_step(struct apply *apply, struct step *step)
 {
     const size_t n_faults = json_array_size(apply->faults);
     const char *kind = member_text(step->input.json, "kind");
-    bool is_new;
-    int rv;
 
     while (step->kind < N_FILE_KINDS && strcmp(file_kinds[step->kind].name, kind) != 0) {
         step->kind++;
     }
     if (step->kind == N_FILE_KINDS) {
         apply->may_lack_parents = true;
-        return json_is_object(step->input.json)
-                   ? refuse_kind(apply, &step->input, error)
-                   : apply_fault_in(apply, &step->input, "", error,
-                                    "Expected a mapping with a `kind`, or a list of them");
+        if (json_is_object(step->input.json)) {
+            refuse_kind(apply, &step->input);
+        } else {
+            apply_fault_in(apply, &step->input, "",
+                           "Expected a mapping with a `kind`, or a list of them");
+        }
+        return;
     }
-    rv = check_fields(apply, step, error);
-    if (rv == LBSTATE_OK && json_array_size(apply->faults) == n_faults) {
-        rv = read_names(apply, step, error);
+    check_fields(apply, step);
+    if (json_array_size(apply->faults) == n_faults) {
+        read_names(apply, step);
     }
-    if (rv != LBSTATE_OK || json_array_size(apply->faults) > n_faults) {
+    if (json_array_size(apply->faults) > n_faults) {
         apply->may_lack_parents |=
             step->kind == FILE_KIND_PROJECT || step->kind == FILE_KIND_NETWORK;
-        return rv;
+        return;
     }
     step->adopts = apply->adopts && !apply_is_of_other_project(apply, step);
-    return apply_claim(apply, step, &is_new, error);
+    apply_claim(apply, step);
 }
 
 struct source {
@@ -271,17 +242,16 @@ static int take_record(struct source *source, struct lbstate_error *error)
     struct apply *apply = source->apply;
     const size_t n_faults = json_array_size(apply->faults);
     struct step step = {.op = STEP_APPLY};
-    int rv;
 
     source->rv = reader_take(source->reader, &step.input, &source->fault);
     if (source->rv != LBSTATE_OK) {
         return LBSTATE_OK;
     }
     source->n_records++;
-    rv = make_step(apply, &step, error);
-    if (rv != LBSTATE_OK || json_array_size(apply->faults) > n_faults) {
+    make_step(apply, &step);
+    if (json_array_size(apply->faults) > n_faults) {
         step_close(&step);
-        return rv;
+        return LBSTATE_OK;
     }
     return apply_add_step(apply, &step, error);
 }
@@ -303,7 +273,7 @@ static void refuse_export(struct source *source, const char *file)
     size_t line = 0;
 
     if (read_next(source, &item) && item.type == READER_MAPPING) {
-        source->rv = reader_enter(source->reader, &source->fault);
+        reader_enter(source->reader);
         while (line == 0 && read_next(source, &item) && strcmp(item.key, "kind") != 0) {
             line = is_member_of_export(item.key) ? item.line : 0;
         }
@@ -326,7 +296,7 @@ static int read_documents(struct source *source, struct lbstate_error *error)
         if (item.type != READER_LIST) {
             rv = take_record(source, error);
         } else {
-            source->rv = reader_enter(source->reader, &source->fault);
+            reader_enter(source->reader);
             while (rv == LBSTATE_OK && read_next(source, &item)) {
                 rv = take_record(source, error);
             }
@@ -348,17 +318,13 @@ int apply_read(struct apply *apply, const char *file, struct lbstate_error *erro
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    if (source.rv == LBSTATE_NO_MEMORY) {
-        return client_no_memory(error);
-    }
     if (source.rv != LBSTATE_OK) {
         apply->may_lack_parents = true;
-        return apply_fault(apply, error, "%s", source.fault.message);
-    }
-    /* A program that failed may have left the file empty. */
-    if (source.n_records == 0 && apply->prunes) {
+        apply_fault(apply, "%s", source.fault.message);
+    } else if (source.n_records == 0 && apply->prunes) {
+        /* A program that failed may have left the file empty. */
         apply->may_lack_parents = true;
-        return apply_fault(apply, error, "%s has no records, which --prune doesn't accept", name);
+        apply_fault(apply, "%s has no records, which --prune doesn't accept", name);
     }
     return LBSTATE_OK;
 }

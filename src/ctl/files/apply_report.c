@@ -6,6 +6,7 @@
 #include "ctl/io/field_changes.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
 
 #include <stdarg.h>
 #include <string.h>
@@ -20,36 +21,22 @@ static const struct {
     [STEP_DELETES] = {'-', "delete", "deleted"},
 };
 
-/* Returns TEXT with escapes, which make it valid UTF-8, too. NULL: no memory. */
-static json_t *new_escaped(const char *text)
-{
-    struct buffer escaped = {0};
-    json_t *string;
-
-    text_escape_string(&escaped, text);
-    string = json_string(buffer_string(&escaped));
-    buffer_close(&escaped);
-    return string;
-}
-
 /* Prints TEXT, which is closed, after PREFIX, and appends it to LIST. If PREFIX is NULL, nothing
  * is printed. */
-static int tell(const struct apply *apply, const char *prefix, struct buffer *text, json_t *list,
-                struct lbstate_error *error)
+static void tell(const struct apply *apply, const char *prefix, struct buffer *text, json_t *list)
 {
-    json_t *line = buffer_string(text) != NULL ? new_escaped(text->data) : NULL;
+    struct buffer line = {0};
 
-    buffer_close(text);
-    if (json_array_append_new(list, line) != 0) {
-        return client_no_memory(error);
-    }
+    text_escape_string(&line, xalloc_string(text)); /* This makes it valid UTF-8, too. */
+    xjson_append(list, json_string(xalloc_string(&line)));
     if (prefix != NULL) {
-        fprintf(apply->ctl->err, "%s: %s\n", prefix, json_string_value(line));
+        fprintf(apply->ctl->err, "%s: %s\n", prefix, line.data);
     }
-    return LBSTATE_OK;
+    buffer_close(&line);
+    buffer_close(text);
 }
 
-int apply_fault(struct apply *apply, struct lbstate_error *error, const char *format, ...)
+void apply_fault(struct apply *apply, const char *format, ...)
 {
     struct buffer text = {0};
     va_list args;
@@ -57,64 +44,51 @@ int apply_fault(struct apply *apply, struct lbstate_error *error, const char *fo
     va_start(args, format);
     buffer_vprintf(&text, format, args);
     va_end(args);
-    return tell(apply, "Error", &text, apply->faults, error);
+    tell(apply, "Error", &text, apply->faults);
 }
 
-int apply_warning(struct apply *apply, const char *message, struct lbstate_error *error)
+void apply_warning(struct apply *apply, const char *message)
 {
     struct buffer text = {0};
 
     buffer_append_string(&text, message);
-    return tell(apply, "Warning", &text, apply->warnings, error);
+    tell(apply, "Warning", &text, apply->warnings);
 }
 
-int apply_fault_in(struct apply *apply, const struct input *input, const char *field,
-                   struct lbstate_error *error, const char *format, ...)
+void apply_fault_in(struct apply *apply, const struct input *input, const char *field,
+                    const char *format, ...)
 {
     struct lbstate_error fault;
     struct buffer text = {0};
     va_list args;
-    int rv;
 
     va_start(args, format);
     buffer_vprintf(&text, format, args);
     va_end(args);
-    if (buffer_string(&text) == NULL) {
-        rv = client_no_memory(error);
-    } else {
-        (void)input_fail(input, field, &fault, "%s", text.data);
-        rv = apply_fault(apply, error, "%s", fault.message);
-    }
+    (void)input_fail(input, field, &fault, "%s", xalloc_string(&text));
+    apply_fault(apply, "%s", fault.message);
     buffer_close(&text);
-    return rv;
 }
 
-static int tell_warnings(struct apply *apply, const char *prefix, const struct step *step,
-                         const json_t *warnings, struct lbstate_error *error)
+static void tell_warnings(struct apply *apply, const char *prefix, const struct step *step,
+                          const json_t *warnings)
 {
-    int rv = LBSTATE_OK;
-
-    for (size_t i = 0; rv == LBSTATE_OK && i < json_array_size(warnings); i++) {
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
         const char *warning = json_string_value(json_array_get(warnings, i));
         struct buffer text = {0};
 
         step_describe(step, &text);
         buffer_printf(&text, ": %s", warning != NULL ? warning : "");
-        rv = tell(apply, prefix, &text, apply->warnings, error);
+        tell(apply, prefix, &text, apply->warnings);
     }
-    return rv;
 }
 
-int apply_note_advice(struct step *step, struct lbstate_error *error)
+void apply_note_advice(struct step *step)
 {
     json_t *advice = advice_new(NULL, step->input.json, ADVICE_OF_FILE);
 
-    if (advice == NULL) {
-        return client_no_memory(error);
-    }
     step->may_get_advice = json_array_size(advice) > 0;
     json_decref(advice);
-    return LBSTATE_OK;
 }
 
 /* The last answer of may_be_in_lan(). The records of a network usually follow each other. */
@@ -168,16 +142,13 @@ static int advise(struct apply *apply, struct step *step, struct known_network *
     }
     advice = advice_new(step->before, step->input.json, ADVICE_OF_FILE);
     step_unload(step);
-    if (advice == NULL) {
-        return client_no_memory(error);
-    }
     fit_to_network(apply, step, known, advice);
     apply->n_advised += json_array_size(advice) > 0;
     if (apply->n_advised <= APPLY_ADVICE_MAX) {
-        rv = tell_warnings(apply, prefix, step, advice, error);
+        tell_warnings(apply, prefix, step, advice);
     } else {
         buffer_append_string(&text, "More records have warnings like these");
-        rv = tell(apply, prefix, &text, apply->warnings, error);
+        tell(apply, prefix, &text, apply->warnings);
     }
     json_decref(advice);
     return rv;
@@ -186,30 +157,28 @@ static int advise(struct apply *apply, struct step *step, struct known_network *
 static int warn_of_step(struct apply *apply, struct step *step, struct known_network *known,
                         struct lbstate_error *error)
 {
-    int rv = tell_warnings(apply, "Warning", step, step->warnings, error);
-
-    return rv == LBSTATE_OK && (step->may_get_advice || step->action == STEP_UPDATES) &&
+    tell_warnings(apply, "Warning", step, step->warnings);
+    return (step->may_get_advice || step->action == STEP_UPDATES) &&
                    apply->n_advised <= APPLY_ADVICE_MAX
                ? advise(apply, step, known, error)
-               : rv;
+               : LBSTATE_OK;
 }
 
-int apply_warn_of_unchanged(struct apply *apply, struct lbstate_error *error)
+void apply_warn_of_unchanged(struct apply *apply)
 {
     size_t n = 0;
-    int rv = LBSTATE_OK;
 
-    for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
+    for (size_t i = 0; i < apply->n_steps; i++) {
         const struct step *step = &apply->steps[i];
 
         if (step->action == STEP_KEEPS && json_array_size(step->warnings) > 0 &&
             n++ < APPLY_ADVICE_MAX) {
-            rv = tell_warnings(apply, "Warning", step, step->warnings, error);
+            tell_warnings(apply, "Warning", step, step->warnings);
         }
     }
-    return rv == LBSTATE_OK && n > APPLY_ADVICE_MAX
-               ? apply_warning(apply, "More unchanged records have warnings like these", error)
-               : rv;
+    if (n > APPLY_ADVICE_MAX) {
+        apply_warning(apply, "More unchanged records have warnings like these");
+    }
 }
 
 int apply_warn(struct apply *apply, struct lbstate_error *error)
@@ -221,7 +190,7 @@ int apply_warn(struct apply *apply, struct lbstate_error *error)
         rv = warn_of_step(apply, &apply->steps[i], &known, error);
     }
     if (rv == LBSTATE_OK && apply->outsiders.size > 0) {
-        rv = tell(apply, "Warning", &apply->outsiders, apply->warnings, error);
+        tell(apply, "Warning", &apply->outsiders, apply->warnings);
     }
     return rv;
 }
@@ -251,9 +220,9 @@ static int find_fields(struct step *step, json_t **ret_fields, struct lbstate_er
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    *ret_fields = record_diff(step->before, step->after, step->input.json);
+    *ret_fields = xalloc_check(record_diff(step->before, step->after, step->input.json));
     step_unload(step);
-    return *ret_fields != NULL ? LBSTATE_OK : client_no_memory(error);
+    return LBSTATE_OK;
 }
 
 /* NAME is for this function's use. */
@@ -265,9 +234,7 @@ static int append_step(const struct apply *apply, struct step *step, struct buff
 
     buffer_reset(name);
     step_describe(step, name);
-    if (buffer_failed(name)) {
-        return client_no_memory(error);
-    }
+    xalloc_check_buffer(name);
     if (!apply->is_dry_run) {
         text_escape(out, name->data, name->size);
         buffer_printf(out, " %s\n", actions[step->action].done);
@@ -277,9 +244,7 @@ static int append_step(const struct apply *apply, struct step *step, struct buff
     text_escape(out, name->data, name->size);
     buffer_append_char(out, '\n');
     rv = find_fields(step, &changes, error);
-    if (rv == LBSTATE_OK && !field_changes_append(out, changes)) {
-        rv = client_no_memory(error);
-    }
+    field_changes_append(out, changes);
     json_decref(changes);
     return rv;
 }
@@ -304,16 +269,14 @@ static void print_revisions(const struct apply *apply)
     }
 }
 
-/* False: no memory. */
-static bool add_revisions(const struct apply *apply, json_t *report)
+static json_t *new_revisions(const struct apply *apply)
 {
-    json_t *revisions = json_array();
-    bool ok = json_object_set_new(report, "revisions", revisions) == 0;
+    json_t *revisions = xalloc_check(json_array());
 
-    for (int64_t r = next_revision(apply, 0); ok && r != 0; r = next_revision(apply, r)) {
-        ok = json_array_append_new(revisions, json_integer(r)) == 0;
+    for (int64_t r = next_revision(apply, 0); r != 0; r = next_revision(apply, r)) {
+        xjson_append(revisions, json_integer(r));
     }
-    return ok;
+    return revisions;
 }
 
 static void print_counts(const struct apply *apply)
@@ -347,10 +310,7 @@ static int print_text(const struct apply *apply, struct lbstate_error *error)
         if (is_reported(apply, &apply->steps[i])) {
             buffer_reset(&text);
             rv = append_step(apply, &apply->steps[i], &name, &text, error);
-            if (rv == LBSTATE_OK && buffer_string(&text) == NULL) {
-                rv = client_no_memory(error);
-            }
-            fputs(rv == LBSTATE_OK ? text.data : "", apply->ctl->out);
+            fputs(rv == LBSTATE_OK ? xalloc_string(&text) : "", apply->ctl->out);
         }
     }
     buffer_close(&name);
@@ -392,7 +352,8 @@ static int next_change(void *data, json_t **ret_item, struct lbstate_error *erro
                           "kind", file_kinds[step->kind].name, "project", step_project(step),
                           "network", step->network, "name", step->name, "fields", fields);
     json_decref(fields);
-    return *ret_item != NULL ? LBSTATE_OK : client_no_memory(error);
+    xalloc_check(*ret_item);
+    return LBSTATE_OK;
 }
 
 static int print_record(const struct apply *apply, struct lbstate_error *error)
@@ -404,11 +365,13 @@ static int print_record(const struct apply *apply, struct lbstate_error *error)
                                (json_int_t)count(apply, STEP_DELETES), "unchanged",
                                (json_int_t)apply->n_unchanged, "changes", "warnings",
                                apply->warnings, "errors", apply->faults);
-    int rv =
-        report != NULL && (apply->is_dry_run || add_revisions(apply, report))
-            ? format_record_with_list(apply->ctl, report, "changes", next_change, &cursor, error)
-            : client_no_memory(error);
+    int rv;
 
+    xalloc_check(report);
+    if (!apply->is_dry_run) {
+        xjson_set(report, "revisions", new_revisions(apply));
+    }
+    rv = format_record_with_list(apply->ctl, report, "changes", next_change, &cursor, error);
     json_decref(report);
     return rv;
 }

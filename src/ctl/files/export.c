@@ -1,6 +1,7 @@
 /* lbctl export: writes all records in the format that `lbctl import` reads. */
 #include "base/buffer.h"
 #include "base/json_skip.h"
+#include "base/xalloc.h"
 #include "client/path.h"
 #include "client/stream.h"
 #include "ctl/args.h"
@@ -130,8 +131,7 @@ static int download(struct ctl *ctl, struct download *d, struct lbstate_error *e
     buffer_append_string(&path, "/internal/export");
     path_add_query(&path, "consistency", local ? "local" : NULL);
     path_add_query(&path, "only-project", ctl->arguments->values[OPTION_PROJECT]);
-    rv = buffer_string(&path) == NULL ? client_no_memory(error)
-                                      : client_stream(ctl->client, path.data, take, d, error);
+    rv = client_stream(ctl->client, xalloc_string(&path), take, d, error);
     buffer_close(&path);
     if (rv != LBSTATE_OK && !local) {
         suggest_local(ctl, error);
@@ -185,11 +185,17 @@ static bool is_saved_as_yaml(const struct arguments *arguments, const char *path
     return suffix != NULL && (strcmp(suffix, ".yaml") == 0 || strcmp(suffix, ".yml") == 0);
 }
 
+static void discard(void *file)
+{
+    export_file_close(file);
+}
+
 static int save(struct ctl *ctl, const char *path, struct download *d, struct lbstate_error *error)
 {
     struct export_file file;
     int rv = export_file_open(&file, path, error);
 
+    ctl->exit_hook = (struct ctl_exit_hook){discard, &file};
     if (rv == LBSTATE_OK) {
         d->out = file.out;
         rv = (is_saved_as_yaml(ctl->arguments, path) ? download_as_yaml : download)(ctl, d, error);
@@ -201,6 +207,7 @@ static int save(struct ctl *ctl, const char *path, struct download *d, struct lb
     if (rv == LBSTATE_OK) {
         rv = export_file_commit(&file, error);
     }
+    ctl->exit_hook.run = NULL;
     export_file_close(&file);
     return rv;
 }

@@ -1,5 +1,7 @@
 #include "ctl/files/export_file.h"
 
+#include "base/xalloc.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -46,10 +48,7 @@ int export_file_open(struct export_file *file, const char *path, struct lbstate_
         return fail(path, error); /* A dangling link, for example to a disk that isn't mounted. */
     }
     if (file->path == NULL) {
-        file->path = strdup(path);
-    }
-    if (file->path == NULL) {
-        return client_no_memory(error);
+        file->path = xstrdup(path);
     }
     fd = stat(file->path, &status) == 0 && !S_ISREG(status.st_mode)
              ? open(file->path, O_WRONLY | O_CLOEXEC)

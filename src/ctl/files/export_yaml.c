@@ -4,6 +4,7 @@
 #include "base/record_diff.h"
 #include "ctl/files/apply.h"
 #include "ctl/io/format.h"
+#include "ctl/io/xjson.h"
 #include "rules/keys/keys.h"
 
 #include <stdlib.h>
@@ -82,13 +83,11 @@ static bool is_needed(const struct writer *w, const struct field *field, const j
     return field->type != FIELD_IGNORED;
 }
 
-/* Copies the FIELDS of RECORD that a file needs to OUT. Returns false if there is no memory. */
-static bool copy_fields(const struct writer *w, const json_t *record, const struct field *fields,
+/* Copies the FIELDS of RECORD that a file needs to OUT. */
+static void copy_fields(const struct writer *w, const json_t *record, const struct field *fields,
                         json_t *out)
 {
-    bool ok = out != NULL;
-
-    for (const struct field *field = fields; ok && field->name != NULL; field++) {
+    for (const struct field *field = fields; field->name != NULL; field++) {
         json_t *value = json_object_get(record, field->name);
         json_t *list;
 
@@ -96,17 +95,16 @@ static bool copy_fields(const struct writer *w, const json_t *record, const stru
             continue;
         }
         if (field->type != FIELD_RECORD_LIST) {
-            ok = json_object_set(out, field->name, value) == 0;
+            xjson_set(out, field->name, json_incref(value));
             continue;
         }
         list = json_array();
-        ok = json_object_set_new(out, field->name, list) == 0;
-        for (size_t i = 0; ok && i < json_array_size(value); i++) {
-            ok = json_array_append_new(list, json_object()) == 0 &&
-                 copy_fields(w, json_array_get(value, i), field->fields, json_array_get(list, i));
+        xjson_set(out, field->name, list);
+        for (size_t i = 0; i < json_array_size(value); i++) {
+            xjson_append(list, json_object());
+            copy_fields(w, json_array_get(value, i), field->fields, json_array_get(list, i));
         }
     }
-    return ok;
 }
 
 /* PROJECT and NETWORK are NULL if the kind is in none. */
@@ -127,16 +125,15 @@ static int write_record(struct writer *w, enum file_kind_id kind, const char *pr
     }
     document = json_pack("{s:s, s:s*, s:s*}", "kind", file_kinds[kind].name, "project", project,
                          "network", network);
+    xalloc_check(document);
     /* An import knows a backup by its first document. */
-    if (w->is_backup && !w->has_written && json_object_set(document, "exact", json_true()) != 0) {
-        json_decref(document);
-        return client_no_memory(error);
+    if (w->is_backup && !w->has_written) {
+        xjson_set(document, "exact", json_true());
     }
     fputs(w->has_written ? "---\n" : "", w->out);
     w->has_written = true;
-    rv = copy_fields(w, record, file_kinds[kind].fields, document)
-             ? format_yaml(w->out, document, error)
-             : client_no_memory(error);
+    copy_fields(w, record, file_kinds[kind].fields, document);
+    rv = format_yaml(w->out, document, error);
     json_decref(document);
     return rv;
 }
@@ -171,8 +168,9 @@ static int write_list(struct writer *w, enum file_kind_id kind, const char *proj
                       const char *network, struct lbstate_error *error)
 {
     struct reader_item item;
-    int rv = reader_enter(w->reader, error);
+    int rv = LBSTATE_OK;
 
+    reader_enter(w->reader);
     while (next_item(w, &rv, &item, error)) {
         struct input input = {0};
         const char *own_project;
@@ -196,15 +194,14 @@ static int write_list(struct writer *w, enum file_kind_id kind, const char *proj
 static int write_lists(struct writer *w, enum file_kind_id kind, struct lbstate_error *error)
 {
     struct reader_item item;
-    int rv = reader_enter(w->reader, error);
+    int rv = LBSTATE_OK;
 
+    reader_enter(w->reader);
     while (next_item(w, &rv, &item, error)) {
-        char *project = strdup(item.key);
-        char *slash = project != NULL ? strchr(project, '/') : NULL;
+        char *project = xstrdup(item.key);
+        char *slash = strchr(project, '/');
 
-        if (project == NULL) {
-            rv = client_no_memory(error);
-        } else if (slash == NULL || item.type != READER_LIST) {
+        if (slash == NULL || item.type != READER_LIST) {
             rv = client_fail(error, LBSTATE_PROTOCOL, "The export has an unknown form");
         } else {
             *slash = '\0';
@@ -221,7 +218,7 @@ static int write_export(struct writer *w, struct lbstate_error *error)
     int rv = LBSTATE_OK;
 
     if (next_item(w, &rv, &item, error) && item.type == READER_MAPPING) {
-        rv = reader_enter(w->reader, error);
+        reader_enter(w->reader);
     }
     while (next_item(w, &rv, &item, error)) {
         enum file_kind_id kind = 0;

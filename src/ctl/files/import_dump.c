@@ -5,6 +5,7 @@
 
 #include "base/utf8.h"
 #include "ctl/files/import_report.h"
+#include "ctl/io/xjson.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -39,7 +40,7 @@ static int wrong(struct dump_reader *reader, const struct dump_row *row, const c
 static int fail_sql(struct dump_reader *reader)
 {
     if (sqlite3_errcode(reader->dump->db) == SQLITE_NOMEM) {
-        return client_no_memory(reader->error);
+        xalloc_die();
     }
     return client_fail(reader->error, LBSTATE_REFUSED,
                        "%s isn't a dump of an Incus or lbstate database: %s", reader->file,
@@ -61,25 +62,21 @@ static bool has_column(const struct dump_reader *reader, const char *table, cons
 }
 
 /* Notes that MEMBER of the record may differ from the original, for the reason WHAT. */
-static int note_inexact(struct dump_reader *reader, const struct dump_row *row, const char *member,
-                        const char *what)
+static void note_inexact(struct dump_reader *reader, const struct dump_row *row, const char *member,
+                         const char *what)
 {
     struct buffer place = {0};
     struct buffer problem = {0};
-    int rv;
 
     if (reader->walk->report == NULL) {
-        return LBSTATE_OK;
+        return;
     }
     buffer_printf(&place, "%s: %s", reader->file, row->path);
     buffer_printf(&problem, "%s may not be exact: %s", member, what);
-    rv = buffer_string(&place) != NULL && buffer_string(&problem) != NULL
-             ? import_report_note(reader->walk->report, NOTE_INEXACT, place.data, row->name,
-                                  problem.data, reader->error)
-             : client_no_memory(reader->error);
+    import_report_note(reader->walk->report, NOTE_INEXACT, xalloc_string(&place), row->name,
+                       xalloc_string(&problem));
     buffer_close(&place);
     buffer_close(&problem);
-    return rv;
 }
 
 /* Reads a column as a JSON string; NULL becomes "". MEMBER is its name in the record. */
@@ -90,20 +87,19 @@ static int read_text(struct dump_reader *reader, const struct dump_row *row, sql
     size_t size = (size_t)sqlite3_column_bytes(stmt, column);
 
     if (text == NULL && sqlite3_column_type(stmt, column) != SQLITE_NULL) {
-        return client_no_memory(reader->error);
+        xalloc_die();
     }
     if (text != NULL && !utf8_valid(text, size)) {
         return wrong(reader, row, "a text in it isn't UTF-8");
     }
-    if (text != NULL && import_dump_is_ambiguous(reader->dump, text, size) &&
+    if (text != NULL && import_dump_is_ambiguous(reader->dump, text, size)) {
         note_inexact(reader, row, member,
                      "the text has line ends and maybe also the characters \\n"
                      " or \\r, which a dump writes in the same way. All of them were imported as "
-                     "line ends") != LBSTATE_OK) {
-        return (int)reader->error->code;
+                     "line ends");
     }
-    *ret_text = json_stringn(text != NULL ? text : "", size);
-    return *ret_text != NULL ? LBSTATE_OK : client_no_memory(reader->error);
+    *ret_text = xalloc_check(json_stringn(text != NULL ? text : "", size));
+    return LBSTATE_OK;
 }
 
 /* Reads a column that must have a name. RET_NAME is borrowed from STMT. */
@@ -126,8 +122,8 @@ static int set_text(struct dump_reader *reader, const struct dump_row *row, sqli
     json_t *text = NULL;
     int rv = read_text(reader, row, stmt, column, member, &text);
 
-    if (rv == LBSTATE_OK && json_object_set_new(row->object, member, text) != 0) {
-        rv = client_no_memory(reader->error);
+    if (rv == LBSTATE_OK) {
+        xjson_set(row->object, member, text);
     }
     return rv;
 }
@@ -145,8 +141,8 @@ static int set_list(struct dump_reader *reader, const struct dump_row *row, sqli
         json_decref(list);
         return wrong(reader, row, "backends or ports aren't a JSON list");
     }
-    return json_object_set_new(row->object, member, list) == 0 ? LBSTATE_OK
-                                                               : client_no_memory(reader->error);
+    xjson_set(row->object, member, list);
+    return LBSTATE_OK;
 }
 
 /* Adds a key of the row's config. A key with a value for each member has several rows; the API of a
@@ -167,12 +163,12 @@ static int add_config_pair(struct dump_reader *reader, const struct dump_row *ro
     }
     before = json_object_get(config, key);
     if (before == NULL) {
-        return json_object_set_new(config, key, value) == 0 ? LBSTATE_OK
-                                                            : client_no_memory(reader->error);
+        xjson_set(config, key, value);
+        return LBSTATE_OK;
     }
     if (!json_equal(before, value)) {
-        rv = note_inexact(reader, row, key,
-                          "it differs between members; the value of the first member was imported");
+        note_inexact(reader, row, key,
+                     "it differs between members; the value of the first member was imported");
     }
     json_decref(value);
     return rv;
@@ -189,10 +185,9 @@ static int set_config(struct dump_reader *reader, const struct dump_row *row)
 {
     json_t *config = json_object();
     int step = SQLITE_ROW;
-    int rv = json_object_set_new(row->object, "config", config) == 0
-                 ? bind_id(reader, row, reader->config)
-                 : client_no_memory(reader->error);
+    int rv = bind_id(reader, row, reader->config);
 
+    xjson_set(row->object, "config", config);
     while (rv == LBSTATE_OK && (step = sqlite3_step(reader->config)) == SQLITE_ROW) {
         rv = add_config_pair(reader, row, reader->config, config);
     }
@@ -222,8 +217,9 @@ static int set_added(struct dump_reader *reader, const struct dump_row *row)
     if (added == NULL) {
         return wrong(reader, row, "a text in it isn't UTF-8");
     }
-    return json_object_update_new(row->object, added) == 0 ? LBSTATE_OK
-                                                           : client_no_memory(reader->error);
+    xjson_update(row->object, added);
+    json_decref(added);
+    return LBSTATE_OK;
 }
 
 /* -- The kinds ---------------------------------------------------------------
@@ -241,10 +237,7 @@ static int read_certificate(struct dump_reader *reader, struct dump_row *row, sq
     static const char *const texts[] = {"name", "type", "certificate"};
     int rv = set_list(reader, row, stmt, 3, "projects");
 
-    if (rv == LBSTATE_OK && json_object_set_new(row->object, "restricted",
-                                                json_boolean(sqlite3_column_int(stmt, 4))) != 0) {
-        rv = client_no_memory(reader->error);
-    }
+    xjson_set(row->object, "restricted", json_boolean(sqlite3_column_int(stmt, 4)));
     for (size_t i = 0; rv == LBSTATE_OK && i < sizeof texts / sizeof texts[0]; i++) {
         rv = set_text(reader, row, stmt, 5 + (int)i, texts[i]);
     }
@@ -272,9 +265,7 @@ static int read_frontend(struct dump_reader *reader, struct dump_row *row, sqlit
         rv = read_name(reader, row, stmt, 4, "its project isn't in the dump", &row->source.project);
     }
     for (int i = 5; rv == LBSTATE_OK && i < sqlite3_column_count(stmt); i++) {
-        const char *name = sqlite3_column_name(stmt, i);
-
-        rv = name != NULL ? set_list(reader, row, stmt, i, name) : client_no_memory(reader->error);
+        rv = set_list(reader, row, stmt, i, xalloc_check((void *)sqlite3_column_name(stmt, i)));
     }
     return rv;
 }
@@ -309,13 +300,13 @@ static int add_row(struct dump_reader *reader, const struct table *table, sqlite
 {
     const char *name_field = file_kinds[table->kind].name_field;
     struct dump_row row = {.id = sqlite3_column_int64(stmt, 0), .name = "server"};
-    struct input input = {.json = json_object(), .file = reader->file};
-    int rv = input.json != NULL ? LBSTATE_OK : client_no_memory(reader->error);
+    struct input input = {.json = xalloc_check(json_object()), .file = reader->file};
+    int rv = LBSTATE_OK;
 
     snprintf(row.path, sizeof row.path, "%s, id %lld", table->name, (long long)row.id);
     row.source = (struct import_source){.kind = table->kind, .path = row.path};
     row.object = input.json;
-    if (rv == LBSTATE_OK && name_field != NULL) {
+    if (name_field != NULL) {
         rv = read_name(reader, &row, stmt, 1, table->nameless, &row.name);
         if (rv == LBSTATE_OK) {
             rv = set_text(reader, &row, stmt, 1, name_field);
@@ -359,8 +350,7 @@ static int prepare_added(struct dump_reader *reader, const struct table *table)
     }
     if (sql.size > 0 || buffer_failed(&sql)) {
         buffer_printf(&sql, ")) FROM %s WHERE id = ?", table->name);
-        rv = buffer_string(&sql) != NULL ? prepare(reader, sql.data, &reader->added)
-                                         : client_no_memory(reader->error);
+        rv = prepare(reader, xalloc_string(&sql), &reader->added);
     }
     buffer_close(&sql);
     return rv;
@@ -427,10 +417,8 @@ static int add_frontends(struct dump_reader *reader, enum file_kind_id kind)
         snprintf(config, sizeof config, CONFIG_TABLE("%s", "network_%.*s_id"), name,
                  (int)strlen(plural) - 1, plural);
     }
-    rv = buffer_string(&rows) == NULL
-             ? client_no_memory(reader->error)
-             : add_table(reader, &(struct table){name, kind, rows.data, config,
-                                                 "it must have a listen address", read_frontend});
+    rv = add_table(reader, &(struct table){name, kind, xalloc_string(&rows), config,
+                                           "it must have a listen address", read_frontend});
     buffer_close(&rows);
     return rv;
 }

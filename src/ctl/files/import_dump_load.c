@@ -4,6 +4,7 @@
 #include "base/buffer.h"
 #include "base/utf8.h"
 #include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -75,13 +76,6 @@ static int authorize(void *data, int action, const char *first, const char *seco
     }
 }
 
-/* Notes TEXT; returns false if there is no memory. Invalid UTF-8 can't be a key; it is refused
- * later. */
-static bool note_ambiguous(json_t *ambiguous, const char *text, size_t size)
-{
-    return !utf8_valid(text, size) || json_object_setn_new(ambiguous, text, size, json_true()) == 0;
-}
-
 /* Replaces each occurrence of MARK, which has two bytes, in TEXT by TO; returns their number. */
 static size_t replace_marks(struct buffer *out, const char *text, size_t size, const char *mark,
                             char to)
@@ -111,7 +105,6 @@ static void sql_replace(sqlite3_context *context, int n_values, sqlite3_value **
     size_t size = (size_t)sqlite3_value_bytes(values[0]);
     struct buffer out = {0};
     bool unsure;
-    bool ok;
 
     (void)n_values;
     if (text == NULL || mark == NULL || to == NULL || strlen(mark) != 2 ||
@@ -122,22 +115,20 @@ static void sql_replace(sqlite3_context *context, int n_values, sqlite3_value **
     }
     unsure = json_object_getn(ambiguous, text, size) != NULL;
     unsure = replace_marks(&out, text, size, mark, to[0]) > 1 || unsure;
-    ok = buffer_string(&out) != NULL;
-    if (ok && unsure) {
-        ok = note_ambiguous(ambiguous, out.data, out.size);
+    xalloc_string(&out);
+    /* Invalid UTF-8 can't be a key; it is refused later. */
+    if (unsure && utf8_valid(out.data, out.size) &&
+        json_object_setn_new(ambiguous, out.data, out.size, json_true()) != 0) {
+        xalloc_die();
     }
-    if (ok) {
-        sqlite3_result_text64(context, out.data, out.size, SQLITE_TRANSIENT, SQLITE_UTF8);
-    } else {
-        sqlite3_result_error_nomem(context);
-    }
+    sqlite3_result_text64(context, out.data, out.size, SQLITE_TRANSIENT, SQLITE_UTF8);
     buffer_close(&out);
 }
 
 static int fail_sql(const char *file, const struct import_dump *dump, struct lbstate_error *error)
 {
     if (sqlite3_errcode(dump->db) == SQLITE_NOMEM) {
-        return client_no_memory(error);
+        xalloc_die();
     }
     return client_fail(error, LBSTATE_REFUSED, "%s: %s", file, sqlite3_errmsg(dump->db));
 }
@@ -201,18 +192,15 @@ static int run_one(sqlite3 *db, const char *sql, const char **ret_rest)
 static int run_all(const char *file, struct buffer *text, size_t *line, struct import_dump *dump,
                    struct lbstate_error *error)
 {
-    const char *rest = buffer_string(text);
+    const char *rest = xalloc_string(text);
 
-    if (rest == NULL) {
-        return client_no_memory(error);
-    }
     rest += text_mark_size(text->data, text->size);
     while (*rest != '\0') {
         const char *sql = rest + strspn(rest, " \t\r\n");
 
         if (run_one(dump->db, sql, &rest) != SQLITE_OK) {
             if (sqlite3_errcode(dump->db) == SQLITE_NOMEM) {
-                return client_no_memory(error);
+                xalloc_die();
             }
             return client_fail(error, LBSTATE_REFUSED, "%s: line %zu: %s", file,
                                *line + count_lines(text->data, sql), sqlite3_errmsg(dump->db));
@@ -297,16 +285,14 @@ static int load(const char *file, FILE *in, struct import_dump *dump, struct lbs
 int import_dump_new(const char *file, FILE *in, struct import_dump **ret_dump,
                     struct lbstate_error *error)
 {
-    struct import_dump *dump = calloc(1, sizeof *dump);
+    struct import_dump *dump = xcalloc(1, sizeof *dump);
     int rv;
 
-    if (dump == NULL) {
-        return client_no_memory(error);
+    dump->ambiguous = xalloc_check(json_object());
+    if (sqlite3_open("", &dump->db) != SQLITE_OK) {
+        xalloc_die();
     }
-    dump->ambiguous = json_object();
-    rv = dump->ambiguous != NULL && sqlite3_open("", &dump->db) == SQLITE_OK
-             ? harden(file, dump, error)
-             : client_no_memory(error);
+    rv = harden(file, dump, error);
     if (rv == LBSTATE_OK) {
         rv = load(file, in, dump, error);
     }

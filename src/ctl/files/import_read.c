@@ -1,6 +1,7 @@
 /* Finds the records in a file of JSON or YAML: an export, the output of Incus' API, a preseed of
  * Incus, or a user's file of the same form. */
 #include "base/guess.h"
+#include "base/xalloc.h"
 #include "ctl/files/import_record.h"
 #include "ctl/files/import_report.h"
 #include "ctl/io/format.h"
@@ -35,7 +36,8 @@ static int enter(const struct import_walk *walk, const struct reader_item *item,
 
     *ret_is_in = item->type == type;
     if (*ret_is_in) {
-        return reader_enter(walk->file->reader, error);
+        reader_enter(walk->file->reader);
+        return LBSTATE_OK;
     }
     rv = item->type == READER_SCALAR ? reader_take(walk->file->reader, &input, error) : LBSTATE_OK;
     if (rv == LBSTATE_OK && !json_is_null(input.json)) {
@@ -181,10 +183,7 @@ static int read_frontends(struct import_walk *walk, enum file_kind_id kind, cons
     if (!import_wants(walk, kind)) {
         return LBSTATE_OK;
     }
-    names = strdup(item->key);
-    if (names == NULL) {
-        return client_no_memory(error);
-    }
+    names = xstrdup(item->key);
     names[slash - item->key] = '\0';
     source.project = names;
     source.network = names + (slash - item->key) + 1;
@@ -226,11 +225,8 @@ static int skip_preseed_member(struct import_walk *walk, const char *key,
     rv = reader_take(walk->file->reader, &input, error);
     if (rv == LBSTATE_OK && json_array_size(input.json) + json_object_size(input.json) > 0) {
         buffer_printf(&place, "%s: $.%s", walk->file->name, key);
-        rv = buffer_string(&place) == NULL
-                 ? client_no_memory(error)
-                 : import_report_note(walk->report, NOTE_SKIPPED, place.data, key,
-                                      "Only the networks and projects of a preseed are imported",
-                                      error);
+        import_report_note(walk->report, NOTE_SKIPPED, xalloc_string(&place), key,
+                           "Only the networks and projects of a preseed are imported");
     }
     buffer_close(&place);
     input_close(&input);
@@ -295,7 +291,8 @@ static int read_document(struct import_walk *walk, const struct reader_item *doc
                      "expected an object or an array. A dump of a database needs --incus-dump",
                      error);
     }
-    rv = reader_enter(walk->file->reader, error);
+    reader_enter(walk->file->reader);
+    rv = LBSTATE_OK;
     while (next(walk, &item, &rv, error)) {
         rv = read_member(walk, &item, error);
     }
@@ -360,7 +357,7 @@ static int open_file(struct import_walk *walk, struct lbstate_error *error)
     int rv = reader_new(walk->ctl, file->path, &file->reader, error);
 
     if (next(walk, &item, &rv, error) && item.type == READER_MAPPING) {
-        rv = reader_enter(file->reader, error);
+        reader_enter(file->reader);
         file->has_kinds = next(walk, &item, &rv, error) && strcmp(item.key, "kind") == 0;
     }
     return rv;

@@ -6,6 +6,7 @@
 #include "ctl/commands/frontends/port_list.h"
 #include "ctl/files/import_report.h"
 #include "ctl/io/format.h"
+#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -128,12 +129,6 @@ static const char *name_of(const json_t *object, const char *member)
     return name[0] != '\0' ? name : NULL;
 }
 
-static bool copy(const char *text, char **ret_copy)
-{
-    *ret_copy = text != NULL ? strdup(text) : NULL;
-    return text == NULL || *ret_copy != NULL;
-}
-
 static int set_project(const struct import_walk *walk, const struct import_source *source,
                        struct import_record *record, struct lbstate_error *error)
 {
@@ -154,10 +149,7 @@ static int set_project(const struct import_walk *walk, const struct import_sourc
                            record->label.place, project, only);
     }
     record->label.names_project = project != NULL;
-    if (!copy(project != NULL ? project : walk->project, &record->step.project) ||
-        !copy(source->network, &record->step.network)) {
-        return client_no_memory(error);
-    }
+    step_set_names(&record->step, project != NULL ? project : walk->project, source->network, NULL);
     return LBSTATE_OK;
 }
 
@@ -170,7 +162,8 @@ static int set_name(struct step *step, struct lbstate_error *error)
         return input_fail(&step->input, "", error, "a %s must have a %s", kind->name,
                           kind->name_field);
     }
-    return copy(name, &step->name) ? LBSTATE_OK : client_no_memory(error);
+    step->name = xstrdup(name);
+    return LBSTATE_OK;
 }
 
 /* Returns why NETWORK can't be imported; NULL if it can. */
@@ -191,82 +184,79 @@ static int leave_out(struct import_walk *walk, struct import_record *record, con
     int rv = set_name(&record->step, error);
 
     if (rv == LBSTATE_OK) {
-        rv = import_report_note(walk->report, NOTE_SKIPPED, record->label.place, record->step.name,
-                                reason, error);
+        import_report_note(walk->report, NOTE_SKIPPED, record->label.place, record->step.name,
+                           reason);
     }
     record->is_left_out = true;
     return rv == LBSTATE_OK ? walk->visit(walk->data, record, error) : rv;
 }
 
 /* The operation `apply` would keep the stored state of a backend that names none. */
-static bool add_states(json_t *backends)
+static void add_states(json_t *backends)
 {
     for (size_t i = 0; i < json_array_size(backends); i++) {
         json_t *backend = json_array_get(backends, i);
 
-        if (!has(backend, "state") &&
-            json_object_set_new(backend, "state", json_string("active")) != 0) {
-            return false;
+        if (!has(backend, "state")) {
+            xjson_set(backend, "state", json_string("active"));
         }
     }
-    return true;
 }
 
 /* Incus stores ports as they were typed. An import gives them the spelling of lbstate's new
  * records, and a restore wouldn't. */
-static bool respell_ports(json_t *items)
+static void respell_ports(json_t *items)
 {
     static const char *const keys[] = {"listen_port", "target_port"};
     struct buffer ports = {0};
-    bool ok = true;
 
-    for (size_t i = 0; ok && i < json_array_size(items); i++) {
+    for (size_t i = 0; i < json_array_size(items); i++) {
         json_t *item = json_array_get(items, i);
 
-        for (size_t j = 0; ok && j < sizeof keys / sizeof keys[0]; j++) {
+        for (size_t j = 0; j < sizeof keys / sizeof keys[0]; j++) {
             buffer_reset(&ports);
             port_list_append(&ports, member_text(item, keys[j]));
-            ok = buffer_string(&ports) != NULL &&
-                 (member_is(item, keys[j], ports.data) ||
-                  json_object_set_new(item, keys[j], json_string(ports.data)) == 0);
+            if (!member_is(item, keys[j], xalloc_string(&ports))) {
+                xjson_set(item, keys[j], json_string(ports.data));
+            }
         }
     }
     buffer_close(&ports);
-    return ok;
 }
 
-/* Makes the record of STEP mean to the daemon what it means in its file. False: no memory. */
-static bool adapt(struct step *step, enum origin origin)
+/* Makes the record of STEP mean to the daemon what it means in its file. */
+static void adapt(struct step *step, enum origin origin)
 {
     json_t *backends = json_object_get(step->input.json, "backends");
 
     if (origin == ORIGIN_INCUS) {
-        return respell_ports(backends) && respell_ports(json_object_get(step->input.json, "ports"));
+        respell_ports(backends);
+        respell_ports(json_object_get(step->input.json, "ports"));
+    } else if (step->op == STEP_APPLY) {
+        add_states(backends);
     }
-    return step->op != STEP_APPLY || add_states(backends);
 }
 
 static int check_fields(const struct import_walk *walk, struct import_record *record,
                         enum origin origin, struct lbstate_error *error)
 {
     struct step *step = &record->step;
-    json_t *unknown = origin == ORIGIN_INCUS ? json_array() : NULL;
-    int rv;
+    json_t *unknown = origin == ORIGIN_INCUS ? xalloc_check(json_array()) : NULL;
+    int rv = fields_check(&step->input, file_kinds[step->kind].fields, unknown, error);
 
-    if (origin == ORIGIN_INCUS && unknown == NULL) {
-        return client_no_memory(error);
-    }
-    rv = fields_check(&step->input, file_kinds[step->kind].fields, unknown, error);
     if (rv == LBSTATE_OK && step->kind != FILE_KIND_SERVER) {
         rv = set_name(step, error);
     }
     for (size_t i = 0; rv == LBSTATE_OK && walk->report != NULL && i < json_array_size(unknown);
          i++) {
-        rv = import_report_unknown_field(walk->report, step, &record->label,
-                                         json_string_value(json_array_get(unknown, i)), error);
+        import_report_unknown_field(walk->report, step, &record->label,
+                                    json_string_value(json_array_get(unknown, i)));
     }
     json_decref(unknown);
-    return rv != LBSTATE_OK || adapt(step, origin) ? rv : client_no_memory(error);
+    if (rv == LBSTATE_OK) {
+        adapt(step, origin);
+    }
+    return rv;
 }
 
 static int offer(struct import_walk *walk, const struct import_source *source,
@@ -317,10 +307,8 @@ int import_offer(struct import_walk *walk, const struct import_source *source, s
 
     *input = (struct input){0};
     buffer_printf(&place, "%s: %s", walk->file->name, source->path);
-    record.label.place = buffer_detach(&place, &(size_t){0});
-    if (record.label.place == NULL) {
-        rv = client_no_memory(error);
-    } else if (import_wants(walk, source->kind)) {
+    record.label.place = xstrdup(xalloc_string(&place));
+    if (import_wants(walk, source->kind)) {
         rv = offer(walk, source, &record, error);
     }
     /* A row of a dump has no line. */

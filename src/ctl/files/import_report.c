@@ -4,6 +4,7 @@
 #include "ctl/args.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -55,27 +56,22 @@ static const char *spell(const char *name, const char *end, char out[WORDS_SIZE]
     return out;
 }
 
-int import_report_init(struct import_report *report, struct ctl *ctl, struct lbstate_error *error)
+void import_report_init(struct import_report *report, struct ctl *ctl)
 {
     const struct arguments *arguments = ctl->arguments;
-    bool ok;
 
     *report = (struct import_report){
         .ctl = ctl,
         .dry_run = arguments->values[OPTION_DRY_RUN] != NULL,
-        .unknown_fields = json_object(),
+        .unknown_fields = xalloc_check(json_object()),
         .shows_progress = ctl_is_terminal(ctl->err) && arguments->values[OPTION_QUIET] == NULL,
     };
-    ok = report->unknown_fields != NULL;
-    for (size_t i = 0; ok && arguments->format == FORMAT_JSON && i < N_IMPORT_NOTES; i++) {
-        report->notes[i] = json_array();
-        ok = report->notes[i] != NULL;
+    for (size_t i = 0; arguments->format == FORMAT_JSON && i < N_IMPORT_NOTES; i++) {
+        report->notes[i] = xalloc_check(json_array());
     }
-    if (ok && arguments->format == FORMAT_JSON && report->dry_run) {
-        report->changes = json_array();
-        ok = report->changes != NULL;
+    if (arguments->format == FORMAT_JSON && report->dry_run) {
+        report->changes = xalloc_check(json_array());
     }
-    return ok ? LBSTATE_OK : client_no_memory(error);
 }
 
 void import_report_close(struct import_report *report)
@@ -130,17 +126,11 @@ static void append_escaped(struct buffer *line, const char *before, const char *
 }
 
 /* Closes LINE. */
-static int print_line(struct import_report *report, FILE *out, struct buffer *line,
-                      struct lbstate_error *error)
+static void print_line(struct import_report *report, FILE *out, struct buffer *line)
 {
-    const bool ok = buffer_string(line) != NULL;
-
-    if (ok) {
-        clear_progress(report);
-        fprintf(out, "%s\n", line->data);
-    }
+    clear_progress(report);
+    fprintf(out, "%s\n", xalloc_string(line));
     buffer_close(line);
-    return ok ? LBSTATE_OK : client_no_memory(error);
 }
 
 /* A file's name or a truncated message may not be UTF-8. */
@@ -157,8 +147,8 @@ static json_t *new_text(const char *text)
     return string;
 }
 
-int import_report_note(struct import_report *report, enum import_note note, const char *place,
-                       const char *name, const char *message, struct lbstate_error *error)
+void import_report_note(struct import_report *report, enum import_note note, const char *place,
+                        const char *name, const char *message)
 {
     struct buffer line = {0};
 
@@ -166,14 +156,14 @@ int import_report_note(struct import_report *report, enum import_note note, cons
         json_t *item = json_pack("{s:o, s:o, s:o}", "place", new_text(place), "name",
                                  new_text(name), notes[note].text, new_text(message));
 
-        return json_array_append_new(report->notes[note], item) == 0 ? LBSTATE_OK
-                                                                     : client_no_memory(error);
+        xjson_append(report->notes[note], item);
+        return;
     }
     buffer_append_string(&line, notes[note].word);
     append_escaped(&line, ": ", place);
     append_escaped(&line, " (", name);
     append_escaped(&line, "): ", message);
-    return print_line(report, report->ctl->err, &line, error);
+    print_line(report, report->ctl->err, &line);
 }
 
 static const char *name_of(const struct step *step)
@@ -181,9 +171,9 @@ static const char *name_of(const struct step *step)
     return step->name != NULL ? step->name : "server";
 }
 
-int import_report_record(struct import_report *report, enum import_note note,
-                         const struct step *step, const struct import_label *label,
-                         const char *message, struct lbstate_error *error)
+void import_report_record(struct import_report *report, enum import_note note,
+                          const struct step *step, const struct import_label *label,
+                          const char *message)
 {
     char located[LBSTATE_ERROR_MESSAGE_SIZE + 32];
     size_t line;
@@ -194,27 +184,25 @@ int import_report_record(struct import_report *report, enum import_note note,
         message = located;
     }
     report->counts[label->row].n_failed += note == NOTE_FAILURE;
-    return import_report_note(report, note, label->place, name_of(step), message, error);
+    import_report_note(report, note, label->place, name_of(step), message);
 }
 
-int import_report_unknown_field(struct import_report *report, const struct step *step,
-                                const struct import_label *label, const char *message,
-                                struct lbstate_error *error)
+void import_report_unknown_field(struct import_report *report, const struct step *step,
+                                 const struct import_label *label, const char *message)
 {
     const char *key = import_split_message(message, step->input.file, &(size_t){0});
 
     if (json_object_get(report->unknown_fields, key) != NULL) {
-        return LBSTATE_OK;
+        return;
     }
-    if (json_object_size(report->unknown_fields) < UNKNOWN_FIELDS_MAX &&
-        json_object_set_new_nocheck(report->unknown_fields, key, json_true()) != 0) {
-        return client_no_memory(error);
+    if (json_object_size(report->unknown_fields) < UNKNOWN_FIELDS_MAX) {
+        xjson_set_nocheck(report->unknown_fields, key, json_true());
     }
-    return import_report_record(report, NOTE_WARNING, step, label, message, error);
+    import_report_record(report, NOTE_WARNING, step, label, message);
 }
 
-static int list_change(struct import_report *report, const struct step *step,
-                       const struct import_label *label, struct lbstate_error *error)
+static void list_change(struct import_report *report, const struct step *step,
+                        const struct import_label *label)
 {
     const char *action = step->action == STEP_CREATES ? "create" : "update";
     const char *project = label->names_project ? step->project : NULL;
@@ -226,8 +214,8 @@ static int list_change(struct import_report *report, const struct step *step,
                                    member_of(label->row), "name", name_of(step), "project", project,
                                    "network", step->network);
 
-        return json_array_append_new(report->changes, change) == 0 ? LBSTATE_OK
-                                                                   : client_no_memory(error);
+        xjson_append(report->changes, change);
+        return;
     }
     buffer_printf(&line, "%s %s", action,
                   label->row == IMPORT_UPLINKS     ? "uplink"
@@ -240,45 +228,42 @@ static int list_change(struct import_report *report, const struct step *step,
     if (step->network != NULL) {
         append_escaped(&line, "/", step->network);
     }
-    return print_line(report, report->ctl->out, &line, error);
+    print_line(report, report->ctl->out, &line);
 }
 
 /* A backup may be older than the removal of a client, or than the loss of a right. */
-static int name_certificate(struct import_report *report, const struct step *step,
-                            const struct import_label *label, struct lbstate_error *error)
+static void name_certificate(struct import_report *report, const struct step *step,
+                             const struct import_label *label)
 {
     const json_t *record = step->input.json;
     struct buffer text = {0};
-    int rv;
 
     buffer_printf(&text,
                   "The import trusts \"%s\" with the type %s, in %s. If that is outdated, "
                   "run `lbctl trust remove`",
                   member_text(record, "name"), member_text(record, "type"),
                   member_flag(record, "restricted") ? "some projects" : "all projects");
-    rv = buffer_string(&text) != NULL ? import_report_note(report, NOTE_WARNING, label->place,
-                                                           name_of(step), text.data, error)
-                                      : client_no_memory(error);
+    import_report_note(report, NOTE_WARNING, label->place, name_of(step), xalloc_string(&text));
     buffer_close(&text);
-    return rv;
 }
 
-int import_report_success(struct import_report *report, const struct step *step,
-                          const struct import_label *label, struct lbstate_error *error)
+void import_report_success(struct import_report *report, const struct step *step,
+                           const struct import_label *label)
 {
     struct import_counts *counts = &report->counts[label->row];
 
     if (step->action == STEP_KEEPS) {
         counts->n_unchanged++;
-        return LBSTATE_OK;
+        return;
     }
     counts->n_created += step->action == STEP_CREATES;
     counts->n_updated += step->action == STEP_UPDATES;
-    if (step->kind == FILE_KIND_CERTIFICATE &&
-        name_certificate(report, step, label, error) != LBSTATE_OK) {
-        return (int)error->code;
+    if (step->kind == FILE_KIND_CERTIFICATE) {
+        name_certificate(report, step, label);
     }
-    return report->dry_run ? list_change(report, step, label, error) : LBSTATE_OK;
+    if (report->dry_run) {
+        list_change(report, step, label);
+    }
 }
 
 /* True: few files have the kind of ROW, so a report without such records omits it. */
@@ -290,31 +275,32 @@ static bool is_optional(unsigned row)
 
 static int print_json(const struct import_report *report, struct lbstate_error *error)
 {
-    json_t *root = json_object();
-    int failed = root == NULL;
+    json_t *root = xalloc_check(json_object());
     int rv;
 
-    for (size_t i = 0; !failed && i < N_IMPORT_ROWS; i++) {
+    for (size_t i = 0; i < N_IMPORT_ROWS; i++) {
         const unsigned row = row_at(i);
         const struct import_counts *counts = &report->counts[row];
 
-        failed =
-            (!is_optional(row) || counts->n_total > 0) &&
-            json_object_set_new(
+        if (!is_optional(row) || counts->n_total > 0) {
+            xjson_set(
                 root, member_of(row),
                 json_pack("{s:I, s:I, s:I, s:I, s:I}", "created", (json_int_t)counts->n_created,
                           "unchanged", (json_int_t)counts->n_unchanged, "updated",
                           (json_int_t)counts->n_updated, "failed", (json_int_t)counts->n_failed,
                           "unsent", (json_int_t)count_unsent(counts)));
+        }
     }
-    failed = failed ||
-             json_object_set_new(root, "skipped", json_integer((json_int_t)report->n_unmanaged));
-    for (size_t i = 0; !failed && i < N_IMPORT_NOTES; i++) {
-        failed = (i == NOTE_FAILURE || json_array_size(report->notes[i]) > 0) &&
-                 json_object_set(root, notes[i].member, report->notes[i]);
+    xjson_set(root, "skipped", json_integer((json_int_t)report->n_unmanaged));
+    for (size_t i = 0; i < N_IMPORT_NOTES; i++) {
+        if (i == NOTE_FAILURE || json_array_size(report->notes[i]) > 0) {
+            xjson_set(root, notes[i].member, json_incref(report->notes[i]));
+        }
     }
-    failed = failed || (report->dry_run && json_object_set(root, "changes", report->changes));
-    rv = failed ? client_no_memory(error) : format_json(report->ctl->out, root, error);
+    if (report->dry_run) {
+        xjson_set(root, "changes", json_incref(report->changes));
+    }
+    rv = format_json(report->ctl->out, root, error);
     json_decref(root);
     return rv;
 }

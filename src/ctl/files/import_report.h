@@ -1,8 +1,7 @@
 /* import_report.h - what an import tells its user.
  *
  * As text, each note is printed at once. With --format json they are collected, and printed with
- * the counts. Functions return an enum lbstate_code; LBSTATE_NO_MEMORY is their only error, unless
- * they say otherwise. */
+ * the counts. */
 #ifndef LBSTATE_CTL_IMPORT_REPORT_H
 #define LBSTATE_CTL_IMPORT_REPORT_H
 
@@ -39,30 +38,28 @@ struct import_report {
     uint64_t progress_next_us; /* Time of the next update; 0: the line isn't shown. */
 };
 
-/* REPORT must be closed also after an error. */
-int import_report_init(struct import_report *report, struct ctl *ctl, struct lbstate_error *error);
+void import_report_init(struct import_report *report, struct ctl *ctl);
 void import_report_close(struct import_report *report);
 
 /* Updates the progress line on a terminal, a few times a second. */
 void import_report_progress(struct import_report *report);
 
-int import_report_note(struct import_report *report, enum import_note note, const char *place,
-                       const char *name, const char *message, struct lbstate_error *error);
+void import_report_note(struct import_report *report, enum import_note note, const char *place,
+                        const char *name, const char *message);
 
 /* The same for the record of STEP. A MESSAGE that begins with "FILE:LINE: " loses the file. */
-int import_report_record(struct import_report *report, enum import_note note,
-                         const struct step *step, const struct import_label *label,
-                         const char *message, struct lbstate_error *error);
+void import_report_record(struct import_report *report, enum import_note note,
+                          const struct step *step, const struct import_label *label,
+                          const char *message);
 
 /* Warns of an unknown field, unless an earlier record had it, too. */
-int import_report_unknown_field(struct import_report *report, const struct step *step,
-                                const struct import_label *label, const char *message,
-                                struct lbstate_error *error);
+void import_report_unknown_field(struct import_report *report, const struct step *step,
+                                 const struct import_label *label, const char *message);
 
 /* Counts STEP as created, updated or unchanged, by its action. A dry run lists the changes. A
  * certificate that isn't unchanged gets a warning. */
-int import_report_success(struct import_report *report, const struct step *step,
-                          const struct import_label *label, struct lbstate_error *error);
+void import_report_success(struct import_report *report, const struct step *step,
+                           const struct import_label *label);
 
 /* Prints the counts as text to err, or the whole report as JSON to out. LBSTATE_REFUSED: records
  * have failed. */

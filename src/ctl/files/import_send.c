@@ -7,6 +7,7 @@
 #include "ctl/commands/record.h"
 #include "ctl/files/import_digest.h"
 #include "ctl/io/format.h"
+#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -43,11 +44,12 @@ static bool is_served(const json_t *network)
            member_is_true(json_object_get(network, "config"), "traffic.serve");
 }
 
-static bool add_served(json_t *served, const char *project, const char *name)
+static void add_served(json_t *served, const char *project, const char *name)
 {
-    return (json_object_get(served, project) != NULL ||
-            json_object_set_new_nocheck(served, project, json_object()) == 0) &&
-           json_object_set_new(json_object_get(served, project), name, json_true()) == 0;
+    if (json_object_get(served, project) == NULL) {
+        xjson_set_nocheck(served, project, json_object());
+    }
+    xjson_set(json_object_get(served, project), name, json_true());
 }
 
 /* *RET_NETWORK is for json_decref(). */
@@ -79,10 +81,9 @@ static int note_if_served(struct sender *sender, const struct step *step,
     json_t *stored = NULL;
     int rv = get_network(sender->ctl, step, &stored, error);
 
-    if (rv == LBSTATE_OK && is_served(stored) &&
-        (!add_served(sender->served, step->project, step->name) ||
-         !add_served(sender->served, member_text(stored, "project"), step->name))) {
-        rv = client_no_memory(error);
+    if (rv == LBSTATE_OK && is_served(stored)) {
+        add_served(sender->served, step->project, step->name);
+        add_served(sender->served, member_text(stored, "project"), step->name);
     }
     json_decref(stored);
     /* There is no such network. */
@@ -139,20 +140,17 @@ static void decide(const struct sender *sender, struct step *step)
 static int fail(struct sender *sender, size_t i, const char *message, struct lbstate_error *error)
 {
     const struct step *step = &sender->steps[i];
-    int rv = import_report_record(sender->report, NOTE_FAILURE, step, &sender->labels[i], message,
-                                  error);
 
-    if (rv == LBSTATE_OK && step->kind == FILE_KIND_NETWORK && !is_served(step->input.json)) {
-        rv = note_if_served(sender, step, error);
-    }
-    return rv;
+    import_report_record(sender->report, NOTE_FAILURE, step, &sender->labels[i], message);
+    return step->kind == FILE_KIND_NETWORK && !is_served(step->input.json)
+               ? note_if_served(sender, step, error)
+               : LBSTATE_OK;
 }
 
 static int report_result(struct sender *sender, size_t i, struct lbstate_error *error)
 {
     const struct step *step = &sender->steps[i];
     const struct import_label *label = &sender->labels[i];
-    int rv = LBSTATE_OK;
 
     if (step->action == STEP_REFUSED) {
         return fail(sender, i, step->problem, error);
@@ -162,13 +160,14 @@ static int report_result(struct sender *sender, size_t i, struct lbstate_error *
                     "The record exists and differs. It wasn't changed; to replace it, use --update",
                     error);
     }
-    for (size_t j = 0; rv == LBSTATE_OK && j < json_array_size(step->warnings); j++) {
+    for (size_t j = 0; j < json_array_size(step->warnings); j++) {
         const char *warning = json_string_value(json_array_get(step->warnings, j));
 
-        rv = import_report_record(sender->report, NOTE_WARNING, step, label,
-                                  warning != NULL ? warning : "", error);
+        import_report_record(sender->report, NOTE_WARNING, step, label,
+                             warning != NULL ? warning : "");
     }
-    return rv == LBSTATE_OK ? import_report_success(sender->report, step, label, error) : rv;
+    import_report_success(sender->report, step, label);
+    return LBSTATE_OK;
 }
 
 /* -- Batches ---------------------------------------------------------------- */
@@ -332,12 +331,13 @@ static int add_to_batch(void *data, struct import_record *record, struct lbstate
         return LBSTATE_OK;
     }
     if (objection != NULL) {
-        return import_report_record(sender->report, NOTE_FAILURE, &record->step, &record->label,
-                                    objection, error);
+        import_report_record(sender->report, NOTE_FAILURE, &record->step, &record->label,
+                             objection);
+        return LBSTATE_OK;
     }
     if (json_dump_callback(record->step.input.json, count_bytes, &sender->size, JSON_COMPACT) !=
         0) {
-        return client_no_memory(error);
+        xalloc_die();
     }
     sender->steps[sender->n_steps] = record->step;
     sender->labels[sender->n_steps++] = record->label;
@@ -350,18 +350,14 @@ static int add_to_batch(void *data, struct import_record *record, struct lbstate
 int import_send(const struct import_survey *survey, struct import_walk walk,
                 struct import_file *files, size_t n_files, struct lbstate_error *error)
 {
-    struct sender *sender = calloc(1, sizeof *sender);
-    int rv;
+    struct sender *sender = xcalloc(1, sizeof *sender);
+    int rv = LBSTATE_OK;
 
-    if (sender == NULL) {
-        return client_no_memory(error);
-    }
     sender->ctl = walk.ctl;
     sender->survey = survey;
     sender->report = walk.report;
-    sender->served = json_object();
-    rv = sender->served != NULL ? plan_new(walk.ctl, NULL, &sender->plan, error)
-                                : client_no_memory(error);
+    sender->served = xalloc_check(json_object());
+    sender->plan = plan_new(walk.ctl, NULL);
     walk.report = NULL;
     walk.visit = add_to_batch;
     walk.data = sender;

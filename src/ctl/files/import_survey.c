@@ -3,6 +3,7 @@
 #include "ctl/files/import_digest.h"
 #include "ctl/files/import_report.h"
 #include "ctl/io/format.h"
+#include "ctl/io/xjson.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -23,12 +24,12 @@ struct fingerprint {
 
 static_assert(IMPORT_RECORDS_MAX < 1U << 24 && N_STAGES <= 64, "The bit fields are too small");
 
-/* Returns "PROJECT/NETWORK", valid until the next call. NULL: no memory. */
+/* Returns "PROJECT/NETWORK", valid until the next call. */
 static const char *join(struct import_survey *survey, const char *project, const char *network)
 {
     buffer_reset(&survey->name);
     buffer_printf(&survey->name, "%s/%s", project, network);
-    return buffer_string(&survey->name);
+    return xalloc_string(&survey->name);
 }
 
 /* Returns the name of the uplink in which the listen addresses of a network are unique; "": only in
@@ -47,56 +48,31 @@ static json_t *describe_network(const struct import_record *record)
     return member_is(network, "type", "lan") ? json_string("") : json_null();
 }
 
-/* Notes what the load balancers and forwards need to know of RECORD. False: no memory. */
-static bool note_parent(struct import_survey *survey, const struct import_record *record)
+/* Notes what the load balancers and forwards need to know of RECORD. */
+static void note_parent(struct import_survey *survey, const struct import_record *record)
 {
     const struct step *step = &record->step;
     const json_t *config = json_object_get(step->input.json, "config");
 
     if (step->kind == FILE_KIND_NETWORK) {
-        return json_object_set_new(survey->networks, join(survey, step->project, step->name),
-                                   describe_network(record)) == 0;
+        xjson_set(survey->networks, join(survey, step->project, step->name),
+                  describe_network(record));
+    } else if (step->kind == FILE_KIND_PROJECT && !member_is_true(config, "features.networks")) {
+        xjson_set(survey->sharers, step->name, json_true());
     }
-    return step->kind != FILE_KIND_PROJECT || member_is_true(config, "features.networks") ||
-           json_object_set_new(survey->sharers, step->name, json_true()) == 0;
 }
 
-/* False: no memory. */
-static bool find_scope(struct import_survey *survey, const struct step *step, uint32_t *ret_scope)
+static uint32_t find_scope(struct import_survey *survey, const struct step *step)
 {
     const char *name =
         join(survey, step->project, step->network != NULL ? step->network : step->name);
-    const json_t *known = json_object_get(survey->scopes, name);
 
-    if (known != NULL) {
-        *ret_scope = (uint32_t)json_integer_value(known);
-        return true;
+    if (json_object_get(survey->scopes, name) == NULL) {
+        xjson_set(survey->scopes, name,
+                  json_integer((json_int_t)json_array_size(survey->scope_names)));
+        xjson_append(survey->scope_names, json_string(name));
     }
-    *ret_scope = (uint32_t)json_array_size(survey->scope_names);
-    return json_object_set_new(survey->scopes, name, json_integer(*ret_scope)) == 0 &&
-           json_array_append_new(survey->scope_names, json_string(name)) == 0;
-}
-
-static int reserve(struct import_survey *survey, struct lbstate_error *error)
-{
-    const size_t capacity = survey->capacity == 0 ? 256 : 2 * survey->capacity;
-    struct fingerprint *prints;
-
-    if (survey->n_prints == survey->records_max) {
-        return client_fail(error, LBSTATE_TOO_LARGE,
-                           "The files have more than %zu records; import them in parts",
-                           survey->records_max);
-    }
-    if (survey->n_prints < survey->capacity) {
-        return LBSTATE_OK;
-    }
-    prints = reallocarray(survey->prints, capacity, sizeof *prints);
-    if (prints == NULL) {
-        return client_no_memory(error);
-    }
-    survey->prints = prints;
-    survey->capacity = capacity;
-    return LBSTATE_OK;
+    return (uint32_t)member_integer(survey->scopes, name);
 }
 
 static int take_print(void *data, struct import_record *record, struct lbstate_error *error)
@@ -105,25 +81,25 @@ static int take_print(void *data, struct import_record *record, struct lbstate_e
     const struct step *step = &record->step;
     const struct file_kind *kind = &file_kinds[step->kind];
     struct fingerprint print = {.stage = record->stage & 63U, .row = record->label.row & 255U};
-    uint32_t scope = 0;
 
-    if (!note_parent(survey, record)) {
-        return client_no_memory(error);
-    }
+    note_parent(survey, record);
     if (record->is_left_out) {
         return LBSTATE_OK;
     }
-    if (kind->is_in_project && !find_scope(survey, step, &scope)) {
-        return client_no_memory(error);
+    if (survey->n_prints == survey->records_max) {
+        return client_fail(error, LBSTATE_TOO_LARGE,
+                           "The files have more than %zu records; import them in parts",
+                           survey->records_max);
     }
-    if (reserve(survey, error) != LBSTATE_OK) {
-        return (int)error->code;
+    if (survey->n_prints == survey->capacity) {
+        survey->capacity = survey->capacity == 0 ? 256 : 2 * survey->capacity;
+        survey->prints = xalloc_check(reallocarray(survey->prints, survey->capacity, sizeof print));
     }
     print.key = kind->is_in_network
                     ? digest_address(0, step->name)
                     : digest_text(digest_text(0, kind->name), step->name != NULL ? step->name : "");
     print.content = digest_text(digest_value("", step->input.json), kind->name);
-    print.scope = scope & 0xffffffU;
+    print.scope = (kind->is_in_project ? find_scope(survey, step) : 0) & 0xffffffU;
     print.ordinal = survey->n_in_stage[record->stage]++ & 0xffffffU;
     survey->prints[survey->n_prints++] = print;
     return LBSTATE_OK;
@@ -135,8 +111,8 @@ static bool is_frontend(const struct fingerprint *print)
 }
 
 /* Adds the scope to the hashes of PRINT. This needs all projects and networks, which may follow the
- * record in the files. False: no memory. */
-static bool complete(struct import_survey *survey, struct fingerprint *print)
+ * record in the files. */
+static void complete(struct import_survey *survey, struct fingerprint *print)
 {
     const char *name = json_string_value(json_array_get(survey->scope_names, print->scope));
     const char *slash = strchr(name, '/');
@@ -144,9 +120,6 @@ static bool complete(struct import_survey *survey, struct fingerprint *print)
 
     if (json_object_getn(survey->sharers, name, (size_t)(slash - name)) != NULL) {
         name = join(survey, "default", slash + 1);
-        if (name == NULL) {
-            return false;
-        }
         network = network != NULL ? network : json_object_get(survey->networks, name);
     }
     print->content = digest_text(print->content, name);
@@ -159,7 +132,6 @@ static bool complete(struct import_survey *survey, struct fingerprint *print)
     if (is_frontend(print) && network != NULL && !json_is_string(network)) {
         print->key += print->content; /* It won't be stored, so it competes with no other. */
     }
-    return true;
 }
 
 static int compare_positions(const void *a, const void *b)
@@ -242,14 +214,10 @@ int import_survey(struct import_survey *survey, struct import_walk walk, struct 
     int rv;
 
     assert(walk.report != NULL && survey->records_max <= IMPORT_RECORDS_MAX);
-    survey->networks = json_object();
-    survey->sharers = json_object();
-    survey->scopes = json_object();
-    survey->scope_names = json_array();
-    if (survey->networks == NULL || survey->sharers == NULL || survey->scopes == NULL ||
-        survey->scope_names == NULL) {
-        return client_no_memory(error);
-    }
+    survey->networks = xalloc_check(json_object());
+    survey->sharers = xalloc_check(json_object());
+    survey->scopes = xalloc_check(json_object());
+    survey->scope_names = xalloc_check(json_array());
     walk.visit = take_print;
     walk.data = survey;
     rv = import_walk(&walk, files, n_files, error);
@@ -259,9 +227,8 @@ int import_survey(struct import_survey *survey, struct import_walk walk, struct 
     for (size_t i = 0; i < survey->n_prints; i++) {
         struct fingerprint *print = &survey->prints[i];
 
-        if ((print->row == IMPORT_UPLINKS || file_kinds[print->row].is_in_project) &&
-            !complete(survey, print)) {
-            return client_no_memory(error);
+        if (print->row == IMPORT_UPLINKS || file_kinds[print->row].is_in_project) {
+            complete(survey, print);
         }
     }
     qsort(survey->prints, survey->n_prints, sizeof *survey->prints, compare_keys);

@@ -35,8 +35,7 @@ enum import_fate {
 };
 
 /* Walks over FILES with WALK, which has a report, and sets the report's totals. LBSTATE_REFUSED:
- * as import_walk(), or two different records have one identity or address. LBSTATE_TOO_LARGE,
- * LBSTATE_NO_MEMORY. */
+ * as import_walk(), or two different records have one identity or address. LBSTATE_TOO_LARGE. */
 int import_survey(struct import_survey *survey, struct import_walk walk, struct import_file *files,
                   size_t n_files, struct lbstate_error *error);
 void import_survey_close(struct import_survey *survey);

@@ -3,6 +3,7 @@
 #include "client/call.h"
 #include "ctl/files/step.h"
 #include "ctl/io/format.h"
+#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -51,7 +52,7 @@ void pending_close(struct pending *pending)
 }
 
 /* Sets pending->key, and returns its change or NULL. Load balancers and forwards share their keys,
- * which have only the address. A lack of memory shows in pending->key, and stays. */
+ * which have only the address. */
 static struct pending_change *find(struct pending *pending, enum file_kind_id kind,
                                    const char *project, const char *name)
 {
@@ -63,14 +64,7 @@ static struct pending_change *find(struct pending *pending, enum file_kind_id ki
     }
     buffer_append_char(key, file_kinds[kind].is_in_network ? '@' : '/');
     buffer_append_string(key, name);
-    return buffer_string(key) == NULL
-               ? NULL
-               : change_of(hash_table_find(&pending->changes, key->data, key->size));
-}
-
-static int check_memory(const struct pending *pending, struct lbstate_error *error)
-{
-    return buffer_failed(&pending->key) ? client_no_memory(error) : LBSTATE_OK;
+    return change_of(hash_table_find(&pending->changes, xalloc_string(key), key->size));
 }
 
 static const char *config_text(const json_t *record, const char *key)
@@ -103,66 +97,37 @@ static bool is_needed(const struct step *step, const char *key)
     return !has_prefix(key, "user.");
 }
 
-/* Returns the part of the project or network of STEP that other records depend on. NULL: no
- * memory. */
+/* Returns the part of the project or network of STEP that other records depend on. */
 static json_t *new_record(const struct step *step)
 {
     json_t *config = json_object_get(step->after, "config");
-    json_t *record = json_pack("{s:s}", file_kinds[step->kind].name_field, step->name);
-    json_t *needed;
-    bool ok;
+    json_t *record = xalloc_check(
+        json_pack("{s:s, s:{}}", file_kinds[step->kind].name_field, step->name, "config"));
 
-    if (record == NULL) {
-        return NULL;
+    if (step->kind == FILE_KIND_NETWORK) {
+        xjson_set(record, "type", json_incref(json_object_get(step->after, "type")));
     }
-    needed = json_object();
-    ok = json_object_set_new(record, "config", needed) == 0 &&
-         (step->kind != FILE_KIND_NETWORK ||
-          json_object_set(record, "type", json_object_get(step->after, "type")) == 0);
-    for (void *i = json_object_iter(config); ok && i != NULL;
-         i = json_object_iter_next(config, i)) {
-        const char *key = json_object_iter_key(i);
-
-        ok = !is_needed(step, key) || json_object_set(needed, key, json_object_iter_value(i)) == 0;
-    }
-    if (!ok) {
-        json_decref(record);
-        return NULL;
+    for (void *i = json_object_iter(config); i != NULL; i = json_object_iter_next(config, i)) {
+        if (is_needed(step, json_object_iter_key(i))) {
+            xjson_set(json_object_get(record, "config"), json_object_iter_key(i),
+                      json_incref(json_object_iter_value(i)));
+        }
     }
     return record;
 }
 
-static bool copy_name(const char *name, char **ret_copy)
-{
-    *ret_copy = name != NULL ? strdup(name) : NULL;
-    return name == NULL || *ret_copy != NULL;
-}
-
-/* NULL: no memory. */
 static struct pending_change *new_change(const struct step *step, const struct buffer *key)
 {
     /* Of a load balancer or forward, only the name matters. */
     const bool has_record = step->op != STEP_DELETE && !file_kinds[step->kind].is_in_network;
-    struct pending_change *change = calloc(1, sizeof *change + key->size);
-    struct step *copy;
+    struct pending_change *change = xcalloc(1, sizeof *change + key->size);
 
-    if (change == NULL) {
-        return NULL;
-    }
     memcpy(change->key, key->data, key->size);
-    copy = &change->step;
-    copy->op = step->op == STEP_DELETE ? STEP_DELETE : STEP_RESTORE;
-    copy->kind = step->kind;
-    copy->revision = step->revision;
-    if (has_record) {
-        copy->input.json = new_record(step);
-    }
-    if ((has_record && copy->input.json == NULL) ||
-        !copy_name(step_project(step), &copy->project) ||
-        !copy_name(step->network, &copy->network) || !copy_name(step->name, &copy->name)) {
-        free_changes(change);
-        return NULL;
-    }
+    change->step = (struct step){.op = step->op == STEP_DELETE ? STEP_DELETE : STEP_RESTORE,
+                                 .kind = step->kind,
+                                 .revision = step->revision,
+                                 .input.json = has_record ? new_record(step) : NULL};
+    step_set_names(&change->step, step_project(step), step->network, step->name);
     return change;
 }
 
@@ -188,19 +153,16 @@ static void unlink_change(struct pending *pending, struct pending_change *change
     }
 }
 
-int pending_add(struct pending *pending, const struct step *step, struct lbstate_error *error)
+void pending_add(struct pending *pending, const struct step *step)
 {
     struct pending_change *older;
     struct pending_change *change;
 
     if (!may_be_needed(step)) {
-        return LBSTATE_OK;
+        return;
     }
     older = find(pending, step->kind, step_project(step), step->name);
-    change = buffer_failed(&pending->key) ? NULL : new_change(step, &pending->key);
-    if (change == NULL) {
-        return client_no_memory(error);
-    }
+    change = new_change(step, &pending->key);
     if (older != NULL) {
         unlink_change(pending, older);
     }
@@ -216,10 +178,9 @@ int pending_add(struct pending *pending, const struct step *step, struct lbstate
             pending->uplinks[pending->n_uplinks++] = change;
         }
     }
-    return LBSTATE_OK; /* NOLINT(clang-analyzer-unix.Malloc): the table owns CHANGE. */
 }
 
-int pending_remove(struct pending *pending, const struct step *step, struct lbstate_error *error)
+void pending_remove(struct pending *pending, const struct step *step)
 {
     struct pending_change *change =
         may_be_needed(step) ? find(pending, step->kind, step_project(step), step->name) : NULL;
@@ -228,7 +189,6 @@ int pending_remove(struct pending *pending, const struct step *step, struct lbst
         unlink_change(pending, change);
         free_changes(change);
     }
-    return check_memory(pending, error);
 }
 
 void pending_begin(struct pending *pending, struct prelude *prelude)
@@ -335,8 +295,8 @@ static int fetch_uplink(struct ctl *ctl, const char *project, const char *networ
     /* The dry run reports a wrong name. */
     if (rv == LBSTATE_OK || rv == LBSTATE_INVALID ||
         (rv == LBSTATE_REFUSED && error->http_status < 500)) {
-        *ret_uplink = json_string(config_text(record, "network"));
-        rv = *ret_uplink != NULL ? LBSTATE_OK : client_no_memory(error);
+        *ret_uplink = xalloc_check(json_string(config_text(record, "network")));
+        rv = LBSTATE_OK;
     }
     json_decref(record);
     lbstate_response_close(&response);
@@ -355,10 +315,7 @@ static int write_stored_uplink(struct pending *pending, const char *project, con
         return LBSTATE_OK;
     }
     if (pending->stored_uplinks == NULL) {
-        pending->stored_uplinks = json_object();
-    }
-    if (pending->stored_uplinks == NULL || buffer_failed(&pending->key)) {
-        return client_no_memory(error);
+        pending->stored_uplinks = xalloc_check(json_object());
     }
     uplink = json_object_get(pending->stored_uplinks, pending->key.data);
     if (uplink == NULL) {
@@ -366,9 +323,7 @@ static int write_stored_uplink(struct pending *pending, const char *project, con
         if (rv != LBSTATE_OK) {
             return rv;
         }
-        if (json_object_set_new(pending->stored_uplinks, pending->key.data, uplink) != 0) {
-            return client_no_memory(error);
-        }
+        xjson_set(pending->stored_uplinks, pending->key.data, uplink);
     }
     write_network(pending, "default", json_string_value(uplink), prelude);
     return LBSTATE_OK;
@@ -404,5 +359,5 @@ int pending_write(struct pending *pending, const struct step *step, struct prelu
         }
         rv = write_stored_uplink(pending, step->project, step->name, prelude, error);
     }
-    return rv != LBSTATE_OK ? rv : check_memory(pending, error);
+    return rv;
 }

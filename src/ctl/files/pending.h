@@ -39,10 +39,10 @@ struct prelude {
 void pending_close(struct pending *pending);
 
 /* Remembers the change of STEP, which was checked, if later steps may need it. */
-int pending_add(struct pending *pending, const struct step *step, struct lbstate_error *error);
+void pending_add(struct pending *pending, const struct step *step);
 
 /* Forgets the change of STEP. */
-int pending_remove(struct pending *pending, const struct step *step, struct lbstate_error *error);
+void pending_remove(struct pending *pending, const struct step *step);
 
 /* Empties PRELUDE for the next dry run. */
 void pending_begin(struct pending *pending, struct prelude *prelude);

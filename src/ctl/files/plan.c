@@ -2,6 +2,7 @@
  * work at the same time. */
 #include "ctl/files/plan.h"
 
+#include "base/xalloc.h"
 #include "ctl/files/plan_batch.h"
 #include "ctl/files/step.h"
 #include "ctl/io/format.h"
@@ -16,18 +17,13 @@ struct plan {
     struct plan_batch batches[2];
 };
 
-int plan_new(struct ctl *ctl, const char *owner, struct plan **ret_plan,
-             struct lbstate_error *error)
+struct plan *plan_new(struct ctl *ctl, const char *owner)
 {
-    struct plan *plan = calloc(1, sizeof *plan);
+    struct plan *plan = xcalloc(1, sizeof *plan);
 
-    if (plan == NULL) {
-        return client_no_memory(error);
-    }
     plan->context = (struct plan_context){
         .ctl = ctl, .owner = owner, .pending = {.ctl = ctl}, .steps_max = LBSTATE_OPERATIONS_MAX};
-    *ret_plan = plan;
-    return LBSTATE_OK;
+    return plan;
 }
 
 void plan_free(struct plan *plan)
@@ -88,9 +84,7 @@ static int read_results(struct plan *plan, const struct plan_batch *batch,
         rv = step_read_result(batch->steps[i], json_array_get(results, batch->prelude.n_ops + i),
                               error);
         if (rv == LBSTATE_OK) {
-            rv = pending_add(&plan->context.pending, batch->steps[i], error);
-        }
-        if (rv == LBSTATE_OK) {
+            pending_add(&plan->context.pending, batch->steps[i]);
             rv = step_pack_result(batch->steps[i], error);
         }
     }
@@ -194,9 +188,9 @@ static int finish_commit(struct plan *plan, struct plan_batch *batch, const stru
         return *ret_repeats ? LBSTATE_OK : fail_commit(batch, error);
     }
     grow(plan);
-    for (size_t i = 0; rv == LBSTATE_OK && i < batch->n_used; i++) {
+    for (size_t i = 0; i < batch->n_used; i++) {
         assert(steps[i].action != STEP_UNCHECKED || steps[i].is_skipped);
-        rv = pending_remove(&plan->context.pending, &steps[i], error);
+        pending_remove(&plan->context.pending, &steps[i]);
     }
     return rv;
 }

@@ -74,6 +74,12 @@ struct step {
 
 void step_close(struct step *step);
 
+/* Gives STEP copies of the names, each of which may be NULL. */
+void step_set_names(struct step *step, const char *project, const char *network, const char *name);
+
+/* The same with the members "project", "network" and "name" of ITEM that the step's kind has. */
+void step_copy_names(struct step *step, const json_t *item);
+
 /* Moves the input of an unchecked load balancer or forward to SPOOL, which must outlive STEP. Its
  * BEFORE and AFTER will go there, too. From now on these two are NULL, and the input has only its file
  * and line, except between step_load() and step_unload(). Other kinds stay in memory, because the
@@ -96,8 +102,7 @@ void step_describe(const struct step *step, struct buffer *out);
 struct plan;
 
 /* OWNER is the name of the set for STEP_APPLY, or NULL. CTL and OWNER are borrowed. */
-int plan_new(struct ctl *ctl, const char *owner, struct plan **ret_plan,
-             struct lbstate_error *error);
+struct plan *plan_new(struct ctl *ctl, const char *owner);
 /* PLAN may be NULL. */
 void plan_free(struct plan *plan);
 

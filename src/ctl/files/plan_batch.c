@@ -1,5 +1,6 @@
 #include "ctl/files/plan_batch.h"
 
+#include "base/xalloc.h"
 #include "ctl/files/step.h"
 
 #include <errno.h>
@@ -34,8 +35,7 @@ static bool is_full(const struct plan_batch *batch, const struct plan_context *c
            batch->operations.size + batch->prelude.text.size > OPERATIONS_SIZE_MAX;
 }
 
-static int write_body(struct plan_batch *batch, const struct plan_context *context,
-                      struct lbstate_error *error)
+static void write_body(struct plan_batch *batch, const struct plan_context *context)
 {
     const struct buffer *operations = &batch->operations;
     struct buffer *body = &batch->body;
@@ -48,11 +48,9 @@ static int write_body(struct plan_batch *batch, const struct plan_context *conte
     /* Without the last comma. */
     buffer_append(body, operations->data, operations->size - (operations->size > 0));
     buffer_append_string(body, END_OF_BODY);
-    if (buffer_string(body) == NULL || buffer_failed(&batch->prelude.text) ||
-        buffer_failed(operations)) {
-        return client_no_memory(error);
-    }
-    return LBSTATE_OK;
+    xalloc_check_buffer(&batch->prelude.text);
+    xalloc_check_buffer(operations);
+    xalloc_string(body);
 }
 
 int plan_batch_fill(struct plan_batch *batch, struct plan_context *context, struct step *steps,
@@ -89,7 +87,8 @@ int plan_batch_fill(struct plan_batch *batch, struct plan_context *context, stru
         }
         batch->steps[batch->n_steps - 1] = step;
     }
-    return write_body(batch, context, error);
+    write_body(batch, context);
+    return LBSTATE_OK;
 }
 
 static void post(struct plan_batch *batch, const struct plan_context *context)

@@ -4,6 +4,7 @@
  * fills in some values. A step becomes a restore if its result wouldn't be the former record. */
 #include "ctl/files/revert.h"
 
+#include "base/xalloc.h"
 #include "ctl/commands/record.h"
 #include "ctl/commands/server/history_read.h"
 #include "ctl/io/format.h"
@@ -34,13 +35,7 @@ static json_t *item_of(const struct revert *revert, size_t step_index)
     return json_array_get(revert->items, json_array_size(revert->items) - 1 - step_index);
 }
 
-static bool copy_if(bool is_wanted, const json_t *item, const char *field, char **ret_text)
-{
-    *ret_text = is_wanted ? strdup(member_text(item, field)) : NULL;
-    return !is_wanted || *ret_text != NULL;
-}
-
-static bool init_step(struct step *step, const json_t *item)
+static void init_step(struct step *step, const json_t *item)
 {
     json_t *former = json_object_get(item, "before");
     const enum file_kind_id kind = revert_kind_of(item);
@@ -51,24 +46,19 @@ static bool init_step(struct step *step, const json_t *item)
     if (json_object_get(item, "after") == NULL) {
         step->owner = json_string_value(json_object_get(former, "owner"));
     }
-    return copy_if(file_kinds[kind].is_in_project, item, "project", &step->project) &&
-           copy_if(file_kinds[kind].is_in_network, item, "network", &step->network) &&
-           copy_if(file_kinds[kind].name_field != NULL, item, "name", &step->name);
+    step_copy_names(step, item);
 }
 
-static int make_steps(struct revert *revert, struct lbstate_error *error)
+static void make_steps(struct revert *revert)
 {
     struct apply *apply = &revert->apply;
-    bool ok;
 
     apply->capacity = json_array_size(revert->items) + 1;
-    apply->steps = calloc(apply->capacity, sizeof *apply->steps);
-    revert->is_changed = calloc(apply->capacity, sizeof *revert->is_changed);
-    ok = apply->steps != NULL && revert->is_changed != NULL;
-    for (; ok && apply->n_steps < json_array_size(revert->items); apply->n_steps++) {
-        ok = init_step(&apply->steps[apply->n_steps], item_of(revert, apply->n_steps));
+    apply->steps = xcalloc(apply->capacity, sizeof *apply->steps);
+    revert->is_changed = xcalloc(apply->capacity, sizeof *revert->is_changed);
+    for (; apply->n_steps < json_array_size(revert->items); apply->n_steps++) {
+        init_step(&apply->steps[apply->n_steps], item_of(revert, apply->n_steps));
     }
-    return ok ? LBSTATE_OK : client_no_memory(error);
 }
 
 static bool is_large(const json_t *items)
@@ -88,12 +78,9 @@ static bool is_large(const json_t *items)
 
 static int check(struct apply *apply, struct lbstate_error *error)
 {
-    struct plan *plan;
-    int rv = plan_new(apply->ctl, NULL, &plan, error);
+    struct plan *plan = plan_new(apply->ctl, NULL);
+    int rv;
 
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
     for (size_t i = 0; i < apply->n_steps; i++) {
         apply->steps[i].revision = STEP_ANY_REVISION;
     }
@@ -105,18 +92,17 @@ static int check(struct apply *apply, struct lbstate_error *error)
     return rv;
 }
 
-/* Sets *RET_WOULD unless the checked apply STEP gives the former record. */
-static int would_miss(const struct revert *revert, const struct step *step, const json_t *item,
-                      bool is_changed, bool *ret_would, struct lbstate_error *error)
+/* False: the checked apply STEP gives the former record. */
+static bool would_miss(const struct revert *revert, const struct step *step, const json_t *item,
+                       bool is_changed)
 {
     /* Without --force the step ends as a fault. A restore might give a tenant a misleading one. */
     if (step->action == STEP_REFUSED || (!revert->is_forced && is_changed)) {
-        *ret_would = revert->is_forced;
-        return LBSTATE_OK;
+        return revert->is_forced;
     }
     /* If the step changes nothing, the stored record is the one that the revision left. */
     return revert_differ(step->action == STEP_KEEPS ? json_object_get(item, "after") : step->after,
-                         step->input.json, ret_would, error);
+                         step->input.json);
 }
 
 /* Corrects the checked step I if MAY_CORRECT. Sets *RET_REPEATS if it then needs another check. */
@@ -133,7 +119,7 @@ static int review_step(struct revert *revert, size_t i, bool may_correct, bool *
 
     revert->is_changed[i] = finding.is_changed;
     if (rv == LBSTATE_OK && may_correct && step->op == STEP_APPLY && !finding.is_new_former) {
-        rv = would_miss(revert, step, item, finding.is_changed, &misses, error);
+        misses = would_miss(revert, step, item, finding.is_changed);
     }
     step->op = misses ? STEP_RESTORE : step->op;
     *ret_repeats |= misses || finding.is_new_former;
@@ -173,75 +159,64 @@ static bool is_taken_back(const struct step *step)
 }
 
 /* Reports a fault unless the record of the checked STEP is as ITEM has left it. */
-static int check_unchanged(struct revert *revert, const struct step *step, const json_t *item,
-                           const char *name, struct lbstate_error *error)
+static void check_unchanged(struct revert *revert, const struct step *step, const json_t *item,
+                            const char *name)
 {
     struct apply *apply = &revert->apply;
     json_t *left = json_object_get(item, "after");
-    bool differs = revert->is_changed[step - apply->steps];
-    int rv = LBSTATE_OK;
+    const bool differs = revert->is_changed[step - apply->steps];
 
     /* The daemon may not have looked for the record. Its own reason is reported. */
     if (step->action == STEP_REFUSED && step->revision <= 0 && !step->is_not_found) {
-        return LBSTATE_OK;
+        return;
     }
     if (left == NULL) {
-        return is_missing(step) ? LBSTATE_OK
-                                : apply_fault(apply, error, "%s was created again since", name);
+        if (!is_missing(step)) {
+            apply_fault(apply, "%s was created again since", name);
+        }
+    } else if (is_missing(step)) {
+        apply_fault(apply, "%s was deleted since", name);
+    } else if (differs && step->revision != member_integer(left, "revision")) {
+        apply_fault(apply, "%s was changed since, in revision %lld", name,
+                    (long long)step->revision);
+    } else if (step->action == STEP_KEEPS ? revert_differ(step->input.json, left) : differs) {
+        /* SQL changes a record without its revision. */
+        apply_fault(apply, "%s was changed since, by SQL", name);
     }
-    if (is_missing(step)) {
-        return apply_fault(apply, error, "%s was deleted since", name);
-    }
-    if (differs && step->revision != member_integer(left, "revision")) {
-        return apply_fault(apply, error, "%s was changed since, in revision %lld", name,
-                           (long long)step->revision);
-    }
-    /* SQL changes a record without its revision. */
-    if (step->action == STEP_KEEPS) {
-        rv = revert_differ(step->input.json, left, &differs, error);
-    }
-    return rv == LBSTATE_OK && differs
-               ? apply_fault(apply, error, "%s was changed since, by SQL", name)
-               : rv;
 }
 
-static int judge_step(struct revert *revert, struct step *step, const json_t *item,
-                      const char *name, struct lbstate_error *error)
+static void judge_step(struct revert *revert, struct step *step, const json_t *item,
+                       const char *name)
 {
     struct apply *apply = &revert->apply;
     const size_t n_faults = json_array_size(apply->faults);
-    int rv = LBSTATE_OK;
 
     if (step->is_in_default) {
-        return apply_fault(apply, error, "%s: the project no longer has networks of its own", name);
+        apply_fault(apply, "%s: the project no longer has networks of its own", name);
+        return;
     }
     if ((revert->is_forced || revert->is_large) && is_taken_back(step)) {
         step->action = STEP_KEEPS;
     } else if (!revert->is_forced) {
-        rv = check_unchanged(revert, step, item, name, error);
+        check_unchanged(revert, step, item, name);
         revert->is_outdated |= json_array_size(apply->faults) > n_faults;
     }
-    if (rv == LBSTATE_OK && step->action == STEP_REFUSED &&
-        json_array_size(apply->faults) == n_faults) {
-        rv = apply_fault(apply, error, "%s", step->problem);
+    if (step->action == STEP_REFUSED && json_array_size(apply->faults) == n_faults) {
+        apply_fault(apply, "%s", step->problem);
     }
-    return rv;
 }
 
 /* Reports each step that can't be made. Leaves only those that change something. */
-static int judge(struct revert *revert, struct lbstate_error *error)
+static void judge(struct revert *revert)
 {
     struct apply *apply = &revert->apply;
     struct buffer name = {0};
     size_t n = 0;
-    int rv = LBSTATE_OK;
 
-    for (size_t i = 0; rv == LBSTATE_OK && i < apply->n_steps; i++) {
+    for (size_t i = 0; i < apply->n_steps; i++) {
         buffer_reset(&name);
         history_describe(item_of(revert, i), &name);
-        rv = buffer_string(&name) != NULL
-                 ? judge_step(revert, &apply->steps[i], item_of(revert, i), name.data, error)
-                 : client_no_memory(error);
+        judge_step(revert, &apply->steps[i], item_of(revert, i), xalloc_string(&name));
     }
     buffer_close(&name);
     for (size_t i = 0; i < apply->n_steps; i++) {
@@ -254,11 +229,9 @@ static int judge(struct revert *revert, struct lbstate_error *error)
     }
     apply->n_steps = n;
     apply->is_split = n > LBSTATE_OPERATIONS_MAX;
-    if (rv == LBSTATE_OK && n == 0 && revert->is_large && !revert->is_forced &&
-        json_array_size(apply->faults) == 0) {
-        rv = apply_fault(apply, error, "Revision %s was reverted already", revert->revision);
+    if (n == 0 && revert->is_large && !revert->is_forced && json_array_size(apply->faults) == 0) {
+        apply_fault(apply, "Revision %s was reverted already", revert->revision);
     }
-    return rv;
 }
 
 /* The delete of a project has removed it from the certificates, and a revert gives no rights. */
@@ -281,11 +254,11 @@ static int warn_of_tenants(struct apply *apply, struct lbstate_error *error)
         has_tenants |= member_flag(json_array_get(certificates, i), "restricted");
     }
     json_decref(certificates);
-    return has_tenants ? apply_warning(apply,
-                                       "Restricted clients don't get a project back. Give it to "
-                                       "them with `lbctl trust set`",
-                                       error)
-                       : rv;
+    if (has_tenants) {
+        apply_warning(apply, "Restricted clients don't get a project back. Give it to them with "
+                             "`lbctl trust set`");
+    }
+    return rv;
 }
 
 static int make_plan(struct revert *revert, struct lbstate_error *error)
@@ -295,13 +268,11 @@ static int make_plan(struct revert *revert, struct lbstate_error *error)
 
     if (rv == LBSTATE_OK) {
         revert->is_large = is_large(revert->items);
-        rv = make_steps(revert, error);
-    }
-    if (rv == LBSTATE_OK) {
+        make_steps(revert);
         rv = check_until_exact(revert, error);
     }
     if (rv == LBSTATE_OK) {
-        rv = judge(revert, error);
+        judge(revert);
     }
     rv = apply_check_faults(apply, rv, error);
     if (revert->is_outdated) {

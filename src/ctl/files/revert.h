@@ -23,8 +23,8 @@ struct revert_finding {
 int revert_compare_stored(struct ctl *ctl, const struct step *step, json_t *item, bool may_fetch,
                           struct revert_finding *ret_finding, struct lbstate_error *error);
 
-/* Sets *RET_DIFFER if a field of two records differs. LBSTATE_NO_MEMORY. */
-int revert_differ(json_t *a, json_t *b, bool *ret_differ, struct lbstate_error *error);
+/* True: a field of two records differs. */
+bool revert_differ(json_t *a, json_t *b);
 
 /* Returns the kind of ITEM; N_FILE_KINDS if files don't have it. */
 enum file_kind_id revert_kind_of(const json_t *item);

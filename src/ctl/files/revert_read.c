@@ -5,6 +5,7 @@
 #include "ctl/commands/server/history_read.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
 
@@ -31,28 +32,27 @@ enum file_kind_id revert_kind_of(const json_t *item)
 
 /* A record that was changed before in this revision keeps its first "before". It keeps its place,
  * too, unless it is deleted now: it must then be created again before the records in it. */
-static bool merge(struct reading *r, json_t *earlier, json_t *item)
+static void merge(struct reading *r, json_t *earlier, json_t *item)
 {
     json_t *after = json_object_get(item, "after");
     json_t *before = json_object_get(earlier, "before");
 
     if (after != NULL) {
-        return json_object_set(earlier, "after", after) == 0;
+        xjson_set(earlier, "after", json_incref(after));
+        return;
     }
     json_object_del(item, "before");
-    if (before != NULL &&
-        (json_object_set(item, "before", before) != 0 || json_array_append(r->items, item) != 0)) {
-        return false;
+    if (before != NULL) {
+        xjson_set(item, "before", json_incref(before));
+        xjson_append(r->items, json_incref(item));
     }
     json_object_clear(earlier);
     json_object_del(r->existing, r->key.data);
-    return true;
 }
 
 static int add_item(struct reading *r, json_t *item, struct lbstate_error *error)
 {
     json_t *earlier;
-    bool ok;
 
     /* The daemon assigns and probes an address again. */
     if (history_is_of_traffic(item)) {
@@ -73,15 +73,16 @@ static int add_item(struct reading *r, json_t *item, struct lbstate_error *error
     json_object_del(item, "fields");
     buffer_reset(&r->key);
     history_describe(item, &r->key);
-    if (buffer_string(&r->key) == NULL) {
-        return client_no_memory(error);
+    earlier = json_object_get(r->existing, xalloc_string(&r->key));
+    if (earlier != NULL) {
+        merge(r, earlier, item);
+        return LBSTATE_OK;
     }
-    earlier = json_object_get(r->existing, r->key.data);
-    ok = earlier != NULL ? merge(r, earlier, item)
-                         : json_array_append(r->items, item) == 0 &&
-                               (json_object_get(item, "after") == NULL ||
-                                json_object_set_nocheck(r->existing, r->key.data, item) == 0);
-    return ok ? LBSTATE_OK : client_no_memory(error);
+    xjson_append(r->items, json_incref(item));
+    if (json_object_get(item, "after") != NULL) {
+        xjson_set_nocheck(r->existing, r->key.data, json_incref(item));
+    }
+    return LBSTATE_OK;
 }
 
 /* Removes the items that merge() has emptied. */
@@ -154,11 +155,10 @@ int revert_read(struct ctl *ctl, const char *revision, bool is_forced, json_t **
 {
     struct reading r = {.revision = revision,
                         .is_forced = is_forced,
-                        .items = json_array(),
-                        .existing = json_object()};
+                        .items = xalloc_check(json_array()),
+                        .existing = xalloc_check(json_object())};
     struct history_reader reader = {.ctl = ctl};
-    int rv = r.items != NULL && r.existing != NULL ? read_items(&r, &reader, error)
-                                                   : client_no_memory(error);
+    int rv = read_items(&r, &reader, error);
 
     if (rv == LBSTATE_OK) {
         *ret_items = json_incref(r.items);

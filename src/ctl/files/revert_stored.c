@@ -4,6 +4,7 @@
 #include "base/record_diff.h"
 #include "client/call.h"
 #include "ctl/io/format.h"
+#include "ctl/io/xjson.h"
 
 #include <stdlib.h>
 
@@ -57,13 +58,11 @@ static json_t *find_backend(const json_t *record, const char *name)
     return NULL;
 }
 
-/* False: no memory. */
-static bool take_states(json_t *item, const json_t *stored, bool *ret_is_new_former)
+static void take_states(json_t *item, const json_t *stored, bool *ret_is_new_former)
 {
     const json_t *backends = json_object_get(stored, "backends");
-    bool ok = true;
 
-    for (size_t i = 0; ok && i < json_array_size(backends); i++) {
+    for (size_t i = 0; i < json_array_size(backends); i++) {
         const json_t *backend = json_array_get(backends, i);
         const char *name = member_text(backend, "name");
         json_t *state = json_object_get(backend, "state");
@@ -74,20 +73,21 @@ static bool take_states(json_t *item, const json_t *stored, bool *ret_is_new_for
             (former != NULL && !member_is(former, "state", member_text(left, "state")))) {
             continue;
         }
-        ok = json_object_set(left, "state", state) == 0 &&
-             (former == NULL || json_object_set(former, "state", state) == 0);
-        *ret_is_new_former |= former != NULL;
+        xjson_set(left, "state", json_incref(state));
+        if (former != NULL) {
+            xjson_set(former, "state", json_incref(state));
+            *ret_is_new_former = true;
+        }
     }
-    return ok;
 }
 
-int revert_differ(json_t *a, json_t *b, bool *ret_differ, struct lbstate_error *error)
+bool revert_differ(json_t *a, json_t *b)
 {
-    json_t *fields = record_diff(a, b, NULL);
+    json_t *fields = xalloc_check(record_diff(a, b, NULL));
+    const bool differ = json_array_size(fields) > 0;
 
-    *ret_differ = json_array_size(fields) > 0;
     json_decref(fields);
-    return fields != NULL ? LBSTATE_OK : client_no_memory(error);
+    return differ;
 }
 
 int revert_compare_stored(struct ctl *ctl, const struct step *step, json_t *item, bool may_fetch,
@@ -104,9 +104,8 @@ int revert_compare_stored(struct ctl *ctl, const struct step *step, json_t *item
         rv = fetch(ctl, step, &stored, error);
     }
     if (rv == LBSTATE_OK && stored != NULL && left != NULL) {
-        rv = take_states(item, stored, &finding.is_new_former)
-                 ? revert_differ(stored, left, &finding.is_changed, error)
-                 : client_no_memory(error);
+        take_states(item, stored, &finding.is_new_former);
+        finding.is_changed = revert_differ(stored, left);
     }
     json_decref(stored);
     *ret_finding = finding;

@@ -1,6 +1,7 @@
 #include "ctl/files/step.h"
 
 #include "base/json_tree.h"
+#include "base/xalloc.h"
 #include "ctl/hint.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
@@ -17,6 +18,22 @@ static void forget_result(struct step *step)
     step->before = step->after = step->warnings = NULL;
     step->problem = NULL;
     step->packed.before = step->packed.after = (struct spool_span){0};
+}
+
+void step_set_names(struct step *step, const char *project, const char *network, const char *name)
+{
+    step->project = project != NULL ? xstrdup(project) : NULL;
+    step->network = network != NULL ? xstrdup(network) : NULL;
+    step->name = name != NULL ? xstrdup(name) : NULL;
+}
+
+void step_copy_names(struct step *step, const json_t *item)
+{
+    const struct file_kind *kind = &file_kinds[step->kind];
+
+    step_set_names(step, kind->is_in_project ? member_text(item, "project") : NULL,
+                   kind->is_in_network ? member_text(item, "network") : NULL,
+                   kind->name_field != NULL ? member_text(item, "name") : NULL);
 }
 
 void step_close(struct step *step)
@@ -168,10 +185,7 @@ int step_refuse(struct step *step, const char *detail, const char *field,
     if (hint != NULL) {
         buffer_printf(&text, ". %s", hint);
     }
-    if (buffer_string(&text) == NULL) {
-        buffer_close(&text);
-        return client_no_memory(error);
-    }
+    xalloc_string(&text);
     step->problem = buffer_detach(&text, &(size_t){0});
     step->action = STEP_REFUSED;
     return LBSTATE_OK;

@@ -1,27 +1,26 @@
 /* Moves the JSON of a step to a spool and back. A tree of jansson needs ten times the memory of its
  * text. */
 #include "base/json_tree.h"
+#include "base/xalloc.h"
 #include "client/call.h"
 #include "ctl/files/step.h"
 #include "ctl/io/reader_lines.h"
 
 #include <assert.h>
 
-/* VALUE may be NULL, which gives an empty span. False: no memory. */
-static bool pack_value(struct spool *spool, json_t *value, struct spool_span *ret_span)
+/* VALUE may be NULL, which gives an empty span. */
+static void pack_value(struct spool *spool, json_t *value, struct spool_span *ret_span)
 {
     struct buffer text = {0};
     struct json_writer w;
-    bool ok;
 
     if (value != NULL) {
         json_writer_init(&w, &text, false);
         json_write_tree(&w, value);
     }
-    ok = !buffer_failed(&text);
+    xalloc_check_buffer(&text);
     *ret_span = spool_add(spool, text.data, text.size);
     buffer_close(&text);
-    return ok;
 }
 
 int step_pack(struct step *step, struct spool *spool, struct lbstate_error *error)
@@ -32,9 +31,7 @@ int step_pack(struct step *step, struct spool *spool, struct lbstate_error *erro
     if (!file_kinds[step->kind].is_in_network) {
         return LBSTATE_OK;
     }
-    if (!pack_value(spool, step->input.json, &step->packed.record)) {
-        return client_no_memory(error);
-    }
+    pack_value(spool, step->input.json, &step->packed.record);
     step->packed.lines = spool_add(spool, lines, lines != NULL ? lines->size : 0);
     step->spool = spool;
     step_unload(step);
@@ -43,15 +40,13 @@ int step_pack(struct step *step, struct spool *spool, struct lbstate_error *erro
 
 int step_pack_result(struct step *step, struct lbstate_error *error)
 {
-    bool ok;
-
     if (step->spool == NULL) {
         return LBSTATE_OK;
     }
-    ok = pack_value(step->spool, step->before, &step->packed.before) &&
-         pack_value(step->spool, step->after, &step->packed.after);
+    pack_value(step->spool, step->before, &step->packed.before);
+    pack_value(step->spool, step->after, &step->packed.after);
     step_unload(step);
-    return ok ? spool_check(step->spool, error) : client_no_memory(error);
+    return spool_check(step->spool, error);
 }
 
 /* Leaves TEXT for buffer_close(), also after an error. */
@@ -59,7 +54,8 @@ static int load_text(struct spool *spool, struct spool_span span, struct buffer 
                      struct lbstate_error *error)
 {
     spool_read(spool, span, text);
-    return buffer_failed(text) ? client_no_memory(error) : spool_check(spool, error);
+    xalloc_check_buffer(text);
+    return spool_check(spool, error);
 }
 
 static int load_value(struct spool *spool, struct spool_span span, json_t **ret_value,

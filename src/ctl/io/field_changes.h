@@ -7,7 +7,7 @@
 #include <jansson.h>
 
 /* Appends an escaped line for each of CHANGES, a result of record_diff() or NULL:
- * `    ~ description: "a" -> "b"`. False: no memory. */
-bool field_changes_append(struct buffer *out, const json_t *changes);
+ * `    ~ description: "a" -> "b"`. */
+void field_changes_append(struct buffer *out, const json_t *changes);
 
 #endif

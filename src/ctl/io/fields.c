@@ -2,6 +2,7 @@
 
 #include "base/guess.h"
 #include "ctl/io/duration.h"
+#include "ctl/io/xjson.h"
 #include "rules/keys/staged.h"
 
 #include <errno.h>
@@ -181,14 +182,6 @@ static int fail_on_name(const struct check *check, const struct place *place,
     return input_fail(check->input, path, error, "Unknown field. The fields here are: %s", names);
 }
 
-/* A message that was truncated within a character isn't UTF-8, which json_string() would refuse. */
-static int warn(const struct check *check, const struct lbstate_error *warning)
-{
-    return json_array_append_new(check->warnings, json_string_nocheck(warning->message)) == 0
-               ? LBSTATE_OK
-               : client_no_memory(check->error);
-}
-
 static int report_unknown(struct check *check, const struct place *place,
                           const struct field *fields)
 {
@@ -206,7 +199,9 @@ static int report_unknown(struct check *check, const struct place *place,
     } else {
         fail_on_name(check, place, fields, &warning);
     }
-    return warn(check, &warning);
+    /* A message that was truncated within a character isn't UTF-8. */
+    xjson_append(check->warnings, json_string_nocheck(warning.message));
+    return LBSTATE_OK;
 }
 
 /* Each check_* function sets *RET_NEW to a new reference if VALUE must be replaced. */
@@ -223,11 +218,11 @@ static int check_text(const struct check *check, const struct place *place, cons
         return fail_on_type(check, place, value, "a text");
     }
     snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
-    *ret_new = json_string(json_is_null(value)    ? ""
-                           : json_is_true(value)  ? "true"
-                           : json_is_false(value) ? "false"
-                                                  : number);
-    return *ret_new != NULL ? LBSTATE_OK : client_no_memory(check->error);
+    *ret_new = xalloc_check(json_string(json_is_null(value)    ? ""
+                                        : json_is_true(value)  ? "true"
+                                        : json_is_false(value) ? "false"
+                                                               : number));
+    return LBSTATE_OK;
 }
 
 static int check_flag(const struct check *check, const struct place *place, const json_t *value,
@@ -263,8 +258,8 @@ static int check_integer(const struct check *check, const struct place *place, c
     if (digits[0] < '0' || digits[0] > '9' || *end != '\0' || errno != 0) {
         return fail_on_type(check, place, value, "a whole number");
     }
-    *ret_new = json_integer(number);
-    return *ret_new != NULL ? LBSTATE_OK : client_no_memory(check->error);
+    *ret_new = xalloc_check(json_integer(number));
+    return LBSTATE_OK;
 }
 
 /* A converter from YAML writes {a:1} as {"a:1": null}, and {a: 1,2/3} with "2/3": null. A slash
@@ -306,8 +301,8 @@ static int check_config_value(const struct check *check, const struct place *pla
     if (number[0] == '\0') {
         return LBSTATE_OK;
     }
-    *ret_new = json_string(number);
-    return *ret_new != NULL ? LBSTATE_OK : client_no_memory(check->error);
+    *ret_new = xalloc_check(json_string(number));
+    return LBSTATE_OK;
 }
 
 static int check_map(const struct check *check, const struct place *place, json_t *map)

@@ -4,6 +4,7 @@
 #include "ctl/io/reader_lines.h"
 #include "ctl/io/reader_token.h"
 #include "ctl/io/text.h"
+#include "ctl/io/xjson.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -49,12 +50,9 @@ struct reader {
 int reader_new(struct ctl *ctl, const char *file, struct reader **ret_reader,
                struct lbstate_error *error)
 {
-    struct reader *reader = calloc(1, sizeof *reader);
+    struct reader *reader = xcalloc(1, sizeof *reader);
     int rv;
 
-    if (reader == NULL) {
-        return client_no_memory(error);
-    }
     reader->ctl = ctl;
     if (strcmp(file, "-") == 0) {
         ctl_warn_if_waiting(ctl);
@@ -174,15 +172,13 @@ static int check_key(const struct reader *reader, struct lbstate_error *error)
     return LBSTATE_OK;
 }
 
-/* Takes ownership of VALUE, which may be NULL for lack of memory. */
+/* Takes ownership of VALUE. */
 static int add_member(const struct reader *reader, json_t *object, const char *key, size_t line,
                       json_t *value, struct lbstate_error *error)
 {
     size_t n_members = json_object_size(object);
 
-    if (json_object_set_new_nocheck(object, key, value) != 0) {
-        return client_no_memory(error);
-    }
+    xjson_set_nocheck(object, key, value);
     if (json_object_size(object) == n_members) {
         return source_fail(&reader->source, line, error, "The key \"%s\" is there twice", key);
     }
@@ -203,7 +199,8 @@ static int pass_key(struct reader *reader, json_t *keys, struct lbstate_error *e
     }
     buffer_reset(&reader->key);
     buffer_append(&reader->key, token->text, token->size);
-    return buffer_string(&reader->key) != NULL ? pull(reader, error) : client_no_memory(error);
+    xalloc_string(&reader->key);
+    return pull(reader, error);
 }
 
 int reader_next(struct reader *reader, struct reader_item *ret_item, struct lbstate_error *error)
@@ -239,21 +236,14 @@ int reader_next(struct reader *reader, struct reader_item *ret_item, struct lbst
     return LBSTATE_OK;
 }
 
-int reader_enter(struct reader *reader, struct lbstate_error *error)
+void reader_enter(struct reader *reader)
 {
-    json_t *keys = NULL;
 
     assert(reader->has_item && is_collection(&reader->token));
     assert(reader->depth == reader->n_entered + 1);
-    if (reader->token.type == TOKEN_MAPPING) {
-        keys = json_object();
-        if (keys == NULL) {
-            return client_no_memory(error);
-        }
-    }
-    reader->entered[reader->n_entered++] = keys;
+    reader->entered[reader->n_entered++] =
+        reader->token.type == TOKEN_MAPPING ? xalloc_check(json_object()) : NULL;
     reader->has_item = false;
-    return LBSTATE_OK;
 }
 
 static struct input_part *parts_of(const struct reader *reader)
@@ -275,9 +265,8 @@ static int add_part(struct reader *reader, struct input_part part, struct lbstat
         part.confusable = confusable_find(token->text, token->size);
     }
     buffer_append(&reader->parts, &part, sizeof part);
-    if (buffer_failed(&reader->parts) || buffer_failed(&reader->keys)) {
-        return client_no_memory(error);
-    }
+    xalloc_check_buffer(&reader->parts);
+    xalloc_check_buffer(&reader->keys);
     reader->needs_lines |= part.line != parts_of(reader)->line || part.confusable != NULL;
     reader->value_size += token->size;
     if (reader->value_size > READER_SIZE_MAX) {
@@ -291,7 +280,7 @@ static int add_part(struct reader *reader, struct input_part part, struct lbstat
     return LBSTATE_OK;
 }
 
-/* Returns the scalar or the empty collection of TOKEN; NULL: no memory. */
+/* Returns the scalar or the empty collection of TOKEN, for xalloc_check(). */
 static json_t *make_value(const struct token *token)
 {
     switch (token->type) {
@@ -322,17 +311,15 @@ static int take_value(struct reader *reader, struct input_part part, json_t **re
 
 /* Adds the members of FROM that MAPPING lacks. json_object_update_missing() would hide a lack of
  * memory. */
-static int add_missing(json_t *mapping, json_t *from, struct lbstate_error *error)
+static void add_missing(json_t *mapping, json_t *from)
 {
     for (void *i = json_object_iter(from); i != NULL; i = json_object_iter_next(from, i)) {
         const char *key = json_object_iter_key(i);
 
-        if (json_object_get(mapping, key) == NULL &&
-            json_object_set_nocheck(mapping, key, json_object_iter_value(i)) != 0) {
-            return client_no_memory(error);
+        if (json_object_get(mapping, key) == NULL) {
+            xjson_set_nocheck(mapping, key, json_incref(json_object_iter_value(i)));
         }
     }
-    return LBSTATE_OK;
 }
 
 /* Replaces the merge key of MAPPING, which is at LINE, with the members of its value. That is a
@@ -348,10 +335,12 @@ static int merge(const struct reader *reader, json_t *mapping, size_t line,
     for (size_t i = 0; rv == LBSTATE_OK && i < n; i++) {
         json_t *from = json_is_array(value) ? json_array_get(value, i) : value;
 
-        rv = json_is_object(from)
-                 ? add_missing(mapping, from, error)
-                 : source_fail(&reader->source, line, error,
-                               "<< needs a mapping, such as *NAME, or a list of mappings");
+        if (json_is_object(from)) {
+            add_missing(mapping, from);
+        } else {
+            rv = source_fail(&reader->source, line, error,
+                             "<< needs a mapping, such as *NAME, or a list of mappings");
+        }
     }
     json_decref(value);
     return rv;
@@ -391,7 +380,8 @@ static int take_item(struct reader *reader, json_t *collection, size_t *merge_li
         return add_member(reader, collection, reader->keys.data + part.key, part.line, value,
                           error);
     }
-    return json_array_append_new(collection, value) == 0 ? LBSTATE_OK : client_no_memory(error);
+    xjson_append(collection, value);
+    return LBSTATE_OK;
 }
 
 /* Reads the value that the last token begins. pull() limits the recursion. */
@@ -407,10 +397,7 @@ static int take_value(struct reader *reader, struct input_part part, json_t **re
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    value = make_value(&reader->token);
-    if (value == NULL) {
-        return client_no_memory(error);
-    }
+    value = xalloc_check(make_value(&reader->token));
     while (has_items && rv == LBSTATE_OK) {
         rv = pull(reader, error);
         has_items = reader->token.type != TOKEN_END;
@@ -435,15 +422,13 @@ static int take_value(struct reader *reader, struct input_part part, json_t **re
 static struct input_lines *copy_lines(const struct reader *reader)
 {
     const size_t size = sizeof(struct input_lines) + reader->parts.size + reader->keys.size;
-    struct input_lines *lines = malloc(size);
+    struct input_lines *lines = xmalloc(size);
 
-    if (lines != NULL) {
-        lines->size = size;
-        lines->n_parts = count_parts(reader);
-        memcpy(lines->parts, reader->parts.data, reader->parts.size);
-        if (reader->keys.size > 0) {
-            memcpy(&lines->parts[lines->n_parts], reader->keys.data, reader->keys.size);
-        }
+    lines->size = size;
+    lines->n_parts = count_parts(reader);
+    memcpy(lines->parts, reader->parts.data, reader->parts.size);
+    if (reader->keys.size > 0) {
+        memcpy(&lines->parts[lines->n_parts], reader->keys.data, reader->keys.size);
     }
     return lines;
 }
@@ -465,13 +450,7 @@ int reader_take(struct reader *reader, struct input *ret_input, struct lbstate_e
         return rv;
     }
     assert(reader->depth == reader->n_entered);
-    if (reader->needs_lines) {
-        input.lines = copy_lines(reader);
-        if (input.lines == NULL) {
-            input_close(&input);
-            return client_no_memory(error);
-        }
-    }
+    input.lines = reader->needs_lines ? copy_lines(reader) : NULL;
     *ret_input = input;
     return LBSTATE_OK;
 }

@@ -9,7 +9,7 @@
  *
  * Each function returns an enum lbstate_code. LBSTATE_INVALID: the text is malformed or over a
  * limit; the message begins with "FILE:LINE: ". LBSTATE_REFUSED: the file can't be read.
- * LBSTATE_NO_MEMORY. After an error only reader_free() may be called. */
+ * After an error only reader_free() may be called. */
 #ifndef LBSTATE_CTL_READER_H
 #define LBSTATE_CTL_READER_H
 
@@ -73,7 +73,7 @@ void reader_free(struct reader *reader);
 int reader_next(struct reader *reader, struct reader_item *ret_item, struct lbstate_error *error);
 
 /* Enters the current item, which is a mapping or a list. */
-int reader_enter(struct reader *reader, struct lbstate_error *error);
+void reader_enter(struct reader *reader);
 
 /* Reads the current item whole. RET_INPUT is for input_close(). */
 int reader_take(struct reader *reader, struct input *ret_input, struct lbstate_error *error);

@@ -1,6 +1,7 @@
 #include "ctl/io/reader_anchors.h"
 
 #include "ctl/io/reader_token.h"
+#include "ctl/io/xjson.h"
 
 #include <assert.h>
 #include <string.h>
@@ -48,15 +49,14 @@ static bool is_collection(uint32_t type)
     return type == TOKEN_LIST || type == TOKEN_MAPPING;
 }
 
-/* A name that is used again stands for its latest value. False: no memory. */
-static bool add_name(struct anchors *anchors, const char *name)
+/* A name that is used again stands for its latest value. */
+static void add_name(struct anchors *anchors, const char *name)
 {
     if (anchors->starts == NULL) {
-        anchors->starts = json_object();
+        anchors->starts = xalloc_check(json_object());
     }
     anchors->names_size += strlen(name) + NAME_OVERHEAD_SIZE;
-    return json_object_set_new_nocheck(anchors->starts, name,
-                                       json_integer((json_int_t)anchors->tape.size)) == 0;
+    xjson_set_nocheck(anchors->starts, name, json_integer((json_int_t)anchors->tape.size));
 }
 
 static void end_collection(struct anchors *anchors)
@@ -77,8 +77,8 @@ int anchors_record(struct anchors *anchors, const struct source *source, const s
     if (name == NULL && anchors->n_open == 0) {
         return LBSTATE_OK;
     }
-    if (name != NULL && !add_name(anchors, name)) {
-        return client_no_memory(error);
+    if (name != NULL) {
+        add_name(anchors, name);
     }
     if (start + sizeof head + token->size + anchors->names_size > READER_ANCHORS_SIZE_MAX) {
         return source_fail(source, token->line, error,
@@ -88,9 +88,7 @@ int anchors_record(struct anchors *anchors, const struct source *source, const s
     }
     buffer_append(&anchors->tape, &head, sizeof head);
     buffer_append(&anchors->tape, token->text, token->size);
-    if (buffer_failed(&anchors->tape)) {
-        return client_no_memory(error);
-    }
+    xalloc_check_buffer(&anchors->tape);
     if (is_collection(head.type)) {
         assert(anchors->n_open <= READER_DEPTH_MAX);
         anchors->open[anchors->n_open++] = start;
@@ -135,7 +133,7 @@ bool anchors_is_in_alias(const struct anchors *anchors)
     return anchors->at < anchors->end;
 }
 
-int anchors_repeat(struct anchors *anchors, struct token *ret_token, struct lbstate_error *error)
+void anchors_repeat(struct anchors *anchors, struct token *ret_token)
 {
     const struct head head = read_head(anchors, anchors->at);
     const size_t size = is_collection(head.type) ? 0 : head.size;
@@ -143,13 +141,9 @@ int anchors_repeat(struct anchors *anchors, struct token *ret_token, struct lbst
     assert(anchors_is_in_alias(anchors));
     buffer_reset(&anchors->text);
     buffer_append(&anchors->text, anchors->tape.data + anchors->at + sizeof head, size);
-    if (buffer_string(&anchors->text) == NULL) {
-        return client_no_memory(error);
-    }
     anchors->at += sizeof head + size;
     *ret_token = (struct token){.type = (enum token_type)head.type,
-                                .text = anchors->text.data,
+                                .text = xalloc_string(&anchors->text),
                                 .size = size,
                                 .line = anchors->line};
-    return LBSTATE_OK;
 }

@@ -49,6 +49,6 @@ int anchors_begin_alias(struct anchors *anchors, const struct source *source, co
 /* True: the next token comes from anchors_repeat(). */
 bool anchors_is_in_alias(const struct anchors *anchors);
 
-int anchors_repeat(struct anchors *anchors, struct token *ret_token, struct lbstate_error *error);
+void anchors_repeat(struct anchors *anchors, struct token *ret_token);
 
 #endif

@@ -2,6 +2,7 @@
  * and is slow. base/json_read.h needs the whole text in memory, and knows no lines of values. */
 #include "base/confusable.h"
 #include "base/utf8.h"
+#include "base/xalloc.h"
 #include "ctl/io/reader_token.h"
 
 #include <assert.h>
@@ -321,11 +322,8 @@ int json_tokens_next(struct json_tokens *tokens, struct source *source, struct t
     if (s.rv != LBSTATE_OK) {
         return s.rv;
     }
-    token.text = buffer_string(&tokens->text);
+    token.text = xalloc_string(&tokens->text);
     token.size = tokens->text.size;
-    if (token.text == NULL) {
-        return client_no_memory(error);
-    }
     *ret_token = token;
     return LBSTATE_OK;
 }

@@ -1,6 +1,7 @@
 #include "ctl/io/reader_source.h"
 
 #include "base/utf8.h"
+#include "base/xalloc.h"
 #include "ctl/io/reader.h"
 #include "ctl/io/spool.h"
 
@@ -34,7 +35,7 @@ int source_fail(const struct source *source, size_t line, struct lbstate_error *
 static int fail_to_read(const struct source *source, struct lbstate_error *error)
 {
     if (errno == ENOMEM) {
-        return client_no_memory(error);
+        xalloc_die();
     }
     return client_fail(error, LBSTATE_REFUSED, "%s: %s", source->name, strerror(errno));
 }
@@ -83,15 +84,16 @@ static const char *temporary_folder(void)
 }
 
 /* Adds to the copy of a pipe. A failure of the temporary file matters only to source_rewind(). */
-static int copy(struct source *source, const void *data, size_t size, struct lbstate_error *error)
+static void copy(struct source *source, const void *data, size_t size)
 {
     source->copy_size += size;
     if (source->copy_size <= HEAD_SIZE_MAX) {
         buffer_append(&source->head, data, size);
-        return buffer_failed(&source->head) ? client_no_memory(error) : LBSTATE_OK;
+        xalloc_check_buffer(&source->head);
+        return;
     }
     if (source->spill_errno != 0) {
-        return LBSTATE_OK;
+        return;
     }
     if (source->spill == NULL) {
         source->spill = spool_open_file(temporary_folder());
@@ -100,7 +102,6 @@ static int copy(struct source *source, const void *data, size_t size, struct lbs
         fwrite(data, 1, size, source->spill) != size || fflush(source->spill) != 0) {
         source->spill_errno = errno;
     }
-    return LBSTATE_OK;
 }
 
 /* Appends to source->raw from the copy or the file. RET_SIZE is 0 only at the end of the file. */
@@ -122,7 +123,7 @@ static int read_raw(struct source *source, size_t *ret_size, struct lbstate_erro
         if (ferror(from)) {
             rv = fail_to_read(source, error);
         } else if (from == source->file && source->start < 0 && size > 0) {
-            rv = copy(source, to, size, error);
+            copy(source, to, size);
         }
     }
     source->offset += size;

@@ -1,5 +1,6 @@
 /* Tokens of YAML, from libyaml. */
 #include "base/confusable.h"
+#include "base/xalloc.h"
 #include "ctl/io/reader_token.h"
 
 #include <string.h>
@@ -110,7 +111,7 @@ static int fail(struct yaml_tokens *tokens, struct lbstate_error *error)
         return tokens->read_rv;
     }
     if (parser->error == YAML_MEMORY_ERROR || parser->problem == NULL) {
-        return client_no_memory(error);
+        xalloc_die();
     }
     if (parser->error != YAML_READER_ERROR) {
         return fail_on_syntax(tokens, error);
@@ -240,7 +241,10 @@ static int parse_token(struct yaml_tokens *tokens, struct token *ret_token, cons
     *ret_anchor = NULL;
     rv = anchors_begin_alias(&tokens->anchors, tokens->source, anchor_of(event),
                              event->start_mark.line + 1, error);
-    return rv != LBSTATE_OK ? rv : anchors_repeat(&tokens->anchors, ret_token, error);
+    if (rv == LBSTATE_OK) {
+        anchors_repeat(&tokens->anchors, ret_token);
+    }
+    return rv;
 }
 
 /* To YAML, {a: 1,2} has the key "2", and {a:1} has the key "a:1", each with the value null. The
@@ -256,11 +260,11 @@ int yaml_tokens_next(struct yaml_tokens *tokens, struct source *source, struct t
 {
     const char *anchor = NULL;
     struct token token = {.text = ""};
-    int rv;
+    int rv = LBSTATE_OK;
 
     if (!tokens->is_started) {
         if (yaml_parser_initialize(&tokens->parser) != 1) {
-            return client_no_memory(error);
+            xalloc_die();
         }
         yaml_parser_set_input(&tokens->parser, read_text, tokens);
         yaml_parser_set_encoding(&tokens->parser, YAML_UTF8_ENCODING);
@@ -268,8 +272,11 @@ int yaml_tokens_next(struct yaml_tokens *tokens, struct source *source, struct t
     }
     tokens->source = source;
     tokens->error = error;
-    rv = anchors_is_in_alias(&tokens->anchors) ? anchors_repeat(&tokens->anchors, &token, error)
-                                               : parse_token(tokens, &token, &anchor, error);
+    if (anchors_is_in_alias(&tokens->anchors)) {
+        anchors_repeat(&tokens->anchors, &token);
+    } else {
+        rv = parse_token(tokens, &token, &anchor, error);
+    }
     if (rv != LBSTATE_OK) {
         return rv;
     }

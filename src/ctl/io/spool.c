@@ -1,5 +1,7 @@
 #include "ctl/io/spool.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -12,7 +14,6 @@ FILE *spool_open_file(const char *folder)
 {
     char path[PATH_MAX];
     int n = snprintf(path, sizeof path, "%s/lbctl-XXXXXX", folder);
-    FILE *file;
     int fd;
 
     if (n < 0 || (size_t)n >= sizeof path) {
@@ -24,12 +25,7 @@ FILE *spool_open_file(const char *folder)
         return NULL;
     }
     unlink(path);
-    file = fdopen(fd, "w+");
-    if (file == NULL) {
-        close(fd);
-        errno = ENOMEM;
-    }
-    return file;
+    return xalloc_check(fdopen(fd, "w+"));
 }
 
 const char *spool_folder(const char *fallback)
@@ -68,8 +64,8 @@ struct spool_span spool_add(struct spool *spool, const void *data, size_t size)
     const struct spool_span span = {.offset = spool->file_size + spool->tail.size, .size = size};
 
     buffer_append(&spool->tail, data, size);
-    if (spool->tail.size > SPOOL_MEMORY_SIZE && !spool->lacks_file &&
-        !buffer_failed(&spool->tail)) {
+    xalloc_check_buffer(&spool->tail);
+    if (spool->tail.size > SPOOL_MEMORY_SIZE && !spool->lacks_file) {
         write_tail(spool);
     }
     return span;
@@ -80,7 +76,7 @@ void spool_read(struct spool *spool, struct spool_span span, struct buffer *out)
     char *to;
     ssize_t n;
 
-    if (span.size == 0 || buffer_failed(&spool->tail) || spool->read_errno != 0) {
+    if (span.size == 0 || spool->read_errno != 0) {
         return;
     }
     if (span.offset >= spool->file_size) {
@@ -88,10 +84,7 @@ void spool_read(struct spool *spool, struct spool_span span, struct buffer *out)
         buffer_append(out, spool->tail.data + (span.offset - spool->file_size), span.size);
         return;
     }
-    to = buffer_reserve(out, span.size);
-    if (to == NULL) {
-        return;
-    }
+    to = xalloc_check(buffer_reserve(out, span.size));
     n = pread(fileno(spool->file), to, span.size, (off_t)span.offset);
     if (n == (ssize_t)span.size) {
         out->size += span.size;
@@ -106,5 +99,5 @@ int spool_check(const struct spool *spool, struct lbstate_error *error)
         return client_fail(error, LBSTATE_REFUSED, "Can't read a temporary file: %s",
                            strerror(spool->read_errno));
     }
-    return buffer_failed(&spool->tail) ? client_no_memory(error) : LBSTATE_OK;
+    return LBSTATE_OK;
 }

@@ -1,7 +1,7 @@
 /* spool.h - keeps bytes for later in a temporary file, so that they need no memory.
  *
  * The first SPOOL_MEMORY_SIZE bytes need no file. If the file can't be made or written, all further
- * bytes stay in memory. Callers needn't check each call: after a failure the spool adds and reads
+ * bytes stay in memory. Callers needn't check each call: after a failed read the spool reads
  * nothing, and spool_check() returns the error. */
 #ifndef LBSTATE_CTL_SPOOL_H
 #define LBSTATE_CTL_SPOOL_H
@@ -33,7 +33,7 @@ struct spool_span spool_add(struct spool *spool, const void *data, size_t size);
 /* Appends the bytes of SPAN to OUT. */
 void spool_read(struct spool *spool, struct spool_span span, struct buffer *out);
 
-/* LBSTATE_NO_MEMORY. LBSTATE_REFUSED: the file couldn't be read. */
+/*  LBSTATE_REFUSED: the file couldn't be read. */
 int spool_check(const struct spool *spool, struct lbstate_error *error);
 
 /* Returns $TMPDIR, or else FALLBACK. */

@@ -15,6 +15,14 @@ static inline void xjson_set(json_t *object, const char *key, json_t *value)
     }
 }
 
+/* KEY needn't be UTF-8. */
+static inline void xjson_set_nocheck(json_t *object, const char *key, json_t *value)
+{
+    if (json_object_set_new_nocheck(object, key, value) != 0) {
+        xalloc_die();
+    }
+}
+
 static inline void xjson_append(json_t *array, json_t *value)
 {
     if (json_array_append_new(array, value) != 0) {

@@ -6,11 +6,15 @@
 #include "test/lib/cmocka_all.h"
 #include "test/lib/ctl_run.h"
 #include "test/lib/fake_incus.h"
+#include "test/lib/temp_dir.h"
 
+#include <limits.h>
 #include <locale.h>
 #include <setjmp.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define ALLOCATIONS_MAX 20000
 
@@ -27,6 +31,11 @@ static struct {
 } process;
 
 static unsigned n_exits;
+
+/* What a run must print before an exit if it has sent a request. May be NULL. */
+static const char *report;
+static unsigned n_reports;
+static unsigned n_lost;
 
 enum ctl_exit __real_ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err);
 enum ctl_exit __wrap_ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err);
@@ -76,6 +85,8 @@ static int start(void **state)
 {
     (void)state;
     n_exits = 0;
+    n_reports = n_lost = 0;
+    report = NULL;
     fake_incus_start(&incus);
     fake_incus_add(&incus, "-", "/1.0/projects/default", "{\"name\":\"default\"}");
     fake_incus_add(&incus, "default", "/1.0/networks/ovn0",
@@ -168,13 +179,16 @@ static void assert_survives(const char *input, const char *const *words)
 
     /* What is kept for good is made by the first run, and what a repetition
      * changes isn't changed any more by the second. */
-    assert_int_equal(run(input, words, &expected), 0);
+    if (run(input, words, &expected) != 0) {
+        fail_msg("%s", expected);
+    }
     free(expected);
     n_left = -allocation_n_live();
     assert_int_equal(run(input, words, &expected), 0);
     n_left += allocation_n_live() - 1;
     do {
         long n_live = allocation_n_live();
+        const size_t n_requests = fake_daemon_n_requests(incus.daemon);
         char *printed;
         int rv;
 
@@ -185,6 +199,11 @@ static void assert_survives(const char *input, const char *const *words)
         if (rv != 0 ? !is_told(rv, failure, printed) : strcmp(printed, expected) != 0) {
             fail_msg("%s %s, allocation %u (%s): exit code %d: %s", words[0], words[1], n,
                      failure == ALLOCATION_OURS ? "ours" : "a library's", rv, printed);
+        }
+        if (process.has_exited && report != NULL &&
+            fake_daemon_n_requests(incus.daemon) > n_requests) {
+            n_reports += strstr(printed, report) != NULL;
+            n_lost += strstr(printed, report) == NULL;
         }
         free(printed);
         n_exits += process.has_exited;
@@ -249,8 +268,10 @@ static void imports(void **state)
         "\"config\":{\"target_address\":\"::4\"},\"ports\":[{\"listen_port\":\"80\"}]}]}}";
 
     (void)state;
+    report = "\"failures\":";
     ASSERT_SURVIVES(json, "import", "-", "--connections", "1", "-f", "json");
-    assert_int_equal(n_exits, 0); /* An exit would lose the report of what was sent. */
+    assert_true(n_reports > 0);
+    assert_int_equal(n_lost, 0);
 }
 
 static void dumps(void **state)
@@ -279,8 +300,41 @@ static void dumps(void **state)
         "INSERT INTO networks_forwards_config VALUES(1,'target_address','10.0.0.1');COMMIT;";
 
     (void)state;
+    report = "\"failures\":";
     ASSERT_SURVIVES(dump, "import", "--incus-dump", "-", "--connections", "1", "-f", "json");
-    assert_int_equal(n_exits, 0);
+    assert_true(n_reports > 0);
+    assert_int_equal(n_lost, 0);
+}
+
+static void applies(void **state)
+{
+    (void)state;
+    ASSERT_SURVIVES("- {kind: project, name: p, config: &a {user.a: b}}\n"
+                    "- {kind: network, name: n, type: ovn, config: *a}\n",
+                    "apply", "-", "-f", "json");
+    assert_true(n_exits > 0);
+}
+
+static void an_export_leaves_no_temporary_file(void **state)
+{
+    char *folder = temp_dir_new();
+    char path[PATH_MAX];
+
+    (void)state;
+    snprintf(path, sizeof path, "%s/all.yaml", folder);
+    fake_incus_add(&incus, "default", "/internal/export", "{\"projects\":[{\"name\":\"p\"}]}");
+    for (unsigned n = 0; n < ALLOCATIONS_MAX && access(path, F_OK) != 0; n++) {
+        char *printed;
+
+        allocation_fail_after(n);
+        run(NULL, (const char *const[]){"export", path, NULL}, &printed);
+        n_exits += process.has_exited;
+        free(printed);
+    }
+    assert_true(n_exits > 0);
+    assert_int_equal(unlink(path), 0);
+    assert_int_equal(rmdir(folder), 0);
+    free(folder);
 }
 
 int main(void)
@@ -291,6 +345,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(changes, start, stop),
         cmocka_unit_test_setup_teardown(imports, start, stop),
         cmocka_unit_test_setup_teardown(dumps, start, stop),
+        cmocka_unit_test_setup_teardown(applies, start, stop),
+        cmocka_unit_test_setup_teardown(an_export_leaves_no_temporary_file, start, stop),
     };
 
     (void)setlocale(LC_CTYPE, "C.UTF-8");

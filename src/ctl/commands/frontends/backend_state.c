@@ -166,7 +166,7 @@ int backend_state_of_load_balancer(struct ctl *ctl, json_t **ret_backends,
 }
 
 /* Returns the marks of MARKED, from backend_state_new_marked(), as a string with JSON, which needs a
- * tenth of the memory. NULL: no memory. */
+ * tenth of the memory. The result is for xjson_set(). */
 static json_t *new_packed(json_t *marked)
 {
     json_t *packed;

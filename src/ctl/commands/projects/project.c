@@ -1,3 +1,4 @@
+#include "base/xalloc.h"
 #include "ctl/commands/added_fields.h"
 #include "ctl/commands/create.h"
 #include "ctl/commands/edit.h"
@@ -167,10 +168,10 @@ static int path_of(struct ctl *ctl, const char *name, char **ret_path, struct lb
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    rv = asprintf(ret_path, "%s%s", path,
-                  ctl->arguments->values[OPTION_FORCE] != NULL ? "?force=1" : "") < 0
-             ? client_no_memory(error)
-             : LBSTATE_OK;
+    if (asprintf(ret_path, "%s%s", path,
+                 ctl->arguments->values[OPTION_FORCE] != NULL ? "?force=1" : "") < 0) {
+        xalloc_die();
+    }
     free(path);
     return rv;
 }

@@ -3,6 +3,7 @@
 
 #include "base/buffer.h"
 #include "base/utf8.h"
+#include "base/xalloc.h"
 #include "client/saved.h"
 #include "ctl/commands/record.h"
 #include "ctl/folder.h"
@@ -32,8 +33,8 @@ static int read_name(FILE *file, const char *path, char **ret_name, struct lbsta
             error, LBSTATE_INVALID,
             "The file %s doesn't contain the name of a project. Remove it, or use --project", path);
     }
-    *ret_name = strdup(text);
-    return *ret_name != NULL ? LBSTATE_OK : client_no_memory(error);
+    *ret_name = xstrdup(text);
+    return LBSTATE_OK;
 }
 
 static int read_file(const char *path, char **ret_name, struct lbstate_error *error)
@@ -65,13 +66,12 @@ int project_current(const struct ctl *ctl, char **ret_name, struct lbstate_error
         name = json_string_value(json_object_get(ctl->saved, "project"));
     }
     if (name != NULL) {
-        *ret_name = strdup(name);
-        return *ret_name != NULL ? LBSTATE_OK : client_no_memory(error);
+        *ret_name = xstrdup(name);
+        return LBSTATE_OK;
     }
     if (ctl->remote == NULL && saved_append_folder(&path)) {
         buffer_append_string(&path, "/project");
-        rv = buffer_string(&path) != NULL ? read_file(path.data, ret_name, error)
-                                          : client_no_memory(error);
+        rv = read_file(xalloc_string(&path), ret_name, error);
     }
     buffer_close(&path);
     return rv;

@@ -298,9 +298,7 @@ static int print_item(struct ctl *ctl, const json_t *item, json_int_t previous,
     } else {
         append_line(&text, item, append_subject);
     }
-    if (!field_changes_append(&text, json_object_get(item, "fields"))) {
-        xalloc_die();
-    }
+    field_changes_append(&text, json_object_get(item, "fields"));
     if (json_object_get(item, "reason") != NULL) {
         append_line(&text, item, append_reason);
     }

@@ -1,5 +1,6 @@
 #include "ctl/commands/server/history_read.h"
 
+#include "base/xalloc.h"
 #include "client/call.h"
 #include "client/path.h"
 #include "ctl/io/format.h"
@@ -25,13 +26,11 @@ static int request_page(struct history_reader *reader, struct lbstate_response *
     int rv;
 
     buffer_append_string(&target, "/2.0/history");
-    request.path = buffer_string(&reader->query);
-    buffer_append_string(&target, request.path != NULL ? request.path : "");
+    buffer_append_string(&target, xalloc_string(&reader->query));
     path_add_query(&target, "problems", reader->problems);
     path_add_query(&target, "cursor", json_string_value(json_object_get(reader->page, "next")));
-    request.path = request.path != NULL ? buffer_string(&target) : NULL;
-    rv = request.path != NULL ? client_call(reader->ctl->client, &request, false, response, problem)
-                              : client_no_memory(&problem->error);
+    request.path = xalloc_string(&target);
+    rv = client_call(reader->ctl->client, &request, false, response, problem);
     buffer_close(&target);
     return rv;
 }

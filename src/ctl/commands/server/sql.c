@@ -167,7 +167,7 @@ static int run_query(struct ctl *ctl, struct lbstate_error *error)
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    text = xalloc_check(record_text(body));
+    text = record_text(body);
     json_decref(body);
     request.body = text;
     rv = record_call(ctl, &request, &answer, error);

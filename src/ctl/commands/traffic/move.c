@@ -62,7 +62,7 @@ static int send_order(struct move *move, const char *taker, struct lbstate_error
     if (object == NULL) {
         return client_fail(error, LBSTATE_INVALID, "The name of the member isn't UTF-8");
     }
-    body = xalloc_check(record_text(object));
+    body = record_text(object);
     json_decref(object);
     rv = lbstate_path(&path, error, "2.0", "networks", ctl->arguments->words[0],
                       move->reader.collection, move->address, "move", NULL);

@@ -85,7 +85,7 @@ static int read_dump_n(struct dump_data *data, const char *text, size_t size,
     int rv;
 
     assert_non_null(ctl.in);
-    assert_int_equal(import_report_init(&report, &ctl, error), LBSTATE_OK);
+    import_report_init(&report, &ctl);
     rv = data->records_max != 0 ? import_survey(&survey, walk, &file, 1, error)
                                 : import_walk(&walk, &file, 1, error);
     data->inexact = json_incref(report.notes[NOTE_INEXACT]);

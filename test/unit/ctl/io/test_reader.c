@@ -272,7 +272,7 @@ static void aliases_are_expanded(void **state)
     /* The anchor may be in a skipped item. A copy has the line of its alias. */
     open_reader(skipping, strlen(skipping));
     next(READER_LIST);
-    assert_int_equal(reader_enter(reader, &error), LBSTATE_OK);
+    reader_enter(reader);
     next(READER_MAPPING);
     next(READER_MAPPING);
     assert_int_equal(reader_take(reader, &input, &error), LBSTATE_OK);
@@ -349,12 +349,12 @@ static void items_are_entered_taken_or_skipped(void **state)
         next(READER_END);
         assert_int_equal(reader_rewind(reader, &error), LBSTATE_OK);
         next(READER_MAPPING);
-        assert_int_equal(reader_enter(reader, &error), LBSTATE_OK);
+        reader_enter(reader);
         assert_string_equal(next(READER_MAPPING).key, "skip");
         item = next(READER_LIST);
         assert_string_equal(item.key, "list");
         assert_int_equal(item.line, 2);
-        assert_int_equal(reader_enter(reader, &error), LBSTATE_OK);
+        reader_enter(reader);
         assert_null(next(READER_SCALAR).key);
         next(READER_MAPPING);
         assert_int_equal(reader_take(reader, &input, &error), LBSTATE_OK);
@@ -372,7 +372,7 @@ static void items_are_entered_taken_or_skipped(void **state)
 static void read_numbered(size_t n)
 {
     next(READER_LIST);
-    assert_int_equal(reader_enter(reader, &error), LBSTATE_OK);
+    reader_enter(reader);
     for (size_t i = 0; i < n; i++) {
         struct input input;
 
