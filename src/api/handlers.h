@@ -77,7 +77,7 @@ void handle_watch_get(struct api_call *call);
 void handle_internal_cluster_changes_get(struct api_call *call);
 void handle_internal_cluster_records_get(struct api_call *call);
 
-/* traffic/: reports.c, member.c, rebalance.c, roster.c, roster_health.c, status.c */
+/* traffic/: reports.c, member_addresses.c, rebalance.c, roster.c, roster_health.c, status.c */
 void handle_traffic_lease_get(struct api_call *call);
 void handle_traffic_lease_post(struct api_call *call);
 void handle_traffic_health_get(struct api_call *call);
@@ -134,6 +134,7 @@ void handle_metrics_get(struct api_call *call);
 /* internal.c */
 void handle_ready_get(struct api_call *call);
 void handle_revision_get(struct api_call *call);
+void handle_export_get(struct api_call *call);
 void handle_sql_get(struct api_call *call);
 void handle_sql_post(struct api_call *call);
 

@@ -1,11 +1,15 @@
-/* internal.c - /internal/ready and /internal/revision. */
+/* internal.c - /internal/ready, /internal/revision and /internal/export. */
 #include "api/handlers.h"
 
 #include "api/cluster/cluster_health.h"
+#include "api/document.h"
 #include "api/response.h"
 #include "api/relay/answer_cache.h"
 #include "api/relay/relay.h"
 #include "node/node.h"
+#include "records/backup/export.h"
+
+#include <string.h>
 
 void handle_ready_get(struct api_call *call)
 {
@@ -57,4 +61,21 @@ void handle_revision_get(struct api_call *call)
         call->topic = ANSWER_TOPIC_NONE;
         api_submit(call, request, "revision_get", &type);
     }
+}
+
+/* Answers with the document of records/backup/export.h. With consistency=local the document is read from
+ * this member's database without waiting for changes, which needs no majority. */
+void handle_export_get(struct api_call *call)
+{
+    /* Not "project": released versions of `lbctl import` send that, and expect all records. */
+    const char *given = http_query_get(call->http, "only-project");
+    const char *project = given == NULL ? "" : given;
+    const size_t size = sizeof(struct store_export_request) + strlen(project) + 1;
+    struct store_export_request *r = api_alloc(call, size);
+
+    if (r == NULL) {
+        return;
+    }
+    memcpy(r->project, project, strlen(project) + 1);
+    document_send(call, "export", store_export, &r->document, size);
 }

@@ -1,6 +1,5 @@
 /* routes.c - all routes of the API, in one table. */
 #include "api/records/collection.h"
-#include "api/records/export.h"
 #include "api/handlers.h"
 #include "api/route.h"
 

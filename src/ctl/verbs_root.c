@@ -1,7 +1,63 @@
 /* The first level of the table of verbs. */
-#include "ctl/files/apply_notes.h"
-#include "ctl/files/transfer_notes.h"
 #include "ctl/verbs.h"
+
+#define NOTES_OF_EXPORT                                                                            \
+    "Saves all projects, networks, load balancers, forwards, floating addresses, cluster\n"        \
+    "groups, trusted certificates and the server's settings, as of one moment, for `lbctl\n"       \
+    "import`. An existing FILE is replaced once the new one is complete. Without FILE, or with\n"  \
+    "-, writes to standard output.\n"                                                              \
+    "\n"                                                                                           \
+    "A FILE *.yaml or *.yml gets YAML, which `lbctl apply` reads, too. Any other gets JSON.\n"     \
+    "--format yaml writes shorter documents, only for `lbctl apply`. They are no exact backup.\n"  \
+    "--project saves only that project, its networks with their records, and their uplinks.\n"     \
+    "--local saves this member's own copy, which needs no majority of the members, and shows\n"    \
+    "the time of its newest change."
+
+#define NOTES_OF_IMPORT                                                                            \
+    "A FILE (-: standard input) is JSON or YAML: an export of `lbctl export`, a preseed of\n"      \
+    "Incus, or what Incus' API returns: an array of projects, an array of networks, an\n"          \
+    "object whose keys are PROJECT/NETWORK and whose values are arrays of load balancers,\n"       \
+    "or one object with any of these as \"projects\", \"networks\" and \"load_balancers\",\n"      \
+    "and in the form of load balancers \"forwards\" and floating \"addresses\".\n"                 \
+    "\n"                                                                                           \
+    "With --incus-dump, a FILE is the output of `incus admin sql global .dump` or of `lbctl\n"     \
+    "sql .dump`. A dump of Incus may not be exact for text with several line ends; the\n"          \
+    "import names each such record.\n"                                                             \
+    "\n"                                                                                           \
+    "Records of exports, dumps and Incus' API are stored as they are. Other records are\n"         \
+    "checked and completed like new ones. Unmanaged, pending, macvlan and sriov networks\n"        \
+    "are skipped. --dry-run makes the same checks and changes nothing.\n"                          \
+    "\n"                                                                                           \
+    "Nothing is sent unless all files are well-formed and, with --project, contain no other\n"     \
+    "project. An error with one record doesn't stop the others. An existing record is kept:\n"     \
+    "if it differs, that is an error, unless --update replaces it. An interrupted import\n"        \
+    "can be repeated."
+
+#define NOTES_OF_APPLY                                                                             \
+    "A FILE (-: standard input) has YAML or JSON documents, in any order. A DIRECTORY stands\n"    \
+    "for its files *.yaml, *.yml and *.json, and those of its subdirectories. A document is\n"     \
+    "a record, or a list of records. Its kind is server, cluster-group, certificate, project,\n"   \
+    "network, load-balancer, forward or address:\n"                                                \
+    "\n"                                                                                           \
+    "  kind: load-balancer\n"                                                                      \
+    "  network: lan\n"                                                                             \
+    "  listen_address: 192.0.2.80\n"                                                               \
+    "  backends:\n"                                                                                \
+    "  - {name: a, target_address: 192.0.2.4, target_port: 8080}\n"                                \
+    "  ports:\n"                                                                                   \
+    "  - {protocol: tcp, listen_port: 80, target_backend: [a]}\n"                                  \
+    "\n"                                                                                           \
+    "`lbctl export --format yaml` prints the existing records in this form.\n"                     \
+    "\n"                                                                                           \
+    "Nothing is changed unless all records are valid. Up to 1,000 changes and 1 MiB are\n"         \
+    "one transaction. Values that the daemon filled in stay, and so does the state of a\n"         \
+    "backend if the file names none. With --project, only uplinks may name another project,\n"     \
+    "and --prune deletes only in that one. A record that exists already joins the set of --set\n"  \
+    "only with --adopt."
+
+#define NOTES_OF_DIFF                                                                              \
+    "Takes the same files as `lbctl apply`, and changes nothing. The daemon checks each\n"         \
+    "change. The exit code is 0 if the records match the files, and 5 if they differ."
 
 static const struct verb root_verbs[] = {
     {.name = "network",

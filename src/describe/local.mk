@@ -1,8 +1,7 @@
 # Included by the Makefile.am at the top.
 noinst_PROGRAMS += src/describe/describe
 src_describe_describe_SOURCES = src/describe/describe.h src/describe/main.c src/describe/page.c \
-	src/describe/findings.c src/describe/schema.c src/describe/field_rules.h \
-	src/describe/field_rules.c src/describe/settings.c
+	src/describe/findings.c src/describe/schema.c src/describe/settings.c
 src_describe_describe_LDADD = $(ctl_libraries)
 $(src_describe_describe_OBJECTS): $(client_header) $(entity_kinds) $(entity_mappers)
 apply_schema = src/describe/apply.schema.json

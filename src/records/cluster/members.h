@@ -23,7 +23,7 @@ struct store_member_claim {
 /* An update. Texts that are NULL, and lists whose has_ member is false, stay as they are. */
 struct store_member_change {
     const char *address;
-    const struct store_member_claim *claims; /* With ADDRESS: see member_swap.h. */
+    const struct store_member_claim *claims; /* With ADDRESS: for members that exchange theirs. */
     size_t n_claims;
     const char *key_pin;
     const char *next_key_pin;
