@@ -1,5 +1,7 @@
 """The lbtrafficd of the previous release and this one take over from each other."""
+import json
 import pathlib
+import re
 import time
 
 import pytest
@@ -28,7 +30,7 @@ def shared_site(released, keep):
 
 def test_a_node_returns_with_both_daemons(keep_for_test, released):
     """The previous release reads what this lbtrafficd has reported. This test and the next
-    four come first, so that the shared site doesn't run beside theirs."""
+    five come first, so that the shared site doesn't run beside theirs."""
     def install(folder):
         restart(node, folder, lambda: node.member.restart(Release.in_folder(folder)))
 
@@ -127,6 +129,67 @@ def test_findings_pass_between_the_releases(keep_for_test, released):
     restart(n1, current)
     await_codes(n1, "", LEVEL, LEVEL)
     site.serve(site.backends)
+
+
+def shape_of(value):
+    """Keeps the members, texts, booleans and nulls. Numbers are mostly times and revisions."""
+    if isinstance(value, dict):
+        return {key: shape_of(each) for key, each in value.items()}
+    if isinstance(value, list):
+        return [shape_of(each) for each in value]
+    return "number" if type(value) is int else value
+
+
+def test_the_status_and_the_answers_are_equal(keep_for_test, released):
+    """Each lbctl reads the daemons of each release."""
+    def run(folder, *words):
+        result = node.attempt(folder / "lbctl", "--socket", node.socket, *words)
+        if "json" in words:
+            return result.returncode, shape_of(json.loads(result.stdout))
+        return result.returncode, re.sub(r"(\d+ +\| failed, )?\d+ s ago *|[\d.]+ ms|[\d:]+ UTC", "",
+                                         result.stdout)
+
+    def read(folder):
+        commands = [["status"]] + [
+            ["lb", verb, "lan", address] for verb in ("info", "check") for address in addresses]
+        found = {" ".join(words + form): run(folder, *words, *form)
+                 for words in commands for form in ([], ["-f", "json"])}
+        found["lb list"] = run(folder, "lb", "list", "lan")
+        path = f"/internal/traffic/members/{node.member.name}/addresses/{addresses[0]}"
+        for method, question in ("GET", "backends"), ("POST", "check"), ("POST", "visit"):
+            found[question] = shape_of(node.request(method, f"{path}/{question}"))
+        return found
+
+    def await_equal(expected, folder):
+        def attempt():
+            wanted, found = expected(), read(folder)
+            differences = {key: (wanted[key], found[key]) for key in found
+                           if wanted[key] != found[key]}
+            if differences:
+                raise Failure(str(differences))
+            return found
+        return wait_for("equal results", attempt)
+
+    site = Site(keep_for_test(running_lab(released)), 1)
+    node, (b1, b2, b3), current = site.node, site.backends, pathlib.Path.cwd()
+    site.add_network()
+    addresses = [site.serve([b1, b2, b3], config=CHECKED),
+                 site.create([b1], config=CHECKED | {"healthcheck.port": "1"})]
+    site.create([b1], config={"traffic.staged": "true"})
+    site.write("PATCH", f"networks/lan/load-balancers/{addresses[0]}", {"backends": [
+        backend(b1, weight=2), backend(b2, backup=True), backend(b3, state="drain")]})
+    await_text("the status", lambda: node.lbctl("status"), "Offline backends: 2", "drained",
+               "No machine answers")
+
+    step("this lbctl reads the previous daemons")
+    before = await_equal(lambda: read(released), current)
+    status = before["status -f json"][1]
+    assert [key for key, value in status.items() if value == []] == []
+
+    step("both read these daemons")
+    restart(node, current, lambda: node.member.restart(Release.in_folder(current)))
+    await_equal(lambda: before, current)
+    await_equal(lambda: before, released)
 
 
 def test_connections_move_between_the_releases(keep_for_test, released):
