@@ -23,6 +23,7 @@
 //generate-database:mapper json -e rpc_step *
 //generate-database:mapper json -e rpc_check_state *
 //generate-database:mapper json -e rpc_check *
+//generate-database:mapper json -e rpc_connections *
 //generate-database:mapper json -e rpc_listing *
 
 struct rpc_question {
@@ -162,6 +163,15 @@ struct rpc_check {
     bool has_steps;         //db: json=no
     struct rpc_step *steps; //db: if=has_steps
     size_t n_steps;
+};
+
+/* -- RPC_CONNECTIONS ------------------------------------------------------- */
+
+/* One page, without "connections" and "diverted" (src/traffic/output/host_counts.h). */
+struct rpc_connections {
+    int64_t revision; /* Of the node's records. */
+    int64_t read_ms;  /* When the counters were read, on its monotonic clock. */
+    const char *next; /* The first listen address of the next page; "": there is none. */
 };
 
 /* -- RPC_LISTING ----------------------------------------------------------- */

@@ -1,5 +1,6 @@
 #include "traffic/output/host_counts.h"
 
+#include "entity/rpc_body.mapper.h"
 #include "traffic/flows/tally.h"
 #include "traffic/plan/diversion.h"
 
@@ -78,9 +79,9 @@ void host_counts_write(struct json_writer *w, const struct vips *vips, const str
     char next[IP_TEXT_SIZE] = "";
     struct ip last = {0};
     struct ip end = {0}; /* NEXT as an address. */
+    const struct rpc_connections page = {
+        .revision = vips->catalog.revision, .read_ms = (int64_t)counts->read_ms, .next = next};
 
-    json_write_integer_member(w, "revision", vips->catalog.revision);
-    json_write_integer_member(w, "read_ms", (int64_t)counts->read_ms);
     json_write_key(w, "connections");
     json_write_array_begin(w);
     for (size_t i = 0; i < counts->n && next[0] == '\0';) {
@@ -112,5 +113,5 @@ void host_counts_write(struct json_writer *w, const struct vips *vips, const str
         }
     }
     json_write_object_end(w);
-    json_write_member(w, "next", next);
+    json_type_write_members(w, &rpc_connections_json, &page);
 }

@@ -5,8 +5,8 @@
  *      "diverted": {"192.0.2.80": ["b1"]}, "next": ""}
  *
  * A row has a listen address that this node answers for or offers, a host, and the open and total
- * connections. Rows with two zeros are left out. "read_ms" is when the counters were read, on the
- * monotonic clock. The first page begins at 0.0.0.0, each further one at the previous "next".
+ * connections. Rows with two zeros are left out. struct rpc_connections has the other
+ * members. The first page begins at 0.0.0.0, each further one at the previous "next".
  * "diverted" names the diverted backends of the page's listen addresses. Release 0.6.0 lacks it. */
 #ifndef LBSTATE_TRAFFIC_HOST_COUNTS_H
 #define LBSTATE_TRAFFIC_HOST_COUNTS_H

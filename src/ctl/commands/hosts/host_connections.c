@@ -67,16 +67,20 @@ static bool is_counted_by(const struct inventory_entry *entry, const char *membe
             (find_server(entry) != NULL && strcmp(find_server(entry), member) == 0));
 }
 
-static void take_page(const struct survey *survey, const json_t *page, struct sample *sample)
+static void take_page(const struct survey *survey, const struct traffic_question *page,
+                      struct sample *sample)
 {
-    const json_t *rows = json_object_get(page, "connections");
+    const json_t *rows = json_object_get(page->answer, "connections");
+    json_t *diverted = json_object_get(page->answer, "diverted");
 
+    client_copy_text(sample->silence, sizeof sample->silence, page->refusal.cause);
+    sample->is_busy = strcmp(page->refusal.code, RPC_CODE_BUSY) == 0;
     if (sample->read_ms == 0) {
-        sample->read_ms = member_integer(page, "read_ms");
-        sample->revision = member_integer(page, "revision");
+        sample->read_ms = page->connections.read_ms;
+        sample->revision = page->connections.revision;
     }
-    if (json_is_object(json_object_get(page, "diverted"))) {
-        xjson_update(sample->diverted, json_object_get(page, "diverted"));
+    if (json_is_object(diverted)) {
+        xjson_update(sample->diverted, diverted);
     }
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const char *texts[2];
@@ -104,11 +108,12 @@ static void take_page(const struct survey *survey, const json_t *page, struct sa
 
 /* PROJECT is NULL for all. */
 static int get_page(struct ctl *ctl, const char *member, const char *project, const char *first,
-                    json_t **ret_page, struct lbstate_error *error)
+                    struct traffic_question *page, struct lbstate_error *error)
 {
     struct lbstate_request request = {
         .method = "GET", .project = project, .timeout_ms = ANSWER_WAIT_MS};
     struct buffer target = {0};
+    json_t *json;
     char *path;
     int rv = lbstate_path(&path, error, "internal", "traffic", "members", member, RPC_CONNECTIONS,
                           first, NULL);
@@ -116,7 +121,8 @@ static int get_page(struct ctl *ctl, const char *member, const char *project, co
     if (rv == LBSTATE_OK) {
         buffer_printf(&target, "%s%s", path, project == NULL ? "?all-projects=true" : "");
         request.path = xalloc_string(&target);
-        rv = record_call(ctl, &request, ret_page, error);
+        rv = record_call(ctl, &request, &json, error);
+        rv = rv != LBSTATE_OK ? rv : traffic_take_answer(page, RPC_CONNECTIONS, json, error);
         buffer_close(&target);
         free(path);
     }
@@ -130,14 +136,14 @@ static int add_pages(const struct survey *survey, const char *member, const char
     int rv = LBSTATE_OK;
 
     while (rv == LBSTATE_OK && first[0] != '\0' && sample->silence[0] == '\0') {
-        json_t *page = NULL;
+        struct traffic_question page = {.member = member};
 
         rv = get_page(survey->ctl, member, project, first, &page, error);
-        client_copy_text(sample->silence, sizeof sample->silence, member_text(page, "unanswered"));
-        client_copy_text(first, sizeof first, member_text(page, "next"));
-        sample->is_busy = member_is(page, "code", RPC_CODE_BUSY);
-        take_page(survey, page, sample);
-        json_decref(page);
+        if (rv == LBSTATE_OK) {
+            client_copy_text(first, sizeof first, page.connections.next);
+            take_page(survey, &page, sample);
+        }
+        traffic_question_close(&page);
     }
     return rv;
 }

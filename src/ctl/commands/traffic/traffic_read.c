@@ -284,20 +284,23 @@ const char *traffic_find_stand_in(const struct traffic_status *status, const cha
     return stand_in != NULL && stand_in[0] != '\0' ? stand_in : NULL;
 }
 
-/* Takes ownership of JSON, which is NULL after a failure. */
-static void take_answer(struct traffic_question *question, json_t *json)
+int traffic_take_answer(struct traffic_question *question, const char *name, json_t *json,
+                        struct lbstate_error *error)
 {
-    struct lbstate_error *error = &question->failure;
     struct arena *arena = &question->arena;
+    int rv;
 
-    if (json != NULL &&
-        decode(&rpc_refusal_json, json, arena, &question->refusal, error) == LBSTATE_OK &&
-        (strcmp(question->name, RPC_BACKENDS) == 0
-             ? decode(&rpc_backends_json, json, arena, &question->backends, error)
-             : decode(&rpc_check_json, json, arena, &question->check, error)) == LBSTATE_OK) {
-        question->answer = json_incref(json);
+    if (strcmp(name, RPC_BACKENDS) == 0) {
+        rv = decode(&rpc_backends_json, json, arena, &question->backends, error);
+    } else if (strcmp(name, RPC_CONNECTIONS) == 0) {
+        rv = decode(&rpc_connections_json, json, arena, &question->connections, error);
+    } else {
+        rv = decode(&rpc_check_json, json, arena, &question->check, error);
     }
+    rv = rv != LBSTATE_OK ? rv : decode(&rpc_refusal_json, json, arena, &question->refusal, error);
+    question->answer = rv == LBSTATE_OK ? json_incref(json) : NULL;
     json_decref(json);
+    return rv;
 }
 
 static void on_answer(void *data, const struct lbstate_response *response,
@@ -309,8 +312,9 @@ static void on_answer(void *data, const struct lbstate_response *response,
     json_t *json = NULL;
 
     if (error == NULL) {
-        record_decode(response, JSON_OBJECT, &json, &question->failure);
-        take_answer(question, json);
+        if (record_decode(response, JSON_OBJECT, &json, &question->failure) == LBSTATE_OK) {
+            traffic_take_answer(question, question->name, json, &question->failure);
+        }
         return;
     }
     if (error->code == LBSTATE_REFUSED) {
@@ -322,7 +326,7 @@ static void on_answer(void *data, const struct lbstate_response *response,
     }
     json =
         json_pack("{ss ss ss}", "unanswered", cause, "code", code, "remedy", "See `lbctl status`");
-    take_answer(question, xalloc_check(json));
+    traffic_take_answer(question, question->name, xalloc_check(json), &question->failure);
 }
 
 int traffic_ask(const struct traffic_reader *reader, struct traffic_question *question,

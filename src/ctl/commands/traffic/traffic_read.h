@@ -104,14 +104,20 @@ struct traffic_question {
     /* Read-only, after traffic_await() has succeeded. */
     json_t *answer;
     struct rpc_refusal refusal;
-    struct rpc_backends backends; /* Of RPC_BACKENDS. */
-    struct rpc_check check;       /* Of RPC_CHECK and RPC_VISIT. */
+    struct rpc_backends backends;       /* Of RPC_BACKENDS. */
+    struct rpc_check check;             /* Of RPC_CHECK and RPC_VISIT. */
+    struct rpc_connections connections; /* Of RPC_CONNECTIONS. */
 
     /* Private. */
     const char *name;
     struct arena arena;
     struct lbstate_error failure; /* Why ANSWER is NULL. */
 };
+
+/* Gives the zeroed QUESTION the answer JSON to the RPC NAME, for a caller that has asked by itself.
+ * It takes ownership of JSON. LBSTATE_PROTOCOL: the answer is malformed. */
+int traffic_take_answer(struct traffic_question *question, const char *name, json_t *json,
+                        struct lbstate_error *error);
 
 /* QUESTION may be zeroed. */
 void traffic_question_close(struct traffic_question *question);
