@@ -1,6 +1,7 @@
 #include "traffic/output/host_counts.h"
 
 #include "base/xalloc.h"
+#include "entity/rpc_body.mapper.h"
 #include "traffic/bgp/advertisement.h"
 #include "traffic/flows/tally.h"
 #include "traffic/plan/diversion.h"
@@ -23,7 +24,7 @@ static bool is_listed(const struct vips *vips, const struct ip *address, const c
     const struct vip *vip = vips_find(vips, address);
 
     return record != NULL && vip != NULL && vip_attracts(vip) &&
-           (project == NULL || strcmp(record->project, project) == 0);
+           (project[0] == '\0' || strcmp(record->project, project) == 0);
 }
 
 /* Sums the counts that have the listen address and target of count I. Returns the next index. */
@@ -62,7 +63,7 @@ static void write_diverted(struct json_writer *w, const struct vips *vips,
     if (record->service == NULL || vip->plan == NULL || !diversion_is_active(vip->plan)) {
         return;
     }
-    tallies = xalloc_check(tally_backends(vip, record, counts));
+    tallies = tally_backends(vip, record, counts);
     json_write_key(w, IP_TEXT(address));
     json_write_array_begin(w);
     for (size_t i = 0; i < record->n_backends; i++) {
@@ -80,9 +81,9 @@ void host_counts_write(struct json_writer *w, const struct vips *vips, const str
     char next[IP_TEXT_SIZE] = "";
     struct ip last = {0};
     struct ip end = {0}; /* NEXT as an address. */
+    const struct rpc_connections page = {
+        .revision = vips->catalog.revision, .read_ms = (int64_t)counts->read_ms, .next = next};
 
-    json_write_integer_member(w, "revision", vips->catalog.revision);
-    json_write_integer_member(w, "read_ms", (int64_t)counts->read_ms);
     json_write_key(w, "connections");
     json_write_array_begin(w);
     for (size_t i = 0; i < counts->n && next[0] == '\0';) {
@@ -114,5 +115,5 @@ void host_counts_write(struct json_writer *w, const struct vips *vips, const str
         }
     }
     json_write_object_end(w);
-    json_write_member(w, "next", next);
+    json_type_write_members(w, &rpc_connections_json, &page);
 }
