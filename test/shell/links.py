@@ -78,4 +78,5 @@ def test_the_operators_pages_need_no_page_for_developers():
     pages = [TOP / "doc/SECURITY.md", *TOP.glob("doc/man/*"), *TOP.glob("contrib/*/README.md"),
              *(page for folder in ("explanation", "getting-started", "how-to", "reference")
                for page in (TOP / "doc" / folder).glob("*.md"))]
+    pages.remove(TOP / "doc/man/generate-database.1")  # Its readers are developers.
     assert [page for page in pages if re.search(r"development/[\w-]+\.md", page.read_text())] == []
