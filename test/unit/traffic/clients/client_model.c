@@ -285,7 +285,7 @@ static void connect_one(struct model *model, unsigned index)
     effect = choose_effect(model, &connection);
     model->stages[connection.backend] |=
         situation->is_direct ? 0 : trace(model, &connection, &effect);
-    if (connection.begun_s - client->sampled_s >= CLIENT_PAUSE_S &&
+    if (!situation->is_unwatched && connection.begun_s - client->sampled_s >= CLIENT_PAUSE_S &&
         take_token(&model->samples[connection.begun_s < client->known_until_s], ATTEMPTS_PORT_RATE,
                    ATTEMPTS_PORT_RATE, connection.begun_s)) {
         client->sampled_s = connection.begun_s;
@@ -364,7 +364,10 @@ static void look_at_losses(const struct model *model, struct look *look)
         loss = &model->suspects[i].loss;
         look->traced.backend = model->suspects[i].target;
     }
-    if (loss_is_certain(loss, to_us(model->now_s))) {
+    if (loss_is_certain(loss, to_us(model->now_s)) &&
+        !(loss->kind >= LOSS_SILENCE && model->situation.sees_clients &&
+          !model->situation.is_unchecked &&
+          port_history_has_served(&model->history, false, to_us(model->now_s)))) {
         look->traced.level = VERDICT_FAULT;
         look->loss = loss->kind;
     } else {

@@ -62,6 +62,8 @@ struct situation {
     bool is_floating;    /* The outcomes name no backend. */
     bool is_sticky;      /* A client always gets the same backend. */
     bool is_unchecked;   /* No health check finds a failing backend, so TCP's traces name each. */
+    bool is_unwatched; /* The rules take no sample. */
+    bool sees_clients; /* The backends see the clients' addresses. */
     bool is_udp;
     bool is_direct;
     bool is_server_first;

@@ -94,6 +94,8 @@ struct row {
 #define UDP         .is_udp = true
 #define DSR         .is_direct = true
 #define UNCHECKED   .is_unchecked = true
+#define UNWATCHED   .is_unwatched = true
+#define SEEN        .sees_clients = true
 #define LOSSY       .loses_probes = true
 #define ROLLING(N, S, PAUSE_S) .n_backends = (N), .rolls = true, .during_s = (S), .after_s = (PAUSE_S), .n_repeats = 2 * (N) - 1
 #define MOVED       .memory = HAS_SUMMARY
@@ -416,6 +418,7 @@ static const struct row rows[] = {
     {"traces: a holder without a summary is refused", TRACES_SHOW(LOSS_REFUSAL, 3), {FEW, .memory = HAS_NOTHING, CHANGE(REFUSED)}},
     {"traces: the service of a floating address refuses", TRACES_SHOW(LOSS_REFUSAL, 3), {FEW, .is_floating = true, CHANGE(REFUSED)}},
     {"traces: the service of a floating address ignores SYNs", TRACES_SHOW(LOSS_SILENCE, 3), {FEW, .is_floating = true, CHANGE(IGNORED)}},
+    {"traces: a port without the watch refuses", TRACES_SHOW(LOSS_REFUSAL, 3, .ends_s = 1), {FEW, UNWATCHED, CHANGE(REFUSED)}},
     {"traces: the node drops all clients", TRACES_SHOW(LOSS_REQUESTS, 3), {FEW, CHANGE(FIREWALLED)}},
     {"traces: the only client comes every minute", TRACES_PASS, {CROWDS(STEADY(1, 1 / 60.0)), CHANGE(REFUSED), .during_s = 600}},
     {"traces: all backends restart for 2 s", TRACES_PASS, {BUSY, CHANGE(REFUSED), .during_s = 2, .after_s = 5, .n_repeats = 9}},
@@ -428,14 +431,27 @@ static const struct row rows[] = {
     {"traces: an unchecked backend refuses", TRACES_SHOW(LOSS_REFUSAL, 4, AT_FIRST, .ends_s = 2), {BUSY, UNCHECKED, CHANGE(REFUSED, AT_FIRST)}},
     {"traces: an unchecked backend is silent", TRACES_SHOW(LOSS_SILENCE, 4, AT_FIRST, .ends_s = 2), {BUSY, UNCHECKED, CHANGE(IGNORED, AT_FIRST)}},
     {"traces: an unchecked backend refuses strangers", TRACES_SHOW(LOSS_REFUSAL, 4, AT_FIRST, .ends_s = 31), {CROWDS(RANDOM(ENDLESS, 20, MEANWHILE)), UNCHECKED, CHANGE(REFUSED, AT_FIRST)}},
+    {"traces: a backend without checks and watch refuses", TRACES_SHOW(LOSS_REFUSAL, 4, AT_FIRST, .ends_s = 2), {BUSY, UNCHECKED, UNWATCHED, CHANGE(REFUSED, AT_FIRST)}},
+    {"traces: two unchecked backends are silent", TRACES_SHOW(LOSS_SILENCE, 4, .backends = 3, .ends_s = 2), {BUSY, UNCHECKED, CHANGE(IGNORED, .backends = 3)}},
+    {"traces: an unchecked backend gets a client every 15 s", TRACES_SHOW(LOSS_REFUSAL, 45, AT_FIRST, .ends_s = 16), {CROWDS(STEADY(3, 0.2)), .is_sticky = true, UNCHECKED, CHANGE(REFUSED, AT_FIRST)}},
+    {"traces: an unchecked backend restarts for 2 s", TRACES_PASS, {BUSY, UNCHECKED, CHANGE(REFUSED, AT_FIRST), .during_s = 2, .after_s = 5, .n_repeats = 9}},
     {"traces: an unchecked backend refuses some clients", TRACES_PASS, {BUSY, UNCHECKED, CHANGE(REFUSED, AT_FIRST, .percent = 30)}},
     {"traces: a checked backend is left to its probes", TRACES_PASS, {BUSY, CHANGE(REFUSED, AT_FIRST)}},
+
+    /* The traces: backends that see the clients' addresses may ban some. Only the sample shows who fails. */
+    {"traces: the backends ban the only active client", TRACES_PASS, {CROWDS(STEADY(1, 2), STEADY(3, 2, EARLIER)), SEEN, CHANGE(IGNORED)}},
+    {"the backends ban the only active client", WARNS(10), {CROWDS(STEADY(1, 2), STEADY(3, 2, EARLIER)), SEEN, CHANGE(IGNORED)}},
+    {"the backends ban all clients", FAILS(9, .kind = IGNORED), {FEW, SEEN, CHANGE(IGNORED)}},
+    {"traces: backends that may ban have never served", TRACES_SHOW(LOSS_SILENCE, 3, .ends_s = 31), {CROWDS(STEADY(1, 2, MEANWHILE)), SEEN, CHANGE(IGNORED)}},
+    {"traces: backends that may ban have no checks", TRACES_SHOW(LOSS_SILENCE, 3), {FEW, SEEN, UNCHECKED, CHANGE(IGNORED)}},
+    {"traces: backends that may ban have no watch", TRACES_SHOW(LOSS_SILENCE, 3), {FEW, SEEN, UNWATCHED, CHANGE(IGNORED)}},
 
     /* The traces: UDP needs no answer, so only ICMP errors count. A sample would miss most of those. */
     {"traces: a UDP port never answers", TRACES_PASS, {BUSY, UDP, USUAL(HANG)}},
     {"traces: a UDP service hangs", TRACES_PASS, {BUSY, UDP, CHANGE(HANG)}},
     {"traces: a UDP service closes its port", TRACES_SHOW(LOSS_REFUSAL, 3, .ends_s = 1), {FEW, UDP, .n_backends = 1, CHANGE(REFUSED)}},
     {"traces: a busy UDP port without answers closes", TRACES_SHOW(LOSS_REFUSAL, 3, .ends_s = 3), {CROWDS(RANDOM(200, 1000)), UDP, .n_backends = 1, USUAL(HANG), CHANGE(REFUSED)}},
+    {"traces: a busy UDP backend without answers closes", TRACES_SHOW(LOSS_REFUSAL, 3, AT_FIRST, .ends_s = 3), {CROWDS(RANDOM(200, 300), RANDOM(200, 300)), UDP, USUAL(HANG, AT_FIRST), CHANGE(REFUSED, AT_FIRST)}},
     {"traces: a UDP backend closes its port", TRACES_SHOW(LOSS_REFUSAL, 4, AT_FIRST, .ends_s = 2), {BUSY, UDP, CHANGE(REFUSED, AT_FIRST)}},
 };
 /* clang-format on */
