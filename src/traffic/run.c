@@ -4,7 +4,6 @@
 #include "base/log.h"
 #include "base/stop_limit.h"
 #include "base/xalloc.h"
-#include "traffic/clients/answered_file.h"
 #include "traffic/host/host_path.h"
 #include "traffic/host/host_readings.h"
 #include "traffic/host/boot_check.h"
@@ -51,7 +50,6 @@ struct run {
     struct copies *copies;
     struct sync_peers peers;
     struct answered_ports answered_ports;
-    struct answered_file answered_file;
     struct single_target_file single_target_file;
     struct trials *trials;
     struct client_evidence client_evidence;
@@ -109,9 +107,6 @@ static void on_prepare(uv_prepare_t *prepare)
         sync_peers_ask(&run->peers);
         share_watch_advance(&run->share_watch);
         single_target_file_advance(&run->single_target_file);
-        if (answered_file_advance(&run->answered_file)) {
-            client_watch_hurry(&run->client_watch);
-        }
         advance_notifier(run);
     }
     if (run->result != ERROR_NONE || session_has_stopped(&run->session)) {
@@ -180,14 +175,14 @@ static int share_flows(struct run *run, const char *socket, struct error *error)
                      forwarding_get_timeouts(run->vips.forwarding), &run->copies, error);
     return rv != ERROR_NONE ? rv
                             : sync_peers_open(&run->peers, &run->loop, socket, &run->vips,
-                                              run->conn_sync, &run->answered_ports, error);
+                                              run->conn_sync, error);
 }
 
 static int answer_questions(struct run *run, const char *socket, struct error *error)
 {
-    const struct rpc_sources sources = {&run->vips,          &run->counters, run->conn_sync,
-                                        run->copies,         run->trials,    &run->client_evidence,
-                                        &run->answered_ports};
+    const struct rpc_sources sources = {&run->vips,  &run->counters, run->conn_sync,
+                                        run->copies, run->trials,    &run->client_evidence,
+                                        &run->peers};
 
     return rpcs_open(&run->rpcs, &run->loop, socket, &sources, error);
 }
@@ -252,7 +247,23 @@ static bool on_verdict(void *data, const struct vip *vip, const struct answered_
                        const struct verdict *verdict)
 {
     return reactions_note_verdict(vips_find(data, &vip->address), (uint8_t)port->key.protocol,
-                                  port->key.number, &port->history, verdict);
+                                  port->key.number, port->history, verdict);
+}
+
+static void tell_ports(void *data, struct json_writer *w)
+{
+    answered_ports_tell(data, clock_monotonic_us(), w);
+}
+
+static void hear_ports(void *data, int64_t member_id, const json_t *answer)
+{
+    (void)member_id;
+    answered_ports_hear(data, answer, clock_monotonic_us());
+}
+
+static unsigned get_ports_pause_ms(void *data)
+{
+    return answered_ports_are_shared(data) ? ANSWERED_PORTS_SHARED_PAUSE_MS : 0;
 }
 
 /* Starts the periodic checks, tells systemd that the daemon is ready, and runs the loop. It doesn't
@@ -270,7 +281,9 @@ static void serve(struct run *run)
     client_watch_start(&run->client_watch, &run->loop, &run->vips, &run->answered_ports, on_verdict,
                        &run->vips);
     host_path_use_answered_ports(run->vips.host_path, &run->answered_ports);
-    answered_file_start(&run->answered_file, &run->loop, &run->answered_ports, &run->vips.catalog);
+    sync_peers_add_section(&run->peers,
+                           &(struct sync_section){&run->answered_ports, tell_ports, hear_ports,
+                                                  get_ports_pause_ms, NULL});
     single_target_file_start(&run->single_target_file, &run->loop, &run->vips.single_targets);
     boot_check_start(&run->boot_check, &run->loop, run->vips.findings);
     floods_start(&run->floods, &run->loop, run->flow_reader);
@@ -298,7 +311,6 @@ static void finish(struct run *run)
     transit_check_stop(&run->transit_check);
     filter_check_stop(&run->filter_check);
     client_watch_stop(&run->client_watch);
-    answered_file_stop(&run->answered_file);
     single_target_file_stop(&run->single_target_file);
     boot_check_stop(&run->boot_check);
     share_watch_stop(&run->share_watch);

@@ -355,13 +355,8 @@ def test_a_hang_is_noticed_after_a_move_and_after_restarts(site, tmp_path):
         restart(second)
         await_judged()
 
-        print("Only the holder's file remembers. It keeps the errors, so they don't pause.")
+        print("Only the holder's file remembers.")
         restart(first, second)
-        for _ in range(15):
-            assert {place["listen_address"] for problem in second.request(
-                "GET", "/internal/traffic/status")["problems"] for place in problem["places"]
-                if problem["code"] == "requests_unanswered"} == errors.keys()
-            await_rounds(1)
-        await_errors(site.node, errors)
+        await_judged()
         has_changed.clear()
         await_errors(site.node, {})

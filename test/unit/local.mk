@@ -278,6 +278,8 @@ test_unit_traffic_core_test_vips_takeover_SOURCES = test/unit/traffic/core/test_
 	$(vips_fixture_sources)
 test_unit_traffic_selftest_test_failure_reports_SOURCES = test/unit/traffic/selftest/test_failure_reports.c \
 	$(vips_fixture_sources)
+test_unit_traffic_clients_test_answered_ports_SOURCES = test/unit/traffic/clients/test_answered_ports.c \
+	test/lib/temp_dir.c
 test_unit_traffic_clients_test_router_reports_SOURCES = test/unit/traffic/clients/test_router_reports.c \
 	$(vips_fixture_sources)
 test_unit_traffic_failover_test_handover_SOURCES = test/unit/traffic/failover/test_handover.c $(vips_fixture_sources)

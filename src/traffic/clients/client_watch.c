@@ -3,22 +3,45 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "traffic/clients/attempts.h"
-#include "traffic/clients/client_findings.h"
 #include "traffic/clients/router_reports.h"
 #include "traffic/host/host_path.h"
-#include "traffic/host/obstacles.h"
 #include "traffic/kernel/nfnetlink.h"
+#include "traffic/net/route_lookup.h"
 
 #include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 #define PAUSE_MS 1000
+
+#define SAVE_PAUSE_US UINT64_C(10000000)
 
 /* The kernel tells ages in ticks, so readings overlap by this time. */
 #define OVERLAP_MS 20
 
 /* While the table of ports is full, a port is removed this long after it last served. */
 #define SHORT_HISTORY_US UINT64_C(300000000)
+
+/* The code of a fault by its most frequent failure: of a whole port, and of one backend. */
+static const struct {
+    enum finding_code of_port;
+    enum finding_code of_backend;
+} codes[OUTCOME_KINDS] = {
+    [OUTCOME_NOT_ACCEPTED] = {CODE_TCP_ANSWERS_ENDED, CODE_BACKEND_HANDSHAKES_ENDED},
+    [OUTCOME_UNFINISHED] = {CODE_HANDSHAKES_ENDED, CODE_BACKEND_HANDSHAKES_ENDED},
+    [OUTCOME_PASSED_ON] = {CODE_DSR_HANDSHAKES_ENDED, CODE_BACKEND_HANDSHAKES_ENDED},
+    [OUTCOME_NO_DATAGRAM] = {CODE_UDP_ANSWERS_ENDED, CODE_BACKEND_ANSWERS_ENDED},
+    [OUTCOME_REPLY_LOST] = {CODE_REPLIES_UNACKNOWLEDGED, CODE_REPLIES_UNACKNOWLEDGED},
+    [OUTCOME_LARGE_REPLY_LOST] = {CODE_LARGE_REPLIES_UNACKNOWLEDGED,
+                                  CODE_LARGE_REPLIES_UNACKNOWLEDGED},
+    [OUTCOME_REQUEST_LOST] = {CODE_REQUESTS_UNACKNOWLEDGED, CODE_REQUESTS_UNACKNOWLEDGED},
+    [OUTCOME_ABANDONED] = {CODE_REQUESTS_UNANSWERED, CODE_REQUESTS_UNANSWERED},
+    [OUTCOME_WAITING] = {CODE_REQUESTS_UNANSWERED, CODE_REQUESTS_UNANSWERED},
+    [OUTCOME_CLOSED] = {CODE_CONNECTIONS_CLOSED_UNANSWERED, CODE_CONNECTIONS_CLOSED_UNANSWERED},
+    [OUTCOME_RESET] = {CODE_CONNECTIONS_INTERRUPTED, CODE_CONNECTIONS_INTERRUPTED},
+    [OUTCOME_SILENT] = {CODE_CONNECTIONS_INTERRUPTED, CODE_CONNECTIONS_INTERRUPTED},
+};
 
 /* A port that this node watches at present. */
 struct watched {
@@ -55,12 +78,11 @@ static bool is_one_of_many(const struct watched *watched)
            (watched->entry == NULL || watched->entry->first != watched->entry->last);
 }
 
-/* Returns the entry for the port of OUTCOME, or NULL. Scans and ranges get only half of the room. */
+/* Returns the record with a history for OUTCOME, or NULL. Scans and ranges get only half of the room. */
 static struct answered_port *get_port(struct client_watch *watch,
                                       const struct answered_port_key *key,
                                       const struct watched *watched, const struct outcome *outcome)
 {
-    struct answered_port *port = answered_ports_find(watch->ports, key);
     size_t n_max = outcome->is_live ? ANSWERED_PORTS_HEARD_MAX : 0;
 
     if (outcome->is_known) {
@@ -68,8 +90,7 @@ static struct answered_port *get_port(struct client_watch *watch,
     } else if (outcome_is_success(outcome->kind) || outcome->kind == OUTCOME_LARGE_REPLY_LOST) {
         n_max = is_one_of_many(watched) ? ANSWERED_PORTS_HEARD_MAX : ANSWERED_PORTS_MAX;
     }
-    return port != NULL ? port
-                        : answered_ports_add(watch->ports, key, watched->record->version, n_max);
+    return answered_ports_get_history(watch->ports, key, watched->record->version, n_max);
 }
 
 static void add_outcome(const struct client_watch *watch, struct answered_port *port,
@@ -80,7 +101,7 @@ static void add_outcome(const struct client_watch *watch, struct answered_port *
                                   answered_target_find(watched->record, (uint8_t)port->key.protocol,
                                                        port->key.number, &outcome->backend));
     }
-    port_history_add(&port->history, outcome, watch->now_us);
+    port_history_add(port->history, outcome, watch->now_us);
     if (outcome->is_routed && outcome_is_success(outcome->kind)) {
         router_reports_note_client(watched->vip, &outcome->client, watch->now_us);
     }
@@ -114,7 +135,7 @@ static bool is_refused_here(const struct watched *watched, const struct attempt 
     return !watched->record->is_floating &&
            (plan->node.is_over_flow_limit ||
             !allow_has(&plan->service->allowed, &attempt->outcome.client) ||
-            !obstacles_find_port_index(plan, attempt->protocol, attempt->port, &index));
+            !plan_find_port_index(plan, attempt->protocol, attempt->port, &index));
 }
 
 static void take_attempt(void *data, const struct attempt *attempt)
@@ -225,18 +246,85 @@ static struct verdict judge(const struct client_watch *watch, struct answered_po
 {
     struct verdict verdict;
 
-    port->history.were_most_silent = were_most_silent(watched, watch->now_us);
-    verdict = judge_port(&port->history, phase, watch->now_us);
+    port->history->were_most_silent = were_most_silent(watched, watch->now_us);
+    verdict = judge_port(port->history, phase, watch->now_us);
     *ret_backend = verdict.backend.family != 0 ? find_trusted(watched, &verdict.backend) : NULL;
     if (verdict.backend.family != 0 && *ret_backend == NULL) {
-        port_history_forgive_backend(&port->history, &verdict.backend);
+        port_history_forgive_backend(port->history, &verdict.backend);
         return (struct verdict){.level = VERDICT_NONE};
     }
     /* One port of many may be closed on purpose, but that doesn't silence the probes. */
     return *ret_backend == NULL && is_unanswered(verdict.kind) && is_one_of_many(watched) &&
-                   !port->history.were_most_silent
+                   !port->history->were_most_silent
                ? (struct verdict){.level = VERDICT_NONE}
                : verdict;
+}
+
+static enum finding_owner get_owner(const struct answered_port_key *port, enum phase phase)
+{
+    return phase == PHASE_ANSWER && port->protocol == IPPROTO_TCP ? OWNER_CLIENT_TRANSFERS
+                                                                  : OWNER_CLIENT_REPLIES;
+}
+
+static const struct finding *get_finding(const struct vip *vip, enum finding_owner owner)
+{
+    return findings_get(vip->findings,
+                        owner == OWNER_CLIENT_REPLIES ? FINDING_REPLIES : FINDING_TRANSFERS);
+}
+
+static enum finding_code choose_code(const struct vip *vip, enum finding_owner owner,
+                                     const struct verdict *verdict)
+{
+    if (verdict->level == VERDICT_DOUBT) {
+        return owner == OWNER_CLIENT_REPLIES ? CODE_FEW_CLIENTS_FAIL
+                                             : CODE_CONNECTIONS_WITHOUT_ANSWER;
+    }
+    if (vip_is_floating(vip) &&
+        (verdict->kind == OUTCOME_NOT_ACCEPTED || verdict->kind == OUTCOME_NO_DATAGRAM)) {
+        return CODE_SERVICE_ANSWERS_ENDED;
+    }
+    return verdict->backend.family != 0 ? codes[verdict->kind].of_backend
+                                        : codes[verdict->kind].of_port;
+}
+
+/* Sets VIP's finding to VERDICT about PORT. BACKEND is the target that VERDICT blames, or NULL.
+ *
+ * Each new text is logged and sent. So the finding keeps the numbers in TALLY, which are replaced
+ * by VERDICT's only if they are zero, or if the code or the backend changes. */
+static void set_finding(const struct vip *vip, const struct answered_port_key *port,
+                        const struct verdict *verdict, const struct target *backend,
+                        struct outcome_count *tally)
+{
+    const enum finding_owner owner = get_owner(port, outcome_get_phase(verdict->kind));
+    const enum finding_code code = choose_code(vip, owner, verdict);
+    const struct finding *shown = get_finding(vip, owner);
+    const bool names_backend = backend != NULL && (owner == OWNER_CLIENT_TRANSFERS ||
+                                                   code == CODE_BACKEND_HANDSHAKES_ENDED ||
+                                                   code == CODE_BACKEND_ANSWERS_ENDED);
+    const uint16_t target_port =
+        backend != NULL && backend->port != 0 ? backend->port : port->number;
+    const struct hop hop =
+        route_lookup_find(host_path_get_routes(vip->vips->host_path), &verdict->client);
+    char words[sizeof "TCP port 65535 at the backend  port 65535" + IP_TEXT_SIZE];
+    const int size = snprintf(words, sizeof words, "%s port %u",
+                              port->protocol == IPPROTO_TCP ? "TCP" : "UDP", port->number);
+
+    /* The other topic has codes of its own for one backend. */
+    if (backend != NULL && owner == OWNER_CLIENT_TRANSFERS) {
+        snprintf(words + size, sizeof words - (size_t)size, " at the backend %s port %u",
+                 IP_TEXT(&backend->address), target_port);
+    }
+    if (tally->n_failed == 0 || shown == NULL || shown->code != code ||
+        ip_compare(&shown->backend, names_backend ? &backend->address : &(struct ip){0}) != 0) {
+        *tally = verdict->tally;
+    }
+    findings_set(
+        vip->findings, owner, code,
+        FIELDS(.port = words, .client = &verdict->client,
+               .backend = names_backend ? &backend->address : NULL, .port_number = target_port,
+               .interface = hop.kind == HOP_INTERFACE ? hop.interface.name : "no interface",
+               .count = tally->n_failed, .total = tally->n_failed + tally->n_served,
+               .details = verdict->is_routed ? ". That concerns routed clients" : ""));
 }
 
 static void clear_finding(const struct client_watch *watch, struct answered_port *port,
@@ -245,7 +333,7 @@ static void clear_finding(const struct client_watch *watch, struct answered_port
     const struct vip *vip = vips_find(watch->vips, &port->key.address);
 
     if (port->has_finding[phase] && vip != NULL) {
-        findings_clear(vip->findings, client_findings_get_owner(&port->key, phase));
+        findings_clear(vip->findings, get_owner(&port->key, phase));
     }
     port->has_finding[phase] = false;
 }
@@ -254,8 +342,8 @@ static void clear_finding(const struct client_watch *watch, struct answered_port
 static void claim_finding(const struct client_watch *watch, struct answered_port *port,
                           enum phase phase, const struct vip *vip, enum verdict_level level)
 {
-    const enum finding_owner owner = client_findings_get_owner(&port->key, phase);
-    const struct finding *shown = client_findings_get(vip, owner);
+    const enum finding_owner owner = get_owner(&port->key, phase);
+    const struct finding *shown = get_finding(vip, owner);
 
     if (shown != NULL && (level != VERDICT_FAULT || shown->severity != FINDING_WARNING)) {
         return;
@@ -263,7 +351,7 @@ static void claim_finding(const struct client_watch *watch, struct answered_port
     QUEUE_FOR_EACH(struct answered_port, other, &watch->ports->turns, link) {
         for (enum phase i = 0; i < PHASES && shown != NULL; i++) {
             other->has_finding[i] &= ip_compare(&other->key.address, &port->key.address) != 0 ||
-                                     client_findings_get_owner(&other->key, i) != owner;
+                                     get_owner(&other->key, i) != owner;
         }
     }
     port->has_finding[phase] = true;
@@ -278,8 +366,8 @@ static void judge_phase(const struct client_watch *watch, struct answered_port *
     struct watched watched;
 
     if (is_excused || !find_watched(watch, &port->key, &watched) ||
-        findings_explain(watched.vip->findings, client_findings_get_owner(&port->key, phase))) {
-        port_history_forgive(&port->history, phase, watch->now_us);
+        findings_explain(watched.vip->findings, get_owner(&port->key, phase))) {
+        port_history_forgive(port->history, phase, watch->now_us);
     } else {
         verdict = judge(watch, port, phase, &watched, &backend);
         if (watch->on_verdict(watch->data, watched.vip, port, &verdict)) {
@@ -292,20 +380,20 @@ static void judge_phase(const struct client_watch *watch, struct answered_port *
     }
     claim_finding(watch, port, phase, watched.vip, verdict.level);
     if (port->has_finding[phase]) {
-        client_findings_set(watched.vip, &port->key, &verdict, backend, &port->tallies[phase]);
+        set_finding(watched.vip, &port->key, &verdict, backend, &port->tallies[phase]);
     }
 }
 
 static bool is_obsolete(const struct client_watch *watch, const struct answered_port *port,
                         const struct catalog_record *record)
 {
-    const bool lacks_room = answered_ports_are_full(watch->ports) &&
+    const bool lacks_room = watch->ports->n_histories >= ANSWERED_PORTS_MAX &&
                             !port->has_finding[PHASE_HANDSHAKE] && !port->has_finding[PHASE_ANSWER];
 
     return record == NULL ||
-           (record->version != port->version && port->history.expected_until_us != 0 &&
+           (record->version != port->version && port->history->expected_until_us != 0 &&
             !answered_port_fits(port, record)) ||
-           port_history_is_idle(&port->history, lacks_room ? SHORT_HISTORY_US : HISTORY_US,
+           port_history_is_idle(port->history, lacks_room ? SHORT_HISTORY_US : HISTORY_US,
                                 watch->now_us);
 }
 
@@ -319,12 +407,42 @@ static void warn_without_transfers(const struct vips *vips)
     findings_set(vips->findings, OWNER_NFLOG, is_wanted ? CODE_NFLOG_MISSING : CODE_NONE, NULL);
 }
 
+static void load_ports(struct client_watch *watch)
+{
+    struct error error = ERROR_INIT;
+
+    if (answered_ports_load(watch->ports, watch->folder, watch->now_us, &error) != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "traffic", "Can't read which ports have answered",
+                  LOG_TEXT("folder", watch->folder), LOG_TEXT("error", error.message));
+    }
+    watch->saved_us = watch->now_us;
+}
+
+static void save_ports(struct client_watch *watch)
+{
+    struct error error = ERROR_INIT;
+    const bool has_failed =
+        answered_ports_save(watch->ports, watch->folder, watch->now_us, &error) != ERROR_NONE;
+
+    if (has_failed && !watch->has_save_failed) {
+        log_event(LOG_LEVEL_WARNING, "traffic", "Can't save which ports have answered",
+                  LOG_TEXT("folder", watch->folder), LOG_TEXT("error", error.message));
+    }
+    watch->has_save_failed = has_failed;
+    watch->saved_us = watch->now_us;
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     struct client_watch *watch = timer->data;
     const uint64_t last_us = watch->now_us;
 
     watch->now_us = clock_monotonic_us();
+    if (watch->saved_us == 0 && watch->folder != NULL && watch->vips->catalog.is_loaded) {
+        load_ports(watch);
+    } else if (watch->saved_us != 0 && watch->now_us - watch->saved_us >= SAVE_PAUSE_US) {
+        save_ports(watch);
+    }
     if (vips_attract(watch->vips)) {
         read_attempts(watch, last_us);
     }
@@ -345,7 +463,7 @@ static void on_timer(uv_timer_t *timer)
                         is_over || (record->version != port->version && !port->has_finding[phase]));
         }
         if (is_over) {
-            answered_ports_remove(watch->ports, port);
+            answered_ports_drop_history(watch->ports, port);
         } else {
             port->version = record->version;
         }
@@ -355,8 +473,11 @@ static void on_timer(uv_timer_t *timer)
 void client_watch_start(struct client_watch *watch, uv_loop_t *loop, const struct vips *vips,
                         struct answered_ports *ports, client_watch_cb *on_verdict, void *data)
 {
+    const char *folder = getenv("RUNTIME_DIRECTORY");
+
     *watch = (struct client_watch){.vips = vips,
                                    .ports = ports,
+                                   .folder = folder != NULL && folder[0] != '\0' ? folder : NULL,
                                    .on_verdict = on_verdict,
                                    .data = data,
                                    .now_us = clock_monotonic_us()};
@@ -366,15 +487,14 @@ void client_watch_start(struct client_watch *watch, uv_loop_t *loop, const struc
     uv_timer_start(&watch->timer, on_timer, PAUSE_MS, PAUSE_MS);
 }
 
-void client_watch_hurry(struct client_watch *watch)
-{
-    uv_timer_start(&watch->timer, on_timer, 0, PAUSE_MS);
-}
-
 void client_watch_stop(struct client_watch *watch)
 {
     if (watch->vips == NULL) {
         return;
+    }
+    if (watch->saved_us != 0) {
+        watch->now_us = clock_monotonic_us();
+        save_ports(watch);
     }
     watch->vips = NULL;
     uv_close((uv_handle_t *)&watch->timer, NULL);

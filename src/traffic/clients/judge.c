@@ -636,3 +636,82 @@ struct verdict judge_port(struct port_history *history, enum phase phase, uint64
     }
     return worst;
 }
+
+static bool is_running(const struct streak *streak, uint64_t now_us)
+{
+    return streak->n_failed > 0 && now_us <= streak->last_us + JUDGE_MEMORY_US;
+}
+
+/* Returns BACKEND's running streak, or else a free entry, or else NULL. */
+static struct streak *find_streak(struct streaks *streaks, const struct ip *backend,
+                                  uint64_t now_us)
+{
+    struct streak *unused = NULL;
+
+    if (backend->family == 0) {
+        return &streaks->of_port;
+    }
+    for (size_t i = STREAK_BACKENDS_MAX; i-- > 0;) {
+        struct streak *streak = &streaks->of_backends[i];
+
+        if (!is_running(streak, now_us)) {
+            unused = streak;
+        } else if (ip_compare(&streak->backend, backend) == 0) {
+            return streak;
+        }
+    }
+    return unused;
+}
+
+bool streaks_add(struct streaks *streaks, const struct ip *backend, enum outcome_kind kind,
+                 uint64_t now_us)
+{
+    struct streak *streak = find_streak(streaks, backend, now_us);
+
+    if (streak == NULL) {
+        return false;
+    }
+    if (!is_running(streak, now_us)) {
+        *streak = (struct streak){.backend = *backend};
+    }
+    if (streaks_count(kind)) {
+        streak->n_failed += streak->n_failed < STREAK_READINGS;
+        streak->n_quiet = 0;
+        streak->has_refused |= kind == OUTCOME_REFUSED; /* An unreachable host is often silent. */
+        streak->last_us = now_us;
+    } else if (kind == OUTCOME_NO_DATAGRAM) {
+        /* UDP needs no answer. But hosts limit their ICMP errors, so one reading shows nothing. */
+        streak->n_failed = ++streak->n_quiet < STREAK_READINGS ? streak->n_failed : 0;
+    } else if (kind != OUTCOME_OPEN) {
+        streak->n_failed = 0;
+    }
+    return streak->n_failed > 0;
+}
+
+bool streaks_have_ended(const struct streaks *streaks, uint64_t now_us)
+{
+    bool has_running = is_running(&streaks->of_port, now_us);
+
+    for (size_t i = 0; i < STREAK_BACKENDS_MAX; i++) {
+        has_running |= is_running(&streaks->of_backends[i], now_us);
+    }
+    return !has_running;
+}
+
+struct verdict judge_streaks(const struct streaks *streaks, bool of_backend,
+                             const struct port_history *history, uint64_t now_us)
+{
+    const struct streak *all = of_backend ? streaks->of_backends : &streaks->of_port;
+    const bool has_better_evidence =
+        history != NULL && port_history_has_served(history, false, now_us);
+
+    for (size_t i = 0; i < (of_backend ? STREAK_BACKENDS_MAX : 1) && !has_better_evidence; i++) {
+        if (all[i].n_failed == STREAK_READINGS && is_running(&all[i], now_us)) {
+            return (struct verdict){.level = VERDICT_FAULT,
+                                    .kind =
+                                        all[i].has_refused ? OUTCOME_REFUSED : OUTCOME_NOT_ACCEPTED,
+                                    .backend = all[i].backend};
+        }
+    }
+    return (struct verdict){.level = VERDICT_NONE};
+}

@@ -4,7 +4,11 @@
  * fault is a change. For some seconds, a much larger share of the connections has failed than used
  * to, and a large share of the known clients is among them. The judge asks that of several groups
  * of connections, so that working ones don't hide failing ones: each backend, all, the routed ones,
- * and those with large replies. No I/O. Times are from clock_monotonic_us(). */
+ * and those with large replies.
+ *
+ * One fault needs no earlier success: a port or a backend that accepts nobody. The traces show that
+ * for all connections, also without a sample (struct streaks). No I/O. Times are from
+ * clock_monotonic_us(). */
 #ifndef LBSTATE_TRAFFIC_JUDGE_H
 #define LBSTATE_TRAFFIC_JUDGE_H
 
@@ -54,5 +58,45 @@ struct verdict {
 /* Returns the worst verdict on PHASE, and among equal ones that on a backend. Call it about once a
  * second. It notes in HISTORY which failures it has reported, and forgets them when they end. */
 struct verdict judge_port(struct port_history *history, enum phase phase, uint64_t now_us);
+
+/* A *streak* is a series of readings of trace.h in which no connection was accepted. It is a fault
+ * from this length on, and ends JUDGE_MEMORY_US after its last reading. */
+#define STREAK_READINGS 3
+
+#define STREAK_BACKENDS_MAX 8
+
+/* The streaks of one port. Starts zeroed. All members are private. */
+struct streaks {
+    struct streak {
+        struct ip backend;
+        uint8_t n_failed; /* 0: the entry is free. */
+        uint8_t n_quiet;  /* The UDP readings without an ICMP error since LAST_US. */
+        bool has_refused;
+        uint64_t last_us;
+    } of_port, of_backends[STREAK_BACKENDS_MAX];
+};
+
+/* True if a reading with KIND, from trace_get_outcome(), begins or prolongs a streak. */
+static inline bool streaks_count(enum outcome_kind kind)
+{
+    return kind == OUTCOME_NOT_ACCEPTED || kind == OUTCOME_REFUSED;
+}
+
+/* Adds a reading of BACKEND, or of the whole port if BACKEND's family is 0. KIND is from
+ * trace_get_outcome(); OUTCOME_UNCLEAR ends the streak. A further backend that finds no room is
+ * ignored. Returns true if the streak goes on. */
+bool streaks_add(struct streaks *streaks, const struct ip *backend, enum outcome_kind kind,
+                 uint64_t now_us);
+
+bool streaks_have_ended(const struct streaks *streaks, uint64_t now_us);
+
+/* Returns the verdict on the whole port, or with OF_BACKEND on one of its backends. It has only a
+ * LEVEL, which is no doubt, a BACKEND, and the KIND OUTCOME_NOT_ACCEPTED or OUTCOME_REFUSED.
+ *
+ * A reading doesn't say whose connections have failed, and backends that see the clients' addresses
+ * may have banned them. If health checks would notice a failure for everybody, pass the port's
+ * HISTORY, and otherwise NULL. Once that has served clients, only judge_port() gives verdicts. */
+struct verdict judge_streaks(const struct streaks *streaks, bool of_backend,
+                             const struct port_history *history, uint64_t now_us);
 
 #endif

@@ -18,6 +18,7 @@ enum outcome_kind {
     /* PHASE_HANDSHAKE. */
     OUTCOME_CONNECTED,
     OUTCOME_NOT_ACCEPTED, /* No SYN-ACK has left this node. */
+    OUTCOME_REFUSED,      /* A reset or an ICMP error has left instead. Only the traces see that. */
     OUTCOME_UNFINISHED,   /* A SYN-ACK has left, but the client has sent neither ACK nor reset. */
     OUTCOME_PASSED_ON, /* Direct return: a backend has got the SYN; no ACK or reset has followed. */
 

@@ -275,6 +275,7 @@ struct port_summary port_history_summarize(const struct port_history *history)
 {
     const struct phase_history *answers = &history->phases[PHASE_ANSWER];
     const size_t n_settled = count_settled(answers);
+    const uint64_t fault_us = MAX(answers->fault_us, history->phases[PHASE_HANDSHAKE].fault_us);
     struct port_summary summary = {.expected_until_us = history->expected_until_us,
                                    .waits_until_us = history->waits_until_us,
                                    .usual = answers->usual,
@@ -283,6 +284,11 @@ struct port_summary port_history_summarize(const struct port_history *history)
 
     for (size_t i = 0; i < n_settled; i++) {
         count_usual(&summary.usual, &answers->outcomes[i]);
+    }
+    /* The time of a fault doesn't count, so that the port stays public as in is_public(). */
+    for (unsigned i = 0; i < summary.clients.n && fault_us != 0 && fault_us < history->failed_us;
+         i++) {
+        summary.clients.all[i].new_until_us += history->failed_us - fault_us;
     }
     return summary;
 }

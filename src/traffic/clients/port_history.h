@@ -52,7 +52,7 @@ struct noted_outcome {
     uint8_t backend; /* A number for the backend, from 1; 0 without one. */
 };
 
-/* Only judge.c and saved_fault.c may change the members. */
+/* Only judge.c and port_history.c may change the members. */
 struct phase_history {
     struct served_addresses clients;
     struct noted_outcome *outcomes; /* In the order in which their connections began. */
@@ -69,7 +69,7 @@ struct port_history {
     bool is_udp;
     bool were_most_silent; /* Most backends have ignored probes within JUDGE_LOSS_WINDOW_US. */
 
-    /* Only judge.c and saved_fault.c may change the rest. */
+    /* Only judge.c and port_history.c may change the rest. */
     bool is_server_first;
     uint64_t expected_until_us; /* Until then the port is expected to answer. */
     uint64_t waits_until_us;    /* Until then a long wait for an answer is usual. */

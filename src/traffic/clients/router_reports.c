@@ -12,14 +12,9 @@ static const struct catalog_record *find_record(const struct vip *vip)
     return catalog_find(&vip->vips->catalog, &vip->address, NULL);
 }
 
-static bool is_valid(const struct router_report *report, uint64_t now_us)
-{
-    return report->until_s > get_seconds(now_us);
-}
-
 static bool has_port(const struct router_report *report, uint64_t now_us)
 {
-    return is_valid(report, now_us) && report->protocol != 0;
+    return router_report_is_valid(report, now_us) && report->protocol != 0;
 }
 
 void router_reports_note_client(const struct vip *vip, const struct ip *client, uint64_t now_us)
@@ -35,8 +30,8 @@ bool router_reports_expect_clients(const struct vip *vip, uint64_t now_us)
 {
     const struct catalog_record *record = find_record(vip);
 
-    return is_valid(&vip->notes->router_report, now_us) ||
-           (record != NULL && !record->watches_clients);
+    return routed_clients_are_expected(&vip->notes->router_report,
+                                       record == NULL || record->watches_clients, now_us);
 }
 
 void router_reports_renew(const struct vip *vip, uint8_t protocol, uint16_t port, uint64_t now_us)
@@ -69,7 +64,8 @@ bool router_reports_cover(const struct vip *vip, uint8_t protocol, uint16_t port
 {
     const struct router_report *report = &vip->notes->router_report;
 
-    return is_valid(report, now_us) && report->protocol == protocol && report->port == port;
+    return router_report_is_valid(report, now_us) && report->protocol == protocol &&
+           report->port == port;
 }
 
 /* Rounds the remaining time down, so that nodes which repeat a report don't prolong it. */

@@ -16,7 +16,7 @@
  * address counts, as it may translate the clients. */
 void router_reports_note_client(const struct vip *vip, const struct ip *client, uint64_t now_us);
 
-/* True if VIP has a valid report, or if nobody knows because its clients aren't watched. */
+/* Returns routed_clients_are_expected() for VIP. */
 bool router_reports_expect_clients(const struct vip *vip, uint64_t now_us);
 
 /* Restarts the day for which VIP's report is valid. The holder calls it if its trial of PORT has

@@ -4,7 +4,9 @@
 #include "traffic/kernel/sets.h"
 
 #include <net/if.h>
+#include <netinet/in.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static const char *const stage_names[TRACE_STAGES] = {"arrived",  "astray",    "unrouted",
@@ -78,6 +80,18 @@ static int read_family(struct mnl_socket *socket, struct reader *reader, int fam
     return code;
 }
 
+static int compare_traces(const void *a, const void *b)
+{
+    const struct trace *first = a;
+    const struct trace *second = b;
+    int order = ip_compare(&first->address, &second->address);
+
+    order = order != 0 ? order : first->protocol - second->protocol;
+    order = order != 0 ? order : first->port - second->port;
+    order = order != 0 ? order : ip_compare(&first->target, &second->target);
+    return order != 0 ? order : first->stage - second->stage;
+}
+
 int trace_read(uint64_t since_us, struct buffer *traces, struct error *error)
 {
     struct reader reader = {.since_us = since_us, .traces = traces};
@@ -88,7 +102,31 @@ int trace_read(uint64_t since_us, struct buffer *traces, struct error *error)
         code = read_family(socket, &reader, family, error);
     }
     nfnetlink_close(socket);
-    return code == ERROR_NONE && buffer_failed(traces) ? error_no_memory(error) : code;
+    if (code == ERROR_NONE && buffer_failed(traces)) {
+        return error_no_memory(error);
+    }
+    if (traces->size > 0) {
+        qsort(traces->data, traces->size / sizeof(struct trace), sizeof(struct trace),
+              compare_traces);
+    }
+    return code;
+}
+
+enum outcome_kind trace_get_outcome(uint8_t protocol, unsigned stages)
+{
+    if (trace_has(stages, TRACE_DELIVERED)) {
+        return OUTCOME_CONNECTED;
+    }
+    if (!trace_has(stages, TRACE_ARRIVED) || trace_are_all_denied(stages)) {
+        return OUTCOME_OPEN;
+    }
+    if (!trace_has(stages, TRACE_PASSED) || trace_has(stages, TRACE_ANSWERED)) {
+        return OUTCOME_UNCLEAR;
+    }
+    if (trace_has(stages, TRACE_REFUSED)) {
+        return OUTCOME_REFUSED;
+    }
+    return protocol == IPPROTO_TCP ? OUTCOME_NOT_ACCEPTED : OUTCOME_NO_DATAGRAM;
 }
 
 struct asymmetric_reader {

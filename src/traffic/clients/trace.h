@@ -9,7 +9,7 @@
 
 #include "base/buffer.h"
 #include "base/error.h"
-#include "rules/ip.h"
+#include "traffic/clients/outcome.h"
 
 /* The timeout of the elements in the kernel's sets of trace.nft. */
 #define TRACE_MEMORY_MS 8000
@@ -39,9 +39,28 @@ struct trace {
     uint8_t stage;
 };
 
-/* Appends a struct trace to TRACES for each stage reached since SINCE_US. Skips a family if one of
- * its sets is so full that stages may be missing, as during a port scan. Blocks. Returns errors of
- * nfnetlink.h. */
+/* STAGES has a bit for each enum trace_stage that some connections have reached. */
+static inline bool trace_has(unsigned stages, enum trace_stage stage)
+{
+    return (stages & 1U << stage) != 0;
+}
+
+/* Returns the best outcome at the backends of the connections that have reached STAGES:
+ * OUTCOME_CONNECTED, also for a UDP answer, OUTCOME_REFUSED, OUTCOME_NOT_ACCEPTED or
+ * OUTCOME_NO_DATAGRAM. OUTCOME_UNCLEAR: this host has lost the requests or the answers.
+ * OUTCOME_OPEN: no admitted client with a route back has come, and the others may be forged. */
+enum outcome_kind trace_get_outcome(uint8_t protocol, unsigned stages);
+
+/* True if traffic.allow has refused all clients that have reached STAGES. */
+static inline bool trace_are_all_denied(unsigned stages)
+{
+    return trace_has(stages, TRACE_DENIED) && !trace_has(stages, TRACE_ADMITTED) &&
+           !trace_has(stages, TRACE_PASSED);
+}
+
+/* Fills the empty TRACES with a struct trace for each stage reached since SINCE_US, sorted by
+ * address, protocol, port, target and stage. Skips a family if one of its sets is so full that
+ * stages may be missing, as during a port scan. Blocks. Returns errors of nfnetlink.h. */
 MUST_CHECK int trace_read(uint64_t since_us, struct buffer *traces, struct error *error);
 
 struct mnl_socket;

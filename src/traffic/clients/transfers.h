@@ -10,7 +10,7 @@
 
 #include "base/error.h"
 #include "rules/ip.h"
-#include "traffic/clients/transfer_segment.h"
+#include "traffic/clients/transfer_progress.h"
 
 struct mnl_socket;
 struct nlmsghdr;

@@ -5,7 +5,9 @@
 #include "base/traffic_rpc.h"
 #include "traffic/direct/mtu_relay.h"
 #include "traffic/direct/note.h"
+#include "traffic/kernel/nfnetlink.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,11 +23,8 @@
 /* The polling interval for a member that has failed for SILENT_US, e.g. without lbtrafficd. */
 #define ASK_SILENT_US (1000 * 1000)
 
-/* How often the other members are polled while only clients/shared_ports.h needs their data. */
-#define ASK_PORTS_US (2000 * 1000)
-
-/* How often the other members are polled while only clients/answered_ports.h needs their data. */
-#define ASK_ANSWERED_US (4000 * 1000)
+/* How often the other members are polled while no section is urgent. */
+#define ASK_RARELY_US (4000 * 1000)
 
 /* After a member has failed for this long, drains no longer wait for its connections. */
 #define SILENT_US (5 * 1000 * 1000)
@@ -96,8 +95,39 @@ static bool take_page(struct sync_peer *peer, const json_t *metadata)
     return true;
 }
 
-static void take_too_big(struct sync_peer *peer, const json_t *metadata)
+static struct sync_peer *find_peer(const struct sync_peers *peers, int64_t id)
 {
+    QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
+        if (peer->id == id) {
+            return peer;
+        }
+    }
+    return NULL;
+}
+
+/* -- The sections ------------------------------------------------------------ */
+
+static void write_too_big(void *data, struct json_writer *w)
+{
+    struct sync_peers *peers = data;
+    struct error error = ERROR_INIT;
+    bool has_failed;
+
+    if (!mtu_relay_is_needed(peers->vips)) {
+        return;
+    }
+    json_write_key(w, "too_big");
+    has_failed = mtu_relay_write(&peers->relay_socket, w, &error) != ERROR_NONE;
+    if (has_failed && !peers->has_relay_failed) {
+        log_event(LOG_LEVEL_WARNING, "sharing", "Can't tell other members the errors about the MTU",
+                  LOG_TEXT("error", error.message));
+    }
+    peers->has_relay_failed = has_failed;
+}
+
+static void read_too_big(void *data, int64_t member_id, const json_t *metadata)
+{
+    struct sync_peer *peer = find_peer(data, member_id);
     const json_t *told = json_object_get(metadata, "too_big");
     const char *code = json_string_value(json_object_get(metadata, "code"));
     struct error error = ERROR_INIT;
@@ -113,6 +143,71 @@ static void take_too_big(struct sync_peer *peer, const json_t *metadata)
         peer->relayed_us = clock_monotonic_us();
     }
 }
+
+static unsigned get_too_big_pause_ms(void *data)
+{
+    const struct sync_peers *peers = data;
+
+    return mtu_relay_is_needed(peers->vips) ? ASK_US / 1000 : 0;
+}
+
+static void write_shortfalls(void *data, struct json_writer *w)
+{
+    missing_backends_write(data, w);
+}
+
+static void read_shortfalls(void *data, int64_t member_id, const json_t *answer)
+{
+    (void)member_id;
+    missing_backends_compare(data, json_object_get(answer, "shortfalls"), clock_monotonic_us());
+}
+
+static void expire_shortfalls(void *data)
+{
+    missing_backends_compare(data, NULL, clock_monotonic_us());
+}
+
+static void write_needed_routes(void *data, struct json_writer *w)
+{
+    aggregates_write(data, w);
+}
+
+static void read_needed_routes(void *data, int64_t member_id, const json_t *answer)
+{
+    (void)member_id;
+    aggregates_hear(data, answer, clock_monotonic_us());
+}
+
+void sync_peers_add_section(struct sync_peers *peers, const struct sync_section *section)
+{
+    assert(peers->n_sections < SYNC_SECTIONS_MAX);
+    peers->sections[peers->n_sections++] = *section;
+}
+
+void sync_peers_write_sections(const struct sync_peers *peers, struct json_writer *w)
+{
+    assert(peers->vips != NULL);
+    for (size_t i = 0; i < peers->n_sections; i++) {
+        peers->sections[i].write(peers->sections[i].data, w);
+    }
+}
+
+/* Returns how often the most urgent section needs an answer. */
+static uint64_t get_pause_us(const struct sync_peers *peers)
+{
+    uint64_t pause_us = ASK_RARELY_US;
+
+    for (size_t i = 0; i < peers->n_sections; i++) {
+        const struct sync_section *section = &peers->sections[i];
+        const uint64_t ms =
+            section->get_pause_ms != NULL ? section->get_pause_ms(section->data) : 0;
+
+        pause_us = ms != 0 ? MIN(pause_us, ms * 1000) : pause_us;
+    }
+    return pause_us;
+}
+
+/* -- The requests ------------------------------------------------------------ */
 
 /* True: some member hasn't relayed its ICMP "too big" errors for UNRELAYED_US. A router may have
  * sent that member errors about this node's flows, which this node then misses. */
@@ -137,17 +232,11 @@ static void on_page(void *data, const json_t *metadata)
 
     peers->n_asked--;
     copies_take_answer(peers->vips->copies, (uint64_t)peer->id, metadata);
-    shared_ports_read(host_path_get_ports(peers->vips->host_path),
-                      json_object_get(metadata, "ports"));
-    answered_ports_read(peers->answered_ports, metadata, "answered", clock_monotonic_us());
-    take_too_big(peer, metadata);
-    missing_backends_compare(peers->vips, json_object_get(metadata, "shortfalls"),
-                             clock_monotonic_us());
-    aggregates_hear(&peers->vips->advertisements.aggregates, metadata, clock_monotonic_us());
+    for (size_t i = 0; i < peers->n_sections; i++) {
+        peers->sections[i].read(peers->sections[i].data, peer->id, metadata);
+    }
     if (!conn_sync_is_active(peers->conn_sync)) {
-        peer->due_us = clock_monotonic_us() + (mtu_relay_is_needed(peers->vips) ? ASK_US
-                                               : peers->asks_often              ? ASK_PORTS_US
-                                                                                : ASK_ANSWERED_US);
+        peer->due_us = clock_monotonic_us() + get_pause_us(peers);
         return;
     }
     if (!take_page(peer, metadata)) {
@@ -172,7 +261,7 @@ static void on_page(void *data, const json_t *metadata)
 
 static struct sync_peer *get_peer(struct sync_peers *peers, int64_t id)
 {
-    struct sync_peer *added;
+    struct sync_peer *added = find_peer(peers, id);
     struct caller_options options = {.loop = peers->timer.loop,
                                      .socket = peers->socket,
                                      .method = "GET",
@@ -181,10 +270,8 @@ static struct sync_peer *get_peer(struct sync_peers *peers, int64_t id)
                                      .done = on_page};
     struct error error;
 
-    QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
-        if (peer->id == id) {
-            return peer;
-        }
+    if (added != NULL) {
+        return added;
     }
     added = calloc(1, sizeof *added);
     if (added == NULL) {
@@ -207,8 +294,11 @@ static void on_list(void *data, const json_t *metadata)
 {
     struct sync_peers *peers = data;
 
-    /* This function must be called every few seconds, even if no member sends its list. */
-    missing_backends_compare(peers->vips, NULL, clock_monotonic_us());
+    for (size_t i = 0; i < peers->n_sections; i++) {
+        if (peers->sections[i].expire != NULL) {
+            peers->sections[i].expire(peers->sections[i].data);
+        }
+    }
     peers->has_list = json_is_array(metadata);
     QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
         peer->is_member &= !peers->has_list;
@@ -392,8 +482,7 @@ void sync_peers_advance(struct sync_peers *peers)
             vips_note_flows(vips);
         }
     }
-    set_pace(peers, has_direct || mtu_relay_is_needed(vips) ||
-                        shared_ports_are_needed(host_path_get_ports(vips->host_path)));
+    set_pace(peers, has_direct || get_pause_us(peers) < ASK_RARELY_US);
     peers->may_ask = peers->asks_often || vips->table.n_entries > 0;
     if (!has_direct) {
         return;
@@ -415,9 +504,13 @@ void sync_peers_advance(struct sync_peers *peers)
 }
 
 int sync_peers_open(struct sync_peers *peers, uv_loop_t *loop, const char *socket,
-                    struct vips *vips, struct conn_sync *conn_sync,
-                    struct answered_ports *answered_ports, struct error *error)
+                    struct vips *vips, struct conn_sync *conn_sync, struct error *error)
 {
+    const struct sync_section sections[] = {
+        {peers, write_too_big, read_too_big, get_too_big_pause_ms, NULL},
+        {vips, write_shortfalls, read_shortfalls, NULL, expire_shortfalls},
+        {&vips->advertisements.aggregates, write_needed_routes, read_needed_routes, NULL, NULL},
+    };
     /* Failures aren't logged, because the lease's requests log that lbstated is unreachable. */
     const struct caller_options lister = {.loop = loop,
                                           .socket = socket,
@@ -428,8 +521,10 @@ int sync_peers_open(struct sync_peers *peers, uv_loop_t *loop, const char *socke
                                           .data = peers,
                                           .done = on_list};
 
-    *peers = (struct sync_peers){
-        .vips = vips, .conn_sync = conn_sync, .answered_ports = answered_ports, .socket = socket};
+    *peers = (struct sync_peers){.vips = vips, .conn_sync = conn_sync, .socket = socket};
+    for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++) {
+        sync_peers_add_section(peers, &sections[i]);
+    }
     queue_init(&peers->all);
     uv_timer_init(loop, &peers->timer);
     vips->syncs_flows = true;
@@ -447,6 +542,7 @@ void sync_peers_close(struct sync_peers *peers)
         caller_close(&peer->caller);
     }
     caller_close(&peers->lister);
+    nfnetlink_close(peers->relay_socket);
     uv_close((uv_handle_t *)&peers->timer, NULL);
 }
 

@@ -15,6 +15,7 @@
 #include "rules/traffic/refusal.h"
 #include "traffic/bgp/advertisement.h"
 #include "traffic/catalog/catalog.h"
+#include "traffic/clients/routed_clients.h"
 #include "traffic/balance/single_target_sync.h"
 #include "traffic/failover/conflict_check.h"
 #include "traffic/copies/copies.h"
@@ -37,13 +38,6 @@
 #include "traffic/failover/ties.h"
 #include "traffic/failover/vip_failover.h"
 #include "traffic/kernel/forwarding.h"
-
-/* Says that the VIP has routed clients (clients/router_reports.h). */
-struct router_report {
-    uint32_t until_s; /* When this router report expires, on the monotonic clock. 0: no report. */
-    uint16_t port;    /* A self-test has reached this port through the router. */
-    uint8_t protocol; /* That of PORT. 0: no port. */
-};
 
 /* What the modules that only watch, such as the self-test, remember of a VIP until it is freed. */
 struct vip_notes {

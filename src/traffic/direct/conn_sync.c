@@ -5,7 +5,6 @@
 #include "traffic/direct/direct.h"
 #include "traffic/kernel/nat.h"
 #include "traffic/direct/removed_targets.h"
-#include "traffic/direct/mtu_relay.h"
 #include "traffic/direct/round.h"
 
 #include <assert.h>
@@ -50,8 +49,6 @@ struct conn_sync {
     int64_t newest_revision;
     int64_t last_revision; /* The catalog's revision when a round last began to read the maps. */
     unsigned n_failures;   /* Failed rounds in a row. */
-    struct mnl_socket *relay_socket;
-    bool has_relay_failed;
 
     /* While a round runs, the worker thread owns the members below. */
     bool is_running;
@@ -225,38 +222,12 @@ static void run(uv_work_t *work)
 
 /* -- On the loop ----------------------------------------------------------- */
 
-static void write_too_big(struct conn_sync *conn_sync, struct json_writer *w)
-{
-    struct error error = ERROR_INIT;
-    bool has_failed;
-
-    json_write_key(w, "too_big");
-    has_failed = mtu_relay_write(&conn_sync->relay_socket, w, &error) != ERROR_NONE;
-    if (has_failed && !conn_sync->has_relay_failed) {
-        log_event(LOG_LEVEL_WARNING, "sharing", "Can't tell other members the errors about the MTU",
-                  LOG_TEXT("error", error.message));
-    }
-    conn_sync->has_relay_failed = has_failed;
-}
-
 static void finish_questions(struct conn_sync *conn_sync, struct queue *questions)
 {
     QUEUE_FOR_EACH_POP(const struct conn_sync_question, question, questions, link) {
         if (question->has_notes) {
             json_write_key(question->writer, "removed");
             removed_targets_write(&conn_sync->removed_targets, question->writer);
-        }
-        if (conn_sync->vips != NULL &&
-            shared_ports_are_needed(host_path_get_ports(conn_sync->vips->host_path))) {
-            json_write_key(question->writer, "ports");
-            shared_ports_write(host_path_get_ports(conn_sync->vips->host_path), question->writer);
-        }
-        if (conn_sync->vips != NULL && mtu_relay_is_needed(conn_sync->vips)) {
-            write_too_big(conn_sync, question->writer);
-        }
-        if (conn_sync->vips != NULL) {
-            missing_backends_write(conn_sync->vips, question->writer);
-            aggregates_write(&conn_sync->vips->advertisements.aggregates, question->writer);
         }
         question->done(question->data);
     }
@@ -384,7 +355,6 @@ static void on_closed(uv_handle_t *handle)
     }
     hash_table_close(&conn_sync->versions);
     forget_all(conn_sync);
-    nfnetlink_close(conn_sync->relay_socket);
     forwarding_unobserve(conn_sync->forwarding);
     free(conn_sync);
 }

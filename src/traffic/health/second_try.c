@@ -5,7 +5,6 @@
 #include "base/xalloc.h"
 #include "traffic/probes/probe_once.h"
 #include "traffic/probes/quick_probe.h"
-#include "traffic/host/obstacles.h"
 #include "traffic/sources/source_pools.h"
 #include "traffic/core/vips.h"
 #include "traffic/direct/direct.h"
@@ -181,7 +180,7 @@ static bool find_port(const struct vip *vip, uint16_t listen_port, struct servic
     const struct service *service = vip->health->service;
     size_t index;
 
-    if (!obstacles_find_port_index(vip->plan, IPPROTO_TCP, listen_port, &index) ||
+    if (!plan_find_port_index(vip->plan, IPPROTO_TCP, listen_port, &index) ||
         index == service->n_ports) {
         return false;
     }

@@ -1,16 +1,13 @@
-#include "traffic/host/host_warnings.h"
 #include "traffic/host/host_path.h"
 
 #include "base/clock.h"
 #include "base/free_on_close.h"
 #include "base/xalloc.h"
-#include "traffic/clients/answered_ports.h"
-#include "traffic/core/vips.h"
 #include "traffic/health/impaired_targets.h"
 #include "traffic/host/host_path_vip.h"
 #include "traffic/host/host_readings.h"
+#include "traffic/host/host_warnings.h"
 #include "traffic/host/obstacles.h"
-#include "traffic/host/port_learning.h"
 #include "traffic/kernel/loader.h"
 #include "traffic/kernel/transactions.h"
 
@@ -30,7 +27,7 @@
 
 struct host_path {
     const struct vips *vips;
-    const struct answered_ports *answered_ports; /* May be NULL. */
+    struct answered_ports *ports;
     struct route_lookup *route_lookup;
     struct host_readings *readings;
     struct host_warnings warnings;
@@ -48,8 +45,6 @@ struct host_path {
     struct queue stale;
     struct queue waiting;
     unsigned n_at_once;
-
-    struct shared_ports ports;
 };
 
 static void on_slice(uv_timer_t *timer);
@@ -70,35 +65,13 @@ static void mark(struct host_path *host_path, struct host_path_vip *entry)
     }
 }
 
-static void forget_suspects(struct host_path_vip *entry)
-{
-    free(entry->suspects);
-    entry->suspects = NULL;
-}
-
-static void on_guess_change(struct host_path_vip *entry)
-{
-    mark(entry->vip->vips->host_path, entry);
-}
-
-/* Called when a VIP's first open port becomes known. Forgets which targets have failed clients,
- * because those clients may just have tried ports that are closed on purpose. */
-static void on_first_port(struct address_ports *ports)
-{
-    struct host_path_vip *entry = port_learning_get_entry(ports);
-
-    forget_suspects(entry);
-    if (get_service(entry)->is_guessed) {
-        on_guess_change(entry);
-    }
-}
-
-static void forget_losses(struct host_path_vip *entry)
+static void forget_losses(struct host_path *host_path, struct host_path_vip *entry)
 {
     free(entry->losses);
     entry->losses = NULL;
     entry->unrouted = (struct unrouted_clients){0};
-    forget_suspects(entry);
+    entry->one_target = (struct target_loss){0};
+    answered_ports_drop_streaks(host_path->ports, &entry->vip->address, CLOCK_NEVER_US);
 }
 
 static void forget_served(struct host_path_vip *entry)
@@ -113,12 +86,11 @@ static void forget_old_losses(const struct host_path *host_path, struct host_pat
 {
     if (entry->losses_epoch != host_path->readings->firewall_epoch) {
         entry->losses_epoch = host_path->readings->firewall_epoch;
-        for (size_t i = 0; entry->losses != NULL && i <= get_service(entry)->n_ports; i++) {
-            if (entry->losses[i].kind < LOSS_SILENCE || entry->blames_firewall) {
-                entry->losses[i] = (struct loss){0};
-            }
+        free(entry->losses);
+        entry->losses = NULL;
+        if (entry->blames_firewall) {
+            answered_ports_drop_streaks(host_path->ports, &entry->vip->address, CLOCK_NEVER_US);
         }
-        forget_served(entry);
     }
 }
 
@@ -127,119 +99,123 @@ static uint64_t get_epoch(const struct host_path *host_path, const struct obstac
     return obstacle->is_firewall ? host_path->readings->firewall_epoch : host_path->routes_epoch;
 }
 
-/* True if LOSS, at the backends of a port, is left to the judge of clients. A trace doesn't say whose
- * connection has failed, and a backend that sees the clients' addresses may have banned just one.
- * The health check notices a backend that fails everybody. */
-static bool is_left_to_judge(const struct host_path *host_path, const struct host_path_vip *entry,
-                             const struct loss *loss, uint8_t protocol, uint16_t number)
-{
-    const struct service *service = get_service(entry);
-    const struct service_port *port = service_find_port(service, protocol, number);
-    const struct catalog_record *record =
-        catalog_find(&host_path->vips->catalog, &service->address, NULL);
-    const struct answered_port *answered;
+/* The search for the worst obstacle of one VIP. */
+struct search {
+    struct host_path *host_path;
+    struct host_path_vip *entry;
+    struct obstacle_scene scene;
+    uint64_t now_us;
+    bool is_found;
+    struct obstacle worst; /* If IS_FOUND. */
+};
 
-    if (loss->kind < LOSS_SILENCE || service->source != SOURCE_CLIENT || service->has_blind_port ||
-        record == NULL || !record->watches_clients || port == NULL ||
-        !service_port_is_checked(service, port) || host_path->answered_ports == NULL) {
+/* Takes OBSTACLE if it is more severe than those found before. True: it has. */
+static bool offer(struct search *search, const struct obstacle *obstacle)
+{
+    if (search->is_found && obstacle->finding.severity <= search->worst.finding.severity) {
         return false;
     }
-    answered = answered_ports_find(host_path->answered_ports,
-                                   &(struct answered_port_key){service->address, protocol, number});
-    return answered != NULL &&
-           port_history_has_served(&answered->history, false, clock_monotonic_us());
+    search->is_found = true;
+    search->worst = *obstacle;
+    return true;
 }
 
-static bool explain_losses(struct host_path *host_path, struct host_path_vip *entry,
-                           const struct obstacle_scene *scene, uint64_t now_us,
-                           struct obstacle *ret_obstacle)
+/* Offers the cause of LOSS at PORT_INDEX, and remembers it if it makes this node unfit. */
+static void offer_cause(struct search *search, const struct obstacle *obstacle, size_t port_index,
+                        const struct loss *loss)
 {
-    bool is_found = false;
+    struct host_path_vip *entry = search->entry;
 
-    for (size_t port_index = 0;
-         entry->losses != NULL && port_index <= scene->plan->service->n_ports; port_index++) {
-        const struct service *service = scene->plan->service;
-        struct loss *loss = &entry->losses[port_index];
+    if (offer(search, obstacle) && obstacle->finding.severity == FINDING_UNFIT) {
+        if (!entry->is_unfit) {
+            backoff_add_fault(&entry->backoff, search->now_us);
+        }
+        entry->is_unfit = true;
+        entry->unfit_port_index = port_index;
+        entry->unfit_loss = *loss;
+        entry->unfit_epoch = get_epoch(search->host_path, obstacle);
+    }
+}
+
+static void explain_losses(struct search *search)
+{
+    const struct host_path_vip *entry = search->entry;
+
+    for (size_t i = 0;
+         entry->losses != NULL && i <= get_service(entry)->n_ports && !entry->is_unfit; i++) {
+        const struct loss *loss = &entry->losses[i];
         struct obstacle obstacle;
-        bool is_explained;
 
-        if (!loss_is_certain(loss, now_us) ||
-            (port_index < service->n_ports &&
-             is_left_to_judge(host_path, entry, loss, service->ports[port_index].protocol,
-                              service->ports[port_index].first))) {
-            continue;
-        }
-        is_explained = obstacles_explain(scene, port_index, loss, &obstacle);
-        host_path->readings->insists |=
-            (loss->kind == LOSS_REQUESTS || loss->kind == LOSS_ANSWERS) &&
-            (!is_explained || obstacle.finding.severity != FINDING_UNFIT);
-        /* The backends failed, but no finding results, as after a drain. Forget those failures. */
-        if (!is_explained && loss->kind >= LOSS_SILENCE) {
-            *loss = (struct loss){.has_served = loss->has_served};
-        }
-        if (!is_explained ||
-            (is_found && obstacle.finding.severity <= ret_obstacle->finding.severity)) {
-            continue;
-        }
-        *ret_obstacle = obstacle;
-        is_found = true;
-        if (obstacle.finding.severity == FINDING_UNFIT) {
-            if (!entry->is_unfit) {
-                backoff_add_fault(&entry->backoff, now_us);
+        if (loss_is_certain(loss, search->now_us)) {
+            if (obstacles_explain(&search->scene, i, loss, &obstacle)) {
+                offer_cause(search, &obstacle, i, loss);
             }
-            entry->is_unfit = true;
-            entry->unfit_port_index = port_index;
-            entry->unfit_loss = *loss;
-            entry->unfit_epoch = get_epoch(host_path, &obstacle);
-            break;
+            search->host_path->readings->insists |= loss->kind != LOSS_UNROUTED && !entry->is_unfit;
         }
     }
-    return is_found;
 }
 
-static bool name_suspect(const struct host_path *host_path, struct host_path_vip *entry,
-                         const struct obstacle_scene *scene, uint64_t now_us,
-                         struct obstacle *ret_obstacle)
+static void explain_target_loss(struct search *search)
 {
-    for (size_t i = 0; entry->suspects != NULL && i < SUSPECTS_MAX; i++) {
-        struct suspect *suspect = &entry->suspects[i];
+    struct target_loss *one = &search->entry->one_target;
+    struct obstacle obstacle;
 
-        if (suspect->loss.n_samples < LOSS_SAMPLES) {
-            continue;
-        }
-        if (now_us - suspect->loss.last_us <= LOSS_MEMORY_US &&
-            !is_left_to_judge(host_path, entry, &suspect->loss, suspect->protocol, suspect->port) &&
-            obstacles_name_suspect(scene, suspect, ret_obstacle)) {
-            return true;
-        }
-        *suspect = (struct suspect){0};
+    if (one->loss.kind != LOSS_ANSWERS || !loss_is_certain(&one->loss, search->now_us)) {
+        return;
     }
-    return false;
+    if (obstacles_explain_target(&search->scene, one->port_index, &one->target, &obstacle)) {
+        offer(search, &obstacle);
+    } else {
+        *one = (struct target_loss){0};
+    }
 }
 
-/* True if IMPAIRED, the finding about a slow or failing target, should replace OTHER. The more
- * severe one wins. In a tie, "fails only with the listen address" beats "the backends fail". */
-static bool supersedes(const struct obstacle *impaired, const struct obstacle *other)
+/* Offers the judge's verdicts on whole ports, or with OF_BACKEND on single backends. Ends the streak
+ * of a verdict that gives no finding, as after a drain. */
+static void explain_verdicts(struct search *search, bool of_backend)
 {
-    return impaired->finding.severity > other->finding.severity ||
-           (impaired->finding.severity == other->finding.severity && impaired->blames_listen &&
-            other->is_at_backends);
+    struct answered_ports *ports = search->host_path->ports;
+    const struct plan *plan = search->scene.plan;
+    struct queue *list = answered_ports_list(ports, &plan->service->address);
+
+    if (list == NULL) {
+        return;
+    }
+    QUEUE_FOR_EACH(struct answered_port, port, list, in_address) {
+        const uint8_t protocol = (uint8_t)port->key.protocol;
+        struct obstacle obstacle;
+        struct verdict verdict;
+        size_t index;
+
+        while (
+            port->streaks != NULL &&
+            (verdict = host_samples_judge(search->entry, port, of_backend, search->now_us)).level !=
+                VERDICT_NONE) {
+            if (plan_find_port_index(plan, protocol, port->key.number, &index) &&
+                !(of_backend && host_samples_is_closed(ports, plan->service, index, &port->key)) &&
+                obstacles_explain_verdict(&search->scene, protocol, port->key.number, &verdict,
+                                          &obstacle)) {
+                offer_cause(search, &obstacle, index, &(struct loss){.kind = LOSS_NONE});
+                break;
+            }
+            streaks_add(port->streaks, &verdict.backend, OUTCOME_UNCLEAR, search->now_us);
+        }
+    }
 }
 
-/* Sets OBSTACLE to the finding about the worst target that is slow or fails probes. If IS_FOUND,
- * OBSTACLE has a finding already, and keeps the worse one. True: OBSTACLE has a finding. */
-static bool name_impaired_target(const struct host_path_vip *entry, bool is_found,
-                                 struct obstacle *obstacle)
+/* Offers the finding about the worst target that is slow or fails probes. */
+static void name_impaired_target(struct search *search)
 {
+    const struct vip *vip = search->entry->vip;
     struct obstacle impaired;
 
-    if (entry->vip->health != NULL &&
-        impaired_targets_name_worst(entry->vip->plan, entry->vip->health->is_too_slow, &impaired) &&
-        (!is_found || supersedes(&impaired, obstacle))) {
-        *obstacle = impaired;
-        return true;
+    /* In a tie, "fails only with the listen address" beats "the backends fail". */
+    if (vip->health != NULL &&
+        impaired_targets_name_worst(vip->plan, vip->health->is_too_slow, &impaired) &&
+        !offer(search, &impaired) && impaired.blames_listen && search->worst.is_at_backends &&
+        impaired.finding.severity == search->worst.finding.severity) {
+        search->worst = impaired;
     }
-    return is_found;
 }
 
 /* True if policy routing has a default route for the answers of SERVICE's first target. A routing
@@ -260,40 +236,54 @@ static bool routes_answers(const struct host_path *host_path, const struct servi
                                          guesses_marks);
 }
 
-/* Sets OBSTACLE if clients fail because the node has no default route. If IS_FOUND, OBSTACLE has a
- * finding already, and keeps the more severe one. True: OBSTACLE has a finding. */
-static bool name_unrouted_clients(const struct host_path *host_path,
-                                  const struct host_path_vip *entry, uint64_t now_us, bool is_found,
-                                  struct obstacle *obstacle)
+/* Offers a finding if clients fail because the node has no default route. */
+static void name_unrouted_clients(struct search *search)
 {
-    int family = entry->vip->address.family;
-    struct obstacle unrouted;
+    const struct host_path *host_path = search->host_path;
+    const struct host_path_vip *entry = search->entry;
+    const int family = entry->vip->address.family;
+    struct obstacle obstacle;
 
-    if (host_path->has_default_route[family == 6] ||
-        !unrouted_clients_is_certain(&entry->unrouted, now_us) ||
-        routes_answers(host_path, get_service(entry))) {
-        return is_found;
+    if (!host_path->has_default_route[family == 6] &&
+        unrouted_clients_is_certain(&entry->unrouted, search->now_us) &&
+        !routes_answers(host_path, get_service(entry))) {
+        obstacles_name_unrouted_clients(family, host_path->has_lost_default_route[family == 6],
+                                        &obstacle);
+        offer(search, &obstacle);
     }
-    obstacles_name_unrouted_clients(family, host_path->has_lost_default_route[family == 6],
-                                    &unrouted);
-    if (!is_found || unrouted.finding.severity > obstacle->finding.severity) {
-        *obstacle = unrouted;
-    }
-    return true;
 }
 
 /* True if this node stays unfit after a loss: the cause remains, and the backoff hasn't ended. */
-static bool recall_loss(const struct host_path *host_path, struct host_path_vip *entry,
-                        const struct obstacle_scene *scene, uint64_t now_us,
-                        struct obstacle *ret_obstacle)
+static bool recall_loss(struct search *search)
 {
+    struct host_path_vip *entry = search->entry;
+    struct obstacle *cause = &search->worst;
+
     entry->is_unfit =
         entry->is_unfit &&
-        obstacles_explain(scene, entry->unfit_port_index, &entry->unfit_loss, ret_obstacle) &&
-        ret_obstacle->finding.severity == FINDING_UNFIT &&
+        (entry->unfit_loss.kind == LOSS_NONE
+             ? obstacles_name_foreign_nat(&search->scene, entry->unfit_port_index, cause)
+             : obstacles_explain(&search->scene, entry->unfit_port_index, &entry->unfit_loss,
+                                 cause)) &&
+        cause->finding.severity == FINDING_UNFIT &&
         !backoff_has_ended(&entry->backoff,
-                           entry->unfit_epoch != get_epoch(host_path, ret_obstacle), now_us);
+                           entry->unfit_epoch != get_epoch(search->host_path, cause),
+                           search->now_us);
     return entry->is_unfit;
+}
+
+/* Searches what the clients' packets have shown. Among equally severe findings the first one stays. */
+static void explain_traces(struct search *search)
+{
+    search->is_found =
+        recall_loss(search) || obstacles_explain_offline(&search->scene, &search->worst);
+    if (!search->is_found && search->host_path->full_table_size == 0) {
+        explain_losses(search);
+        explain_verdicts(search, false);
+    }
+    explain_target_loss(search);
+    explain_verdicts(search, true);
+    name_unrouted_clients(search);
 }
 
 static bool foresee(struct host_path_vip *entry, const struct obstacle_scene *scene,
@@ -311,6 +301,23 @@ static bool foresee(struct host_path_vip *entry, const struct obstacle_scene *sc
     return entry->losses == NULL || obstacles_foresee(scene, entry->losses, ret_obstacle);
 }
 
+/* A floating address without traffic.ports is *guessed* to serve clients at its health check's port.
+ * True if ENTRY is such an address, and that port has served no client. But false if no port has,
+ * and this host has dropped clients. */
+static bool is_guess_unused(const struct host_path *host_path, const struct host_path_vip *entry)
+{
+    const struct service *service = get_service(entry);
+    enum openness openness;
+
+    if (!service->is_guessed) {
+        return false;
+    }
+    openness = answered_ports_get_openness(
+        host_path->ports, &(struct answered_port_key){service->address, service->ports->protocol,
+                                                      service->ports->first});
+    return openness == PORT_UNKNOWN ? !entry->has_dropped_clients : openness == PORT_CLOSED;
+}
+
 static struct obstacle_scene get_scene(const struct host_path *host_path,
                                        const struct host_path_vip *entry)
 {
@@ -322,7 +329,7 @@ static struct obstacle_scene get_scene(const struct host_path *host_path,
                                    entry->vip->plan,
                                    front == NULL ? "" : front->name,
                                    floating != NULL && own_service_is_failing(&floating->service),
-                                   port_learning_is_guess_unused(entry),
+                                   is_guess_unused(host_path, entry),
                                    entry->vip->vips->own_forwarding.has_ipv4};
 }
 
@@ -350,40 +357,30 @@ static bool holds_back(struct host_path *host_path, const struct host_path_vip *
 
 static void examine(struct host_path *host_path, struct host_path_vip *entry)
 {
-    const struct obstacle_scene scene = get_scene(host_path, entry);
+    struct search search = {.host_path = host_path,
+                            .entry = entry,
+                            .scene = get_scene(host_path, entry),
+                            .now_us = clock_monotonic_us()};
     struct findings *findings = entry->vip->findings;
-    uint64_t now_us = clock_monotonic_us();
-    struct obstacle obstacle;
-    bool is_found;
-    bool waits = false;
+    bool waits;
 
     forget_old_losses(host_path, entry);
-    is_found = foresee(entry, &scene, now_us, &obstacle);
-    if (is_found) {
-        waits = holds_back(host_path, entry, now_us);
-        is_found = !waits;
-        /* A blocked port that seems unused gets only a warning. Examine it again later, since
-         * another node may report that it has clients. */
-        waits |= scene.is_port_unused;
+    if (foresee(entry, &search.scene, search.now_us, &search.worst)) {
+        search.is_found = !holds_back(host_path, entry, search.now_us);
+        /* A guessed port's severity depends on the clients, of which another node may tell. */
+        waits = !search.is_found || get_service(entry)->is_guessed;
     } else {
-        is_found = recall_loss(host_path, entry, &scene, now_us, &obstacle) ||
-                   obstacles_explain_offline(&scene, &obstacle) ||
-                   (host_path->full_table_size == 0 &&
-                    explain_losses(host_path, entry, &scene, now_us, &obstacle));
-        if (!is_found || obstacle.finding.severity == FINDING_WARNING) {
-            is_found |= name_suspect(host_path, entry, &scene, now_us, &obstacle);
-        }
-        is_found = name_unrouted_clients(host_path, entry, now_us, is_found, &obstacle);
-        waits = is_found;
-        is_found = name_impaired_target(entry, is_found, &obstacle);
+        explain_traces(&search);
+        waits = search.is_found;
+        name_impaired_target(&search);
     }
-    if (is_found) {
-        findings_put(findings, OWNER_HOST_PATH, &obstacle.finding);
+    if (search.is_found) {
+        findings_put(findings, OWNER_HOST_PATH, &search.worst.finding);
     } else {
         findings_clear(findings, OWNER_HOST_PATH);
     }
-    entry->blames_backends = is_found && obstacle.is_at_backends;
-    entry->blames_firewall = is_found && obstacle.is_firewall;
+    entry->blames_backends = search.is_found && search.worst.is_at_backends;
+    entry->blames_firewall = search.is_found && search.worst.is_firewall;
     entry->was_examined = true;
     queue_remove(&entry->in_stale);
     queue_remove(&entry->in_waiting);
@@ -405,10 +402,11 @@ static void on_slice(uv_timer_t *timer)
     }
 }
 
-static void take_traces(struct host_path *host_path, const struct buffer *buffer)
+static void take_traces(struct host_path *host_path, const struct host_reading *reading)
 {
-    const struct trace *traces = (const void *)buffer->data;
-    size_t n = buffer->size / sizeof(*traces);
+    const struct trace *traces = (const void *)reading->traces.data;
+    const size_t n = reading->traces.size / sizeof(*traces);
+    const uint64_t now_us = host_path->readings->started_us;
 
     for (size_t first = 0, end = 0; first < n; first = end) {
         const struct vip *vip = vips_find(host_path->vips, &traces[first].address);
@@ -417,15 +415,19 @@ static void take_traces(struct host_path *host_path, const struct buffer *buffer
         while (end < n && ip_compare(&traces[first].address, &traces[end].address) == 0) {
             end++;
         }
-        /* Skip direct return, where only the node's own clients are traced. Skip a tenant over its
-         * flow limit, whose clients are refused on purpose. */
-        if (entry == NULL || !entry->was_held || get_service(entry)->is_direct ||
+        if (entry == NULL) {
+            continue;
+        }
+        host_samples_note_open(host_path->ports, entry, &traces[first], end - first, now_us);
+        /* Skip traces that may be from before a change of the firewall. Skip direct return, where
+         * only the node's own clients are traced. Skip a tenant over its flow limit, whose clients
+         * are refused on purpose. */
+        if (reading->has_new_firewall || !entry->was_held || get_service(entry)->is_direct ||
             entry->vip->plan->node.is_over_flow_limit) {
             continue;
         }
         forget_old_losses(host_path, entry);
-        if (host_samples_add(&host_path->ports, entry, &traces[first], end - first,
-                             host_path->readings->started_us)) {
+        if (host_samples_add(host_path->ports, entry, &traces[first], end - first, now_us)) {
             mark(host_path, entry);
         }
     }
@@ -489,12 +491,7 @@ static void take_reading(void *data, const struct host_reading *reading)
     host_path->n_at_once = 0;
     take_tracking(host_path, &reading->tracking);
     host_warnings_check(&host_path->warnings, host_path->vips, host_path->readings, reading);
-    port_learning_take_traces(&host_path->ports, host_path->vips, &reading->traces,
-                              host_path->readings->started_us, on_guess_change);
-    /* After a change of the firewall, skip the traces: some are from before the change. */
-    if (!has_changed) {
-        take_traces(host_path, &reading->traces);
-    }
+    take_traces(host_path, reading);
     if (route_changes != 0) {
         link_note_routes(host_path->vips->link);
         follow_default_route(host_path, 4);
@@ -531,7 +528,6 @@ int host_path_open(uv_loop_t *loop, const struct vips *vips, struct host_path **
     queue_init(&host_path->waiting);
     follow_default_route(host_path, 4);
     follow_default_route(host_path, 6);
-    shared_ports_init(&host_path->ports, on_first_port);
     uv_timer_init(loop, &host_path->slice_timer);
     host_path->slice_timer.data = host_path;
     host_path->readings =
@@ -541,15 +537,15 @@ int host_path_open(uv_loop_t *loop, const struct vips *vips, struct host_path **
     return ERROR_NONE;
 }
 
-void host_path_use_answered_ports(struct host_path *host_path, const struct answered_ports *ports)
+void host_path_use_answered_ports(struct host_path *host_path, struct answered_ports *ports)
 {
-    host_path->answered_ports = ports;
+    assert(queue_empty(&host_path->all));
+    host_path->ports = ports;
 }
 
 void host_path_close(struct host_path *host_path)
 {
     assert(queue_empty(&host_path->all));
-    shared_ports_close(&host_path->ports);
     host_readings_close(host_path->readings);
     route_lookup_close(host_path->route_lookup);
     uv_close((uv_handle_t *)&host_path->slice_timer, free_on_close);
@@ -581,9 +577,10 @@ void host_path_follow(struct host_path *host_path, const struct vip *vip, const 
         entry->backoff = (struct backoff){0};
     }
     if (entry->version != version || entry->was_held != is_held) {
-        forget_losses(entry);
+        forget_losses(host_path, entry);
     }
-    port_learning_follow(&host_path->ports, entry, entry->version != version);
+    answered_ports_follow(host_path->ports, vip->plan->service, entry->version != version,
+                          clock_monotonic_us());
     entry->version = version;
     entry->was_held = is_held;
     memcpy(entry->parent, parent, sizeof(entry->parent));
@@ -605,8 +602,8 @@ void host_path_forget(const struct vip *vip)
         queue_remove(&entry->in_all);
         queue_remove(&entry->in_stale);
         queue_remove(&entry->in_waiting);
-        port_learning_forget(&vip->vips->host_path->ports, entry);
-        forget_losses(entry);
+        answered_ports_forget(vip->vips->host_path->ports, &vip->address);
+        free(entry->losses);
         free(entry);
         vip->notes->host_path = NULL;
     }
@@ -657,7 +654,7 @@ bool host_path_shuts_members_out(const struct vip *vip, uint8_t protocol, uint16
         }
     }
     scene = get_scene(vip->vips->host_path, entry);
-    return obstacles_find_port_index(scene.plan, protocol, port, &port_index) &&
+    return plan_find_port_index(scene.plan, protocol, port, &port_index) &&
            obstacles_shut_out(&scene, port_index, sources, n) &&
            !(entry->losses != NULL && drops_all_clients(&entry->losses[port_index]) &&
              obstacles_admit_without_port(&scene, port_index));
@@ -683,7 +680,8 @@ const struct interface *host_path_get_front(const struct vip *vip)
 
 bool host_path_is_port_unused(const struct vip *vip)
 {
-    return vip->notes->host_path != NULL && port_learning_is_guess_unused(vip->notes->host_path);
+    return vip->notes->host_path != NULL &&
+           is_guess_unused(vip->vips->host_path, vip->notes->host_path);
 }
 
 bool host_path_catch_up(const struct vip *vip, uint64_t since_us)
@@ -700,11 +698,6 @@ bool host_path_catch_up(const struct vip *vip, uint64_t since_us)
     }
     host_readings_hurry(host_path->readings);
     return false;
-}
-
-struct shared_ports *host_path_get_ports(struct host_path *host_path)
-{
-    return &host_path->ports;
 }
 
 const struct host_readings *host_path_get_readings(const struct host_path *host_path)

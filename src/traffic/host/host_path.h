@@ -3,12 +3,12 @@
  *
  * Once a second, libuv's thread pool reads the firewall and the traces (trace.h). Each node
  * evaluates the rules for each address, so a node with a blocking firewall is unfit before it holds
- * any address. The holder also uses the traces of real packets. */
+ * any address. The holder also uses the traces of real packets. From those it finds its own losses
+ * (losses.h), and has judge.h find the backends that accept nobody. */
 #ifndef LBSTATE_TRAFFIC_HOST_PATH_H
 #define LBSTATE_TRAFFIC_HOST_PATH_H
 
 #include "base/error.h"
-#include "traffic/clients/shared_ports.h"
 #include "traffic/core/findings.h"
 
 #include <uv.h>
@@ -25,8 +25,9 @@ struct vips;
 MUST_CHECK int host_path_open(uv_loop_t *loop, const struct vips *vips,
                               struct host_path **ret_host_path, struct error *error);
 
-/* Tells HOST_PATH which ports have known clients (clients/client_watch.h). PORTS is borrowed. */
-void host_path_use_answered_ports(struct host_path *host_path, const struct answered_ports *ports);
+/* Call it before the first host_path_follow(). HOST_PATH notes the open ports and the streaks in
+ * PORTS, which is borrowed. */
+void host_path_use_answered_ports(struct host_path *host_path, struct answered_ports *ports);
 
 /* Call host_path_forget() for each VIP first. The loop must run afterwards, to free the memory. */
 void host_path_close(struct host_path *host_path);
@@ -62,9 +63,6 @@ bool host_path_is_port_unused(const struct vip *vip);
 /* True if VIP's finding rests on a reading from SINCE_US or later. Without such a reading, this
  * starts one early. A firewall that has just begun to block takes up to 3 s to get its finding. */
 bool host_path_catch_up(const struct vip *vip, uint64_t since_us);
-
-/* Returns the list of the VIPs' ports that are known to be open. HOST_PATH owns it. */
-struct shared_ports *host_path_get_ports(struct host_path *host_path);
 
 /* Returns the last reading of other programs' rules, about a second old. HOST_PATH owns it. */
 const struct host_readings *host_path_get_readings(const struct host_path *host_path);

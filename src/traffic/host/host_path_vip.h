@@ -3,8 +3,8 @@
 #define LBSTATE_TRAFFIC_HOST_PATH_VIP_H
 
 #include "base/queue.h"
+#include "traffic/clients/answered_ports.h"
 #include "traffic/clients/losses.h"
-#include "traffic/clients/shared_ports.h"
 #include "traffic/core/vips.h"
 
 struct host_path_vip {
@@ -24,18 +24,22 @@ struct host_path_vip {
     bool blames_backends; /* The VIP's finding blames the backends. */
     bool blames_firewall; /* The VIP's finding blames the firewall. */
 
-    struct loss *losses; /* One for each port index (obstacles.h); NULL until a client comes. */
+    struct loss *losses; /* One for each port index (plan.h); NULL until a client comes. */
     uint64_t losses_epoch;
     struct unrouted_clients unrouted;
-    struct wide_ports *wide;  /* The VIP's open ports (port_learning.c), or NULL. */
-    struct suspect *suspects; /* An array of SUSPECTS_MAX; NULL until a target fails a client. */
+    /* One target whose answers this host loses, while the port's other targets may work. */
+    struct target_loss {
+        size_t port_index;
+        struct ip target;
+        struct loss loss; /* Its kind is LOSS_ANSWERS, or the entry is free. */
+    } one_target;
 
     /* True if this node must not hold the address, as its clients failed (UNFIT_LOSS) at the port
      * UNFIT_PORT_INDEX. Without clients it can't see a repair, so it tries again after BACKOFF. */
     bool is_unfit;
     size_t unfit_port_index;
-    struct loss unfit_loss;
-    uint64_t unfit_epoch; /* The count of firewall or route changes when IS_UNFIT was set. */
+    struct loss unfit_loss; /* LOSS_NONE: another program's NAT rule has taken the clients. */
+    uint64_t unfit_epoch;   /* The count of firewall or route changes when IS_UNFIT was set. */
     struct backoff backoff;
 };
 
@@ -44,10 +48,23 @@ static inline const struct service *get_service(const struct host_path_vip *entr
     return entry->vip->plan->service;
 }
 
-/* Updates the losses of ENTRY's ports and targets, and its open PORTS, from its N sorted TRACES. The
- * ports of a range share one struct loss, and so do all ports that lead to the default target.
- * True: the VIP needs a new diagnosis. */
-bool host_samples_add(struct shared_ports *ports, struct host_path_vip *entry,
+/* Notes in PORTS which ports the N TRACES of ENTRY show to be open. */
+void host_samples_note_open(struct answered_ports *ports, const struct host_path_vip *entry,
+                            const struct trace *traces, size_t n, uint64_t now_us);
+
+/* True if KEY's port is one of many at PORT_INDEX, and may be closed on purpose. */
+bool host_samples_is_closed(const struct answered_ports *ports, const struct service *service,
+                            size_t port_index, const struct answered_port_key *key);
+
+/* Adds the N sorted TRACES of ENTRY to its losses, and to its streaks in PORTS. The ports of a range
+ * share one struct loss, and the streak of the range's first port. All ports that lead to the default
+ * target share a loss, too. True: the VIP needs a new diagnosis. */
+bool host_samples_add(struct answered_ports *ports, struct host_path_vip *entry,
                       const struct trace *traces, size_t n, uint64_t now_us);
+
+/* Returns judge_streaks() for PORT, which belongs to ENTRY, and has streaks. */
+struct verdict host_samples_judge(const struct host_path_vip *entry,
+                                  const struct answered_port *port, bool of_backend,
+                                  uint64_t now_us);
 
 #endif

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
+#include "traffic/clients/trace.h"
 #include "traffic/flows/flows.h"
 #include "traffic/net/sysctl.h"
 
@@ -45,23 +46,11 @@ struct reader {
 
 static void on_due(uv_timer_t *timer);
 
-static int compare_traces(const void *a, const void *b)
-{
-    const struct trace *first = a;
-    const struct trace *second = b;
-    int order = ip_compare(&first->address, &second->address);
-
-    order = order != 0 ? order : first->protocol - second->protocol;
-    order = order != 0 ? order : first->port - second->port;
-    order = order != 0 ? order : ip_compare(&first->target, &second->target);
-    return order != 0 ? order : first->stage - second->stage;
-}
-
 static int read_tracking(struct tracking_sample *sample, struct error *error)
 {
     sample->n_flows = sysctl_read("netfilter/nf_conntrack_count");
     sample->max_flows = sysctl_read("netfilter/nf_conntrack_max");
-    return conntrack_pressure_is_near(sample)
+    return tracking_sample_is_near(sample)
                ? flows_count_losses(NULL, &sample->n_dropped, &sample->n_evicted, error)
                : ERROR_NONE;
 }
@@ -85,10 +74,6 @@ static void run_job(uv_work_t *work)
         buffer_reset(traces);
         error_clear(error);
         code = ERROR_NONE;
-    }
-    if (code == ERROR_NONE && traces->size > 0) {
-        qsort(traces->data, traces->size / sizeof(struct trace), sizeof(struct trace),
-              compare_traces);
     }
     job->has_firewall = reader->readings.firewall_epoch == 0 ||
                         firewall_may_differ(&reader->readings.firewall, job->insists);

@@ -3,15 +3,28 @@
 #ifndef LBSTATE_TRAFFIC_HOST_READINGS_H
 #define LBSTATE_TRAFFIC_HOST_READINGS_H
 
-#include "traffic/clients/losses.h"
 #include "traffic/host/firewall.h"
 #include "traffic/host/own_forwarding.h"
 
 #include <uv.h>
 
+/* A sample of the conntrack table. The counters wrap. */
+struct tracking_sample {
+    long n_flows;
+    long max_flows;
+    uint32_t n_dropped; /* New flows that found no room. */
+    uint32_t n_evicted; /* Unanswered flows that were evicted to make room. */
+};
+
+/* True if the table is at least 95 % full. Only then are SAMPLE's two counters filled. */
+static inline bool tracking_sample_is_near(const struct tracking_sample *sample)
+{
+    return sample->max_flows > 0 && sample->n_flows * 100 >= sample->max_flows * 95;
+}
+
 struct host_reading {
     bool has_new_firewall;
-    struct buffer traces; /* Of struct trace, sorted by address, protocol, port, target, stage. */
+    struct buffer traces; /* From trace_read(). */
     struct tracking_sample tracking;
     struct unforwarded unforwarded;
 };

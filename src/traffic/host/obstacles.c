@@ -33,24 +33,6 @@ static size_t count_port_indexes(const struct service *service)
     return service->n_ports + service->has_default;
 }
 
-bool obstacles_find_port_index(const struct plan *plan, uint8_t protocol, uint16_t port,
-                               size_t *ret_port_index)
-{
-    const struct service_port *entry = service_find_port(plan->service, protocol, port);
-
-    if (entry == NULL) {
-        *ret_port_index = plan->service->n_ports;
-        return plan->service->has_default;
-    }
-    *ret_port_index = (size_t)(entry - plan->service->ports);
-    for (size_t i = 0; i < entry->n_targets; i++) {
-        if (target_is_usable(plan->conditions, &entry->targets[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static struct hop find_front(const struct obstacle_scene *scene)
 {
     return route_lookup_find_interface(scene->route_lookup, scene->front);
@@ -446,8 +428,7 @@ bool obstacles_single_clients_out(const struct obstacle_scene *scene, uint8_t pr
     struct path path;
     size_t port_index;
 
-    if (!obstacles_find_port_index(scene->plan, protocol, port, &port_index) &&
-        !service->is_floating) {
+    if (!plan_find_port_index(scene->plan, protocol, port, &port_index) && !service->is_floating) {
         return false;
     }
     path = begin_paths(scene, find_front(scene), port_index, 1);
@@ -597,8 +578,7 @@ static void name_own_causes(const struct path *path, bool is_silent, char *out, 
 
 /* Sets OBSTACLE to a finding that the backends ignore or refuse clients, and returns true. For a
  * port range it only returns false, because some of its ports may be closed on purpose. */
-static bool explain_backends(const struct path *path, const struct loss *loss,
-                             struct obstacle *obstacle)
+static bool explain_backends(const struct path *path, bool is_silent, struct obstacle *obstacle)
 {
     static const char *const ways_back[] = {
         [SOURCE_LISTEN] =
@@ -609,7 +589,6 @@ static bool explain_backends(const struct path *path, const struct loss *loss,
     };
     char own_causes[FIREWALL_LABEL_SIZE + 80];
     char port_index[PORT_INDEX_TEXT_SIZE];
-    bool is_silent = loss->kind == LOSS_SILENCE;
 
     if (path->way.listen_port == 0) {
         return false;
@@ -625,17 +604,15 @@ static bool explain_backends(const struct path *path, const struct loss *loss,
 
 /* Sets OBSTACLE to a finding that a floating address's local service ignores or refuses clients.
  * Returns false instead if the service refuses them, but its probes aren't failing at present. */
-static bool explain_own_service(const struct path *path, const struct loss *loss,
-                                struct obstacle *obstacle)
+static bool explain_own_service(const struct path *path, bool is_silent, struct obstacle *obstacle)
 {
     char port_index[PORT_INDEX_TEXT_SIZE];
 
-    if (loss->kind == LOSS_REFUSAL && !path->scene->has_failed_probe) {
+    if (!is_silent && !path->scene->has_failed_probe) {
         return false;
     }
     name_port_index(path, port_index);
-    blame(obstacle,
-          loss->kind == LOSS_SILENCE ? CODE_SERVICE_IGNORES_CLIENTS : CODE_SERVICE_REFUSES_CLIENTS,
+    blame(obstacle, is_silent ? CODE_SERVICE_IGNORES_CLIENTS : CODE_SERVICE_REFUSES_CLIENTS,
           FIELDS(.port = port_index));
     return true;
 }
@@ -671,17 +648,13 @@ bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
     if (loss->kind == LOSS_UNROUTED) {
         return name_unrouted(&path, loss, ret_obstacle);
     }
-    if (scene->plan->service->is_floating && loss->kind >= LOSS_SILENCE) {
-        return explain_own_service(&path, loss, ret_obstacle);
-    }
     if (blame_foreign_nat(&path, ret_obstacle)) {
         return true;
     }
     while (next_path(&path)) {
         struct obstacle obstacle;
-        bool explains = loss->kind == LOSS_REQUESTS  ? explain_requests(&path, loss, &obstacle)
-                        : loss->kind == LOSS_ANSWERS ? explain_answers(&path, loss, &obstacle)
-                                                     : explain_backends(&path, loss, &obstacle);
+        bool explains = loss->kind == LOSS_REQUESTS ? explain_requests(&path, loss, &obstacle)
+                                                    : explain_answers(&path, loss, &obstacle);
 
         if (explains && (!is_found || obstacle.finding.severity > ret_obstacle->finding.severity)) {
             *ret_obstacle = obstacle;
@@ -708,49 +681,73 @@ static const char *get_further_remedy(const struct service *service, size_t port
                : "";
 }
 
-/* Looks for what drops one target's answers on this host. Returns false without a definite cause,
- * as the clients may be forged. The finding causes no failover, since other targets work. */
-static bool explain_answers_of_target(struct path *path, struct obstacle *obstacle)
+/* Sets RET_PATH to the way to TARGET. False: the target gets no clients at PORT_INDEX. */
+static bool find_target(const struct obstacle_scene *scene, size_t port_index,
+                        const struct ip *target, struct path *ret_path)
+{
+    *ret_path = begin_paths(scene, find_front(scene), port_index, SERVICE_TARGETS_MAX);
+    while (next_target(ret_path)) {
+        if (ip_compare(&ret_path->way.target, target) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool obstacles_explain_target(const struct obstacle_scene *scene, size_t port_index,
+                              const struct ip *target, struct obstacle *ret_obstacle)
 {
     struct firewall_verdict verdict;
+    struct path path;
 
-    find_way_to_target(path);
-    firewall_judge(path->scene->firewall, &path->way, true, &verdict);
-    if (blame_forwarding(path, obstacle) ||
-        (verdict.effect == FIREWALL_BLOCKS && blame_firewall(path, &verdict, true, obstacle)) ||
-        (path->way.may_answer_at_front && blame_filter(path, &path->front, true, obstacle))) {
-        obstacle->finding.severity = FINDING_UNSERVED;
+    if (!find_target(scene, port_index, target, &path)) {
+        return false;
+    }
+    find_way_to_target(&path);
+    firewall_judge(scene->firewall, &path.way, true, &verdict);
+    if (blame_forwarding(&path, ret_obstacle) ||
+        (verdict.effect == FIREWALL_BLOCKS &&
+         blame_firewall(&path, &verdict, true, ret_obstacle)) ||
+        (path.way.may_answer_at_front && blame_filter(&path, &path.front, true, ret_obstacle))) {
+        ret_obstacle->finding.severity = FINDING_UNSERVED;
         return true;
     }
     return false;
 }
 
-bool obstacles_name_suspect(const struct obstacle_scene *scene, const struct suspect *suspect,
-                            struct obstacle *ret_obstacle)
+bool obstacles_name_foreign_nat(const struct obstacle_scene *scene, size_t port_index,
+                                struct obstacle *ret_obstacle)
 {
-    const struct service *service = scene->plan->service;
+    const struct path path = begin_paths(scene, find_front(scene), port_index, 1);
+
+    return blame_foreign_nat(&path, ret_obstacle);
+}
+
+bool obstacles_explain_verdict(const struct obstacle_scene *scene, uint8_t protocol, uint16_t port,
+                               const struct verdict *verdict, struct obstacle *ret_obstacle)
+{
+    const bool is_silent = verdict->kind == OUTCOME_NOT_ACCEPTED;
     struct path path;
     size_t port_index;
 
-    if (!obstacles_find_port_index(scene->plan, suspect->protocol, suspect->port, &port_index)) {
+    assert(verdict->level == VERDICT_FAULT);
+    if (!plan_find_port_index(scene->plan, protocol, port, &port_index)) {
         return false;
     }
-    path = begin_paths(scene, find_front(scene), port_index, SERVICE_TARGETS_MAX);
-    do {
-        if (!next_target(&path)) {
-            return false;
-        }
-    } while (ip_compare(&path.way.target, &suspect->target) != 0);
-    if (suspect->loss.kind == LOSS_ANSWERS) {
-        return !service->is_floating && explain_answers_of_target(&path, ret_obstacle);
+    if (verdict->backend.family == 0) {
+        path = begin_paths(scene, find_front(scene), port_index, 1);
+        return scene->plan->service->is_floating
+                   ? explain_own_service(&path, is_silent, ret_obstacle)
+                   : blame_foreign_nat(&path, ret_obstacle) ||
+                         (next_path(&path) && explain_backends(&path, is_silent, ret_obstacle));
     }
-    blame(ret_obstacle,
-          suspect->loss.kind == LOSS_SILENCE ? CODE_BACKEND_IGNORES_CLIENTS
-                                             : CODE_BACKEND_REFUSES_CLIENTS,
-          FIELDS(.backend = &suspect->target,
-                 .protocol = suspect->protocol == IPPROTO_TCP ? "TCP" : "UDP",
-                 .port_number = path.way.target_port != 0 ? path.way.target_port : suspect->port,
-                 .further_advice = get_further_remedy(service, port_index)));
+    if (!find_target(scene, port_index, &verdict->backend, &path)) {
+        return false;
+    }
+    blame(ret_obstacle, is_silent ? CODE_BACKEND_IGNORES_CLIENTS : CODE_BACKEND_REFUSES_CLIENTS,
+          FIELDS(.backend = &verdict->backend, .protocol = protocol == IPPROTO_TCP ? "TCP" : "UDP",
+                 .port_number = path.way.target_port != 0 ? path.way.target_port : port,
+                 .further_advice = get_further_remedy(scene->plan->service, port_index)));
     ret_obstacle->is_at_backends = true;
     return true;
 }

@@ -5,6 +5,7 @@
 #define LBSTATE_TRAFFIC_OBSTACLES_H
 
 #include "traffic/plan/plan.h"
+#include "traffic/clients/judge.h"
 #include "traffic/clients/losses.h"
 #include "traffic/core/findings.h"
 #include "traffic/host/firewall.h"
@@ -13,8 +14,7 @@
 /* The most targets of one service that are examined, spread over its ports. */
 #define OBSTACLES_TARGETS_MAX 64
 
-/* The inputs of a diagnosis. A *port index* is an index into the ports of PLAN's service; the index
- * N_PORTS stands for the default target. */
+/* The inputs of a diagnosis. plan_find_port_index() explains a port index. */
 struct obstacle_scene {
     const struct firewall *firewall;
     struct route_lookup *route_lookup;
@@ -33,10 +33,6 @@ struct obstacle {
     bool blames_listen;  /* The backend fails only packets from or to the listen address. */
 };
 
-/* Finds the port index of a listen port. Returns false if the port has no usable target. */
-bool obstacles_find_port_index(const struct plan *plan, uint8_t protocol, uint16_t port,
-                               size_t *ret_port_index);
-
 /* Predicts an obstacle from the firewall and the routes, without any traffic. True: it found one.
  * LOSSES has an entry for each port index, or is NULL. A port whose targets all seem blocked is
  * skipped if LOSSES shows that it has served clients, since the prediction is then wrong. */
@@ -46,10 +42,25 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
 /* Looks for a firewall that drops neighbour discovery, if a port's IPv6 targets are all offline. */
 bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstacle *ret_obstacle);
 
-/* Finds out why clients fail at PORT_INDEX; loss_is_certain() must have held for LOSS. Returns
+/* Finds out why this host loses clients at PORT_INDEX; loss_is_certain() must have held for LOSS. Returns
  * false if they may fail on purpose, as with banned clients or a closed port. */
 bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
                        const struct loss *loss, struct obstacle *ret_obstacle);
+
+/* Finds out why this host loses the answers of one TARGET. Returns false without a definite cause,
+ * as the clients may be forged. The finding causes no failover, since other targets work. */
+bool obstacles_explain_target(const struct obstacle_scene *scene, size_t port_index,
+                              const struct ip *target, struct obstacle *ret_obstacle);
+
+/* Puts a fault from judge_streaks() at the listen PORT into words, or names a cause on this host
+ * that looks like it. Returns false if the backend is no longer in use, or the port may be closed
+ * on purpose. */
+bool obstacles_explain_verdict(const struct obstacle_scene *scene, uint8_t protocol, uint16_t port,
+                               const struct verdict *verdict, struct obstacle *ret_obstacle);
+
+/* Looks for another program's DNAT rule that takes PORT_INDEX before lbstate's does. */
+bool obstacles_name_foreign_nat(const struct obstacle_scene *scene, size_t port_index,
+                                struct obstacle *ret_obstacle);
 
 /* True if the firewall admits only some clients to PORT_INDEX, and drops each of SOURCES. */
 bool obstacles_shut_out(const struct obstacle_scene *scene, size_t port_index,
@@ -67,10 +78,5 @@ bool obstacles_admit_without_port(const struct obstacle_scene *scene, size_t por
 /* Reports that clients arrive to which there is no route, as FAMILY has no default route. Their
  * sources may be forged, so the finding is an error only if the node once had one (HAD_ROUTE). */
 void obstacles_name_unrouted_clients(int family, bool had_route, struct obstacle *ret_obstacle);
-
-/* Sets RET_OBSTACLE for SUSPECT, one target whose clients fail. False if the target is no longer in
- * use, or if its answers get lost in this node for an unknown reason. */
-bool obstacles_name_suspect(const struct obstacle_scene *scene, const struct suspect *suspect,
-                            struct obstacle *ret_obstacle);
 
 #endif

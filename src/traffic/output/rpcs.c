@@ -262,8 +262,7 @@ static void on_flows_written(void *data)
         free_rpc(rpc);
     } else {
         copies_answer(rpc->rpcs->sources.copies, rpc->copies, &rpc->writer);
-        answered_ports_write(rpc->rpcs->sources.answered_ports, "answered", ANSWERED_PORTS_TOLD_MAX,
-                             clock_monotonic_us(), &rpc->writer);
+        sync_peers_write_sections(rpc->rpcs->sources.peers, &rpc->writer);
         finish(rpc);
     }
 }

@@ -12,14 +12,14 @@
  *     check, visit ondemand/ondemand_check.h
  *     connections  host_counts.h
  *     flows        doc/development/direct-return.md; copies_answer() adds "copies",
- *                  and answered_ports_write() "answered" and "answered_udp"
+ *                  and sync_peers_write_sections() the rest
  *     health       reports_write_unstored()
  *     listing      listing.h
  *     served       client_evidence_write() */
 #ifndef LBSTATE_TRAFFIC_RPCS_H
 #define LBSTATE_TRAFFIC_RPCS_H
 
-#include "traffic/clients/answered_ports.h"
+#include "traffic/copies/sync_peers.h"
 #include "traffic/core/vips.h"
 #include "traffic/flows/counters.h"
 #include "traffic/session/caller.h"
@@ -35,7 +35,7 @@ struct rpc_sources {
     struct copies *copies;
     struct trials *trials;
     struct client_evidence *client_evidence;
-    struct answered_ports *answered_ports;
+    const struct sync_peers *peers;
 };
 
 /* All members are private. */

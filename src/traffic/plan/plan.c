@@ -176,3 +176,21 @@ size_t plan_count_usable(const struct plan *plan, const struct service_port *por
     }
     return n;
 }
+
+bool plan_find_port_index(const struct plan *plan, uint8_t protocol, uint16_t port,
+                          size_t *ret_port_index)
+{
+    const struct service_port *entry = service_find_port(plan->service, protocol, port);
+
+    if (entry == NULL) {
+        *ret_port_index = plan->service->n_ports;
+        return plan->service->has_default;
+    }
+    *ret_port_index = (size_t)(entry - plan->service->ports);
+    for (size_t i = 0; i < entry->n_targets; i++) {
+        if (target_is_usable(plan->conditions, &entry->targets[i])) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -137,6 +137,11 @@ enum plan_difference plan_compare(const struct plan *before, const struct plan *
 
 size_t plan_count_usable(const struct plan *plan, const struct service_port *port);
 
+/* Finds the *port index* of a listen port: its index in the service's ports, or N_PORTS for the
+ * default target. Returns false if the port has no usable target. */
+bool plan_find_port_index(const struct plan *plan, uint8_t protocol, uint16_t port,
+                          size_t *ret_port_index);
+
 /* Returns a copy of PORT that has only the targets in use. */
 static inline struct service_port plan_port_in_use(const struct plan *plan,
                                                    const struct service_port *port)

@@ -160,10 +160,9 @@ static bool is_served(struct router_test *test, const struct vip *vip, uint8_t p
 static bool has_had_client(const struct router_test *test, const struct vip *vip, uint8_t protocol,
                            uint16_t number)
 {
-    const struct answered_port *port = answered_ports_find(
-        test->answered_ports, &(struct answered_port_key){vip->address, protocol, number});
-
-    return port != NULL && port_history_has_served(&port->history, true, clock_monotonic_us());
+    return answered_ports_had_routed_client(
+        test->answered_ports, &(struct answered_port_key){vip->address, protocol, number},
+        clock_monotonic_us());
 }
 
 /* True if the tried port has just served a routed client. The rules can't tell that for UDP. */

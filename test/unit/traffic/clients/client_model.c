@@ -2,7 +2,7 @@
 
 #include "base/xalloc.h"
 #include "traffic/clients/attempts.h"
-#include "traffic/clients/saved_fault.h"
+#include "traffic/clients/trace.h"
 #include "traffic/clients/transfer_progress.h"
 #include "traffic/clients/transfers.h"
 #include "traffic/health/reaction_rules.h"
@@ -57,8 +57,7 @@ struct model {
 
     unsigned stages[BACKENDS_MAX]; /* A bit for each enum trace_stage of the present second. */
     struct bucket errors[BACKENDS_MAX];
-    struct loss loss;
-    struct suspect suspects[SUSPECTS_MAX];
+    struct streaks streaks;
 
     struct diversion_timer diversions[BACKENDS_MAX];
     double n_failures; /* As in struct look. */
@@ -344,62 +343,43 @@ static void add_traces(struct model *model)
     unsigned of_port = 0;
 
     for (unsigned i = 0; i < situation->n_backends; i++) {
-        const struct trace key = {.target = get_backend(i), .protocol = protocol};
+        const struct ip backend = get_backend(i);
 
         if ((model->stages[i] & 1U << TRACE_PASSED) != 0 && !situation->is_floating &&
             (situation->is_udp || situation->is_unchecked)) {
-            suspects_add_sample(model->suspects, &key, model->stages[i], to_us(model->now_s));
+            streaks_add(&model->streaks, &backend, trace_get_outcome(protocol, model->stages[i]),
+                        to_us(model->now_s));
         }
         of_port |= model->stages[i];
         model->stages[i] = 0;
     }
-    loss_add_sample(&model->loss, protocol, of_port, to_us(model->now_s));
+    streaks_add(&model->streaks, &(struct ip){0}, trace_get_outcome(protocol, of_port),
+                to_us(model->now_s));
 }
 
-static void look_at_losses(const struct model *model, struct look *look)
+static struct verdict judge_traces(const struct model *model)
 {
-    const struct loss *loss = &model->loss;
+    const struct port_history *history =
+        model->situation.sees_clients && !model->situation.is_unchecked ? &model->history : NULL;
+    const struct verdict of_port =
+        judge_streaks(&model->streaks, false, history, to_us(model->now_s));
 
-    for (size_t i = 0; i < SUSPECTS_MAX && !loss_is_certain(loss, to_us(model->now_s)); i++) {
-        loss = &model->suspects[i].loss;
-        look->traced.backend = model->suspects[i].target;
-    }
-    if (loss_is_certain(loss, to_us(model->now_s)) &&
-        !(loss->kind >= LOSS_SILENCE && model->situation.sees_clients &&
-          !model->situation.is_unchecked &&
-          port_history_has_served(&model->history, false, to_us(model->now_s)))) {
-        look->traced.level = VERDICT_FAULT;
-        look->loss = loss->kind;
-    } else {
-        look->traced.backend = (struct ip){0};
-    }
+    return of_port.level != VERDICT_NONE
+               ? of_port
+               : judge_streaks(&model->streaks, true, history, to_us(model->now_s));
 }
 
-/* Keeps what answered_file.h keeps. The kernel's known clients stay, too. */
+/* Keeps what answered_ports_save() keeps. The kernel's known clients stay, too. */
 static void restart(struct model *model)
 {
     const struct port_summary summary = port_history_summarize(&model->history);
-    struct port_history next = {.is_udp = model->situation.is_udp};
 
-    if (summary.expected_until_us > to_us(model->now_s)) {
-        port_history_adopt(&next, &summary);
-    }
-    for (enum phase phase = 0; phase < PHASES; phase++) {
-        struct buffer text = {0};
-        struct json_writer w;
-        json_t *saved;
-
-        if (saved_fault_is_needed(&model->history, phase)) {
-            json_writer_init(&w, &text, false);
-            saved_fault_write(&model->history, phase, &w);
-            saved = json_loadb(text.data, text.size, 0, NULL);
-            saved_fault_read(&next, saved, to_us(model->now_s));
-            json_decref(saved);
-            buffer_close(&text);
-        }
-    }
     port_history_close(&model->history);
-    model->history = next;
+    model->history = (struct port_history){.is_udp = model->situation.is_udp};
+    if (summary.expected_until_us > to_us(model->now_s)) {
+        port_history_adopt(&model->history, &summary);
+    }
+    model->streaks = (struct streaks){0};
     model->n_pending = 0;
 }
 
@@ -450,7 +430,7 @@ static void run_stage(struct model *model, enum stage stage, unsigned duration_s
             (stage == DURING || (stage == AFTER && to_us(second) < JUDGE_LOSS_WINDOW_US));
         add_due_outcomes(model);
         add_traces(model);
-        look_at_losses(model, &look);
+        look.traced = judge_traces(model);
         if (stage == DURING && second == model->situation.restart_s) {
             restart(model);
         }

@@ -1,6 +1,6 @@
 /* client_model.h - simulates the clients of one port and the kernel's sampling of them, and feeds
- * the outcomes to the real judge, with the delays that they have in lbtrafficd. It also feeds the
- * traces of all connections to losses.h, which finds a port or a backend that accepts nobody.
+ * the outcomes to the real judge, with the delays that they have in lbtrafficd. It also feeds it the
+ * traces of all connections, which show a port or a backend that accepts nobody.
  *
  * A situation has three stages: before a change, during it, and after it.
  *
@@ -10,7 +10,6 @@
 #define LBSTATE_TEST_CLIENT_MODEL_H
 
 #include "traffic/clients/judge.h"
-#include "traffic/clients/losses.h"
 
 #define CROWDS_MAX 3
 
@@ -62,8 +61,8 @@ struct situation {
     bool is_floating;    /* The outcomes name no backend. */
     bool is_sticky;      /* A client always gets the same backend. */
     bool is_unchecked;   /* No health check finds a failing backend, so TCP's traces name each. */
-    bool is_unwatched; /* The rules take no sample. */
-    bool sees_clients; /* The backends see the clients' addresses. */
+    bool is_unwatched;   /* The rules take no sample. */
+    bool sees_clients;   /* The backends see the clients' addresses. */
     bool is_udp;
     bool is_direct;
     bool is_server_first;
@@ -87,8 +86,7 @@ struct look {
     enum stage stage;
     unsigned stage_s;       /* Since the stage began. */
     struct verdict verdict; /* The worse one of the two phases. */
-    struct verdict traced;  /* A certain loss, of the port or else of a backend, as a fault. */
-    enum loss_kind loss;    /* The kind of that loss. */
+    struct verdict traced;  /* From the streaks: on the port, or else on a backend. */
 
     /* The failures to expect among this second's connections, with reactions and without them. */
     double n_failures;

@@ -35,8 +35,7 @@ struct expectation {
     bool is_routed;         /* The verdict says that only routed clients fail. */
     bool is_alike;          /* The verdict says that all backends fail alike. */
     bool is_at_one;         /* The verdict says that only one backend has had clients. */
-    bool is_traced;         /* The row is about the verdict from the traces, whose kind is LOSS. */
-    enum loss_kind loss;
+    bool is_traced;         /* The row is about the verdict from the traces. */
     unsigned saved_percent; /* Reactions prevent at least this share of the failures. */
 };
 
@@ -56,7 +55,7 @@ struct row {
 #define SHOWS(...)  {.most = VERDICT_FAULT, .least = VERDICT_DOUBT, .by_s = __VA_ARGS__}
 #define SAVES(PERCENT) {.most = VERDICT_FAULT, .backends = UINT32_MAX, .saved_percent = (PERCENT)}
 #define TRACES_PASS {.is_traced = true}
-#define TRACES_SHOW(LOSS, ...) FAILS(__VA_ARGS__, .is_traced = true, .loss = (LOSS))
+#define TRACES_SHOW(KIND, ...) FAILS(__VA_ARGS__, .is_traced = true, .kind = (KIND))
 
 /* A number of clients, and their connections a second. */
 #define RANDOM(N, ...) {.n = (N), .per_s = __VA_ARGS__}
@@ -395,10 +394,12 @@ static const struct row rows[] = {
     {"a holder without a summary expects no answer", PASSES, {FEW, .memory = HAS_NOTHING, CHANGE(HANG)}},
     {"a holder without a summary loses all replies", WARNS(9), {FEW, .memory = HAS_NOTHING, CHANGE(UNFINISHED)}},
 
-    /* A restart of lbtrafficd interrupts no verdict, and prolongs none. */
+    /* After a restart of lbtrafficd, a verdict returns within the row's time. None is prolonged. */
     {"a restart while replies are lost", FAILS(9, .kind = UNFINISHED, .is_alike = true), {FEW, CHANGE(UNFINISHED), .restart_s = 40}},
     {"a restart while routed clients fail", FAILS(9, .is_routed = true), {CROWDS(STEADY(2, 2), STEADY(1, 3, LINK)), CHANGE(UNFINISHED, .crowd = 1), .restart_s = 40}},
-    {"a restart while a port without answers fails", FAILS(9), {CROWDS(STEADY(1, 1)), USUAL(OUTCOME_UNCLEAR), CHANGE(UNFINISHED), .restart_s = 40}},
+    {"a restart while a port without answers fails", SHOWS(9), {CROWDS(STEADY(1, 1)), USUAL(OUTCOME_UNCLEAR), CHANGE(UNFINISHED), .restart_s = 40}},
+    {"a restart while a port without answers fails for many", FAILS(9), {FEW, USUAL(OUTCOME_UNCLEAR), CHANGE(UNFINISHED), .restart_s = 40}},
+    {"a restart while a public port loses its replies", FAILS(9), {PUBLIC, CHANGE(UNFINISHED), .during_s = 120, .restart_s = 90}},
     {"a restart while the service hangs", FAILS(10, .kind = HANG), {FEW, CHANGE(HANG), .restart_s = 40}},
     {"a restart while a public port hangs", FAILS(10), {PUBLIC, CHANGE(HANG), .during_s = 120, .restart_s = 90}},
     {"a restart while a backend is frozen", FAILS(15, AT_FIRST), {FEW, CHANGE(HANG, AT_FIRST), .restart_s = 40}},
@@ -409,17 +410,17 @@ static const struct row rows[] = {
     {"a restart while two of eight lose their uplink", WARNS(10), {CROWDS(STEADY(2, 1), STEADY(6, 1, EARLIER)), CHANGE(UNFINISHED), .restart_s = 40}},
 
     /* The traces: a port that accepts nobody. They need no sample, and no earlier success. */
-    {"traces: all backends refuse", TRACES_SHOW(LOSS_REFUSAL, 3, .ends_s = 1), {FEW, CHANGE(REFUSED)}},
-    {"traces: all backends ignore SYNs", TRACES_SHOW(LOSS_SILENCE, 3, .ends_s = 1), {FEW, CHANGE(IGNORED)}},
-    {"traces: some backends refuse, and the others are silent", TRACES_SHOW(LOSS_REFUSAL, 5), {BUSY, CHANGE(REFUSED, AT_FIRST), AND(IGNORED)}},
-    {"traces: a port has never worked", TRACES_SHOW(LOSS_REFUSAL, 3, .ends_s = 31), {CROWDS(STEADY(1, 1, MEANWHILE)), CHANGE(REFUSED)}},
-    {"traces: only forged SYNs reach a dead port", TRACES_SHOW(LOSS_SILENCE, 3, .ends_s = 31), {CROWDS(RANDOM(ENDLESS, 200, MEANWHILE, .is_forged = true)), CHANGE(IGNORED)}},
-    {"traces: the only client comes every 10 s", TRACES_SHOW(LOSS_REFUSAL, 30, .ends_s = 10), {CROWDS(STEADY(1, 0.1)), CHANGE(REFUSED)}},
-    {"traces: a holder without a summary is refused", TRACES_SHOW(LOSS_REFUSAL, 3), {FEW, .memory = HAS_NOTHING, CHANGE(REFUSED)}},
-    {"traces: the service of a floating address refuses", TRACES_SHOW(LOSS_REFUSAL, 3), {FEW, .is_floating = true, CHANGE(REFUSED)}},
-    {"traces: the service of a floating address ignores SYNs", TRACES_SHOW(LOSS_SILENCE, 3), {FEW, .is_floating = true, CHANGE(IGNORED)}},
-    {"traces: a port without the watch refuses", TRACES_SHOW(LOSS_REFUSAL, 3, .ends_s = 1), {FEW, UNWATCHED, CHANGE(REFUSED)}},
-    {"traces: the node drops all clients", TRACES_SHOW(LOSS_REQUESTS, 3), {FEW, CHANGE(FIREWALLED)}},
+    {"traces: all backends refuse", TRACES_SHOW(OUTCOME_REFUSED, 3, .ends_s = 1), {FEW, CHANGE(REFUSED)}},
+    {"traces: all backends ignore SYNs", TRACES_SHOW(IGNORED, 3, .ends_s = 1), {FEW, CHANGE(IGNORED)}},
+    {"traces: some backends refuse, and the others are silent", TRACES_SHOW(OUTCOME_REFUSED, 5), {BUSY, CHANGE(REFUSED, AT_FIRST), AND(IGNORED)}},
+    {"traces: a port has never worked", TRACES_SHOW(OUTCOME_REFUSED, 3, .ends_s = 31), {CROWDS(STEADY(1, 1, MEANWHILE)), CHANGE(REFUSED)}},
+    {"traces: only forged SYNs reach a dead port", TRACES_SHOW(IGNORED, 3, .ends_s = 31), {CROWDS(RANDOM(ENDLESS, 200, MEANWHILE, .is_forged = true)), CHANGE(IGNORED)}},
+    {"traces: the only client comes every 10 s", TRACES_SHOW(OUTCOME_REFUSED, 30, .ends_s = 10), {CROWDS(STEADY(1, 0.1)), CHANGE(REFUSED)}},
+    {"traces: a holder without a summary is refused", TRACES_SHOW(OUTCOME_REFUSED, 3), {FEW, .memory = HAS_NOTHING, CHANGE(REFUSED)}},
+    {"traces: the service of a floating address refuses", TRACES_SHOW(OUTCOME_REFUSED, 3), {FEW, .is_floating = true, CHANGE(REFUSED)}},
+    {"traces: the service of a floating address ignores SYNs", TRACES_SHOW(IGNORED, 3), {FEW, .is_floating = true, CHANGE(IGNORED)}},
+    {"traces: a port without the watch refuses", TRACES_SHOW(OUTCOME_REFUSED, 3, .ends_s = 1), {FEW, UNWATCHED, CHANGE(REFUSED)}},
+    {"traces: the node drops all clients, which is for losses.h", TRACES_PASS, {FEW, CHANGE(FIREWALLED)}},
     {"traces: the only client comes every minute", TRACES_PASS, {CROWDS(STEADY(1, 1 / 60.0)), CHANGE(REFUSED), .during_s = 600}},
     {"traces: all backends restart for 2 s", TRACES_PASS, {BUSY, CHANGE(REFUSED), .during_s = 2, .after_s = 5, .n_repeats = 9}},
     {"traces: the backends refuse half of the clients", TRACES_PASS, {BUSY, CHANGE(REFUSED, .percent = 50)}},
@@ -428,12 +429,12 @@ static const struct row rows[] = {
     {"traces: all backends refuse with DSR", TRACES_PASS, {FEW, DSR, CHANGE(REFUSED)}},
 
     /* The traces: one backend that accepts nobody. */
-    {"traces: an unchecked backend refuses", TRACES_SHOW(LOSS_REFUSAL, 4, AT_FIRST, .ends_s = 2), {BUSY, UNCHECKED, CHANGE(REFUSED, AT_FIRST)}},
-    {"traces: an unchecked backend is silent", TRACES_SHOW(LOSS_SILENCE, 4, AT_FIRST, .ends_s = 2), {BUSY, UNCHECKED, CHANGE(IGNORED, AT_FIRST)}},
-    {"traces: an unchecked backend refuses strangers", TRACES_SHOW(LOSS_REFUSAL, 4, AT_FIRST, .ends_s = 31), {CROWDS(RANDOM(ENDLESS, 20, MEANWHILE)), UNCHECKED, CHANGE(REFUSED, AT_FIRST)}},
-    {"traces: a backend without checks and watch refuses", TRACES_SHOW(LOSS_REFUSAL, 4, AT_FIRST, .ends_s = 2), {BUSY, UNCHECKED, UNWATCHED, CHANGE(REFUSED, AT_FIRST)}},
-    {"traces: two unchecked backends are silent", TRACES_SHOW(LOSS_SILENCE, 4, .backends = 3, .ends_s = 2), {BUSY, UNCHECKED, CHANGE(IGNORED, .backends = 3)}},
-    {"traces: an unchecked backend gets a client every 15 s", TRACES_SHOW(LOSS_REFUSAL, 45, AT_FIRST, .ends_s = 16), {CROWDS(STEADY(3, 0.2)), .is_sticky = true, UNCHECKED, CHANGE(REFUSED, AT_FIRST)}},
+    {"traces: an unchecked backend refuses", TRACES_SHOW(OUTCOME_REFUSED, 4, AT_FIRST, .ends_s = 2), {BUSY, UNCHECKED, CHANGE(REFUSED, AT_FIRST)}},
+    {"traces: an unchecked backend is silent", TRACES_SHOW(IGNORED, 4, AT_FIRST, .ends_s = 2), {BUSY, UNCHECKED, CHANGE(IGNORED, AT_FIRST)}},
+    {"traces: an unchecked backend refuses strangers", TRACES_SHOW(OUTCOME_REFUSED, 4, AT_FIRST, .ends_s = 31), {CROWDS(RANDOM(ENDLESS, 20, MEANWHILE)), UNCHECKED, CHANGE(REFUSED, AT_FIRST)}},
+    {"traces: a backend without checks and watch refuses", TRACES_SHOW(OUTCOME_REFUSED, 4, AT_FIRST, .ends_s = 2), {BUSY, UNCHECKED, UNWATCHED, CHANGE(REFUSED, AT_FIRST)}},
+    {"traces: two unchecked backends are silent", TRACES_SHOW(IGNORED, 4, .backends = 3, .ends_s = 2), {BUSY, UNCHECKED, CHANGE(IGNORED, .backends = 3)}},
+    {"traces: an unchecked backend gets a client every 15 s", TRACES_SHOW(OUTCOME_REFUSED, 45, AT_FIRST, .ends_s = 16), {CROWDS(STEADY(3, 0.2)), .is_sticky = true, UNCHECKED, CHANGE(REFUSED, AT_FIRST)}},
     {"traces: an unchecked backend restarts for 2 s", TRACES_PASS, {BUSY, UNCHECKED, CHANGE(REFUSED, AT_FIRST), .during_s = 2, .after_s = 5, .n_repeats = 9}},
     {"traces: an unchecked backend refuses some clients", TRACES_PASS, {BUSY, UNCHECKED, CHANGE(REFUSED, AT_FIRST, .percent = 30)}},
     {"traces: a checked backend is left to its probes", TRACES_PASS, {BUSY, CHANGE(REFUSED, AT_FIRST)}},
@@ -442,17 +443,17 @@ static const struct row rows[] = {
     {"traces: the backends ban the only active client", TRACES_PASS, {CROWDS(STEADY(1, 2), STEADY(3, 2, EARLIER)), SEEN, CHANGE(IGNORED)}},
     {"the backends ban the only active client", WARNS(10), {CROWDS(STEADY(1, 2), STEADY(3, 2, EARLIER)), SEEN, CHANGE(IGNORED)}},
     {"the backends ban all clients", FAILS(9, .kind = IGNORED), {FEW, SEEN, CHANGE(IGNORED)}},
-    {"traces: backends that may ban have never served", TRACES_SHOW(LOSS_SILENCE, 3, .ends_s = 31), {CROWDS(STEADY(1, 2, MEANWHILE)), SEEN, CHANGE(IGNORED)}},
-    {"traces: backends that may ban have no checks", TRACES_SHOW(LOSS_SILENCE, 3), {FEW, SEEN, UNCHECKED, CHANGE(IGNORED)}},
-    {"traces: backends that may ban have no watch", TRACES_SHOW(LOSS_SILENCE, 3), {FEW, SEEN, UNWATCHED, CHANGE(IGNORED)}},
+    {"traces: backends that may ban have never served", TRACES_SHOW(IGNORED, 3, .ends_s = 31), {CROWDS(STEADY(1, 2, MEANWHILE)), SEEN, CHANGE(IGNORED)}},
+    {"traces: backends that may ban have no checks", TRACES_SHOW(IGNORED, 3), {FEW, SEEN, UNCHECKED, CHANGE(IGNORED)}},
+    {"traces: backends that may ban have no watch", TRACES_SHOW(IGNORED, 3), {FEW, SEEN, UNWATCHED, CHANGE(IGNORED)}},
 
     /* The traces: UDP needs no answer, so only ICMP errors count. A sample would miss most of those. */
     {"traces: a UDP port never answers", TRACES_PASS, {BUSY, UDP, USUAL(HANG)}},
     {"traces: a UDP service hangs", TRACES_PASS, {BUSY, UDP, CHANGE(HANG)}},
-    {"traces: a UDP service closes its port", TRACES_SHOW(LOSS_REFUSAL, 3, .ends_s = 1), {FEW, UDP, .n_backends = 1, CHANGE(REFUSED)}},
-    {"traces: a busy UDP port without answers closes", TRACES_SHOW(LOSS_REFUSAL, 3, .ends_s = 3), {CROWDS(RANDOM(200, 1000)), UDP, .n_backends = 1, USUAL(HANG), CHANGE(REFUSED)}},
-    {"traces: a busy UDP backend without answers closes", TRACES_SHOW(LOSS_REFUSAL, 3, AT_FIRST, .ends_s = 3), {CROWDS(RANDOM(200, 300), RANDOM(200, 300)), UDP, USUAL(HANG, AT_FIRST), CHANGE(REFUSED, AT_FIRST)}},
-    {"traces: a UDP backend closes its port", TRACES_SHOW(LOSS_REFUSAL, 4, AT_FIRST, .ends_s = 2), {BUSY, UDP, CHANGE(REFUSED, AT_FIRST)}},
+    {"traces: a UDP service closes its port", TRACES_SHOW(OUTCOME_REFUSED, 3, .ends_s = 1), {FEW, UDP, .n_backends = 1, CHANGE(REFUSED)}},
+    {"traces: a busy UDP port without answers closes", TRACES_SHOW(OUTCOME_REFUSED, 3, .ends_s = 3), {CROWDS(RANDOM(200, 1000)), UDP, .n_backends = 1, USUAL(HANG), CHANGE(REFUSED)}},
+    {"traces: a busy UDP backend without answers closes", TRACES_SHOW(OUTCOME_REFUSED, 3, AT_FIRST, .ends_s = 3), {CROWDS(RANDOM(200, 300), RANDOM(200, 300)), UDP, USUAL(HANG, AT_FIRST), CHANGE(REFUSED, AT_FIRST)}},
+    {"traces: a UDP backend closes its port", TRACES_SHOW(OUTCOME_REFUSED, 4, AT_FIRST, .ends_s = 2), {BUSY, UDP, CHANGE(REFUSED, AT_FIRST)}},
 };
 /* clang-format on */
 
@@ -467,6 +468,7 @@ static const char *const flaw_names[FLAWS] = {
 
 struct run {
     const struct expectation *expected;
+    unsigned restart_s;
     bool has_flaw[FLAWS];
     bool has_fault;
     unsigned found_s; /* When the verdict last came in time, or 0. */
@@ -510,6 +512,8 @@ static void check_look(void *data, const struct look *look)
     const struct expectation *expected = run->expected;
     const struct verdict *verdict = expected->is_traced ? &look->traced : &look->verdict;
     const bool is_fault = verdict->level == VERDICT_FAULT;
+    const bool is_due =
+        look->stage_s >= expected->by_s + (look->stage_s >= run->restart_s ? run->restart_s : 0);
 
     if (traced_seed != 0) {
         trace(run, look, verdict);
@@ -536,15 +540,12 @@ static void check_look(void *data, const struct look *look)
                                     look->stage_s >= (expected->ends_s != 0 ? expected->ends_s : 8);
         return;
     }
-    run->found_s = look->stage_s == 1 ? 0 : run->found_s;
+    run->found_s = look->stage_s == 1 || look->stage_s == run->restart_s ? 0 : run->found_s;
     if (verdict->level < expected->least) {
-        run->has_flaw[run->found_s != 0 ? INTERRUPTED : LATE] |=
-            run->found_s != 0 || look->stage_s >= expected->by_s;
+        run->has_flaw[run->found_s != 0 ? INTERRUPTED : LATE] |= run->found_s != 0 || is_due;
     } else {
         run->found_s = run->found_s != 0 ? run->found_s : look->stage_s;
-        run->has_flaw[VAGUE] |=
-            look->stage_s >= expected->by_s &&
-            (!is_exact(expected, verdict) || (expected->is_traced && look->loss != expected->loss));
+        run->has_flaw[VAGUE] |= is_due && !is_exact(expected, verdict);
     }
 }
 
@@ -614,7 +615,7 @@ static void check_row(void **state)
 
     for (unsigned i = 1; i <= n; i++) {
         const unsigned seed = traced_seed != 0 ? traced_seed : i;
-        struct run run = {.expected = &row->expected};
+        struct run run = {.expected = &row->expected, .restart_s = row->situation.restart_s};
 
         client_model_run(&row->situation, seed, check_look, &run);
         if (run.has_fault) { /* Nothing else causes a reaction. */
