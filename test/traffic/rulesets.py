@@ -23,10 +23,10 @@ from peers import TCP, UDP, Connections, ask
 COSTS = {
     "sets": 85,
     "maps": 19,
-    "rules that the first connection meets": 227,
-    "rules that a later connection meets": 114,
+    "rules that the first connection meets": 224,
+    "rules that a later connection meets": 107,
     "threads": 12,
-    "timers in the source": 36,
+    "timers in the source": 35,
 }
 
 QUIET_S = 5  # An update takes a ruleset for complete when it has stayed the same for this time.
