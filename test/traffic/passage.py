@@ -301,6 +301,8 @@ def test_other_losses_have_their_own_causes(site):
     detour = site.create([b3])
     half_detour = site.create([b3, node], target_port="83")
     half = site.create([b1, node], "ipv6", config=NODE_SOURCE)  # The node has no server.
+    unwatched = site.create([b1, node], "ipv6",
+                            config={"traffic.watch_clients": "false", **NODE_SOURCE})
     whole = site.free_address()
     site.write("POST", "networks/lan/forwards", {
         "listen_address": whole, "config": {"target_address": b2.ipv4, **NODE_SOURCE}})
@@ -317,6 +319,7 @@ def test_other_losses_have_their_own_causes(site):
             knock(client, address, UDP)
         for _ in range(4):
             knock(client, half)
+            knock(client, unwatched)
             knock(client, half_detour)
         knock(client, astray, source=far)
         knock(client, flooded, source="203.0.113.1")
@@ -330,6 +333,7 @@ def test_other_losses_have_their_own_causes(site):
             refused_udp: ["error: No backend has accepted", "UDP port 80"],
             silent: ["error: No backend has answered", "traffic.source=node"],
             half: [f"error: The backend {node.ipv6} has accepted none", "healthcheck=true"],
+            unwatched: [f"error: The backend {node.ipv6} has accepted none"],
             whole: [f"error: The backend {b2.ipv4} has accepted none", "TCP port 80"],
             detour: ["error: The strict rp_filter of eth0 drops the backends' answers"],
             half_detour: ["error: The strict rp_filter of eth0 drops the backends' answers"],

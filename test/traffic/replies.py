@@ -690,3 +690,21 @@ def test_working_backends_are_not_blamed_for_the_way_to_them(site):
             "A switch or hypervisor must let the holder send from that address")
         assert "Repair the backends" not in status
     await_errors(site.node, {})
+
+
+def test_a_sample_is_followed_behind_an_early_filter(site):
+    """Its SYN is chosen before it has a flow. All but the first go to a target that has just
+    accepted a connection, so only their label gets them traced."""
+    def list_clients(stage):
+        listing = holder.run("nft", f"list set inet lbstate attempt_{stage}_ip")
+        return set(re.findall(rf"{address} \. tcp \. {PORT} \. (\S+)", listing))
+
+    address, sources = create_nat(site), site.sources[:6]
+    serve(site.remote, [address])
+    with site.without_moves(), filtering(site.nodes, "prerouting", "ip saddr 203.0.113.9 drop",
+                                         priority="raw"):
+        holder = site.holder(address)
+        await_text("the chain", lambda: holder.run("nft", "list chains"), "trace_entry")
+        for source in sources:
+            ask(site.many, address, PORT, source=source)
+        assert list_clients("served") >= list_clients("arrived") >= set(sources)

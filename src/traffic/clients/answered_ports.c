@@ -186,42 +186,49 @@ void answered_ports_forget(struct answered_ports *ports, const struct ip *addres
     answered_ports_drop_streaks(ports, address, CLOCK_NEVER_US);
 }
 
+/* Returns the place in OWNER's full list whose port has served least recently. */
+static size_t find_oldest(const struct answered_address *owner)
+{
+    size_t oldest = 0;
+
+    for (size_t i = 1; i < OPEN_PORTS_MAX; i++) {
+        oldest = owner->open[i]->served_s < owner->open[oldest]->served_s ? i : oldest;
+    }
+    return oldest;
+}
+
 /* Lists KEY's port as having served at SERVED_S, if that is NEWS_S later than the time that it
  * replaces: its own, or in a full list the oldest one. */
 static void list_port(struct answered_ports *ports, const struct answered_port_key *key,
                       int32_t served_s, int32_t news_s)
 {
     struct answered_address *owner = get_address(ports, &key->address);
-    struct answered_port *port = get_port(ports, key);
-    struct answered_port *replaced = port->is_listed ? port : NULL;
-    size_t place = owner->n_open;
+    struct answered_port *port = answered_ports_find(ports, key);
 
-    if (replaced == NULL && place == OPEN_PORTS_MAX) {
-        for (size_t i = place = 0; i < OPEN_PORTS_MAX; i++) {
-            place = owner->open[i]->served_s < owner->open[place]->served_s ? i : place;
-        }
-        replaced = owner->open[place];
-    }
-    if (replaced != NULL && served_s - news_s < replaced->served_s) {
-        release_port(ports, owner, port);
+    if (port != NULL && port->is_listed) {
+        port->served_s = served_s - news_s >= port->served_s ? served_s : port->served_s;
         return;
     }
+    if (owner->n_open == OPEN_PORTS_MAX) {
+        struct answered_port **oldest = &owner->open[find_oldest(owner)];
+
+        if (served_s - news_s < (*oldest)->served_s) {
+            return;
+        }
+        (*oldest)->is_listed = false;
+        release_port(ports, owner, *oldest);
+        *oldest = owner->open[--owner->n_open];
+    }
+    port = get_port(ports, key);
+    port->is_listed = true;
     port->served_s = served_s;
-    if (replaced != port) {
-        port->is_listed = true;
-        owner->open[place] = port;
-        owner->n_open += replaced == NULL;
-    }
-    if (replaced != port && replaced != NULL) {
-        replaced->is_listed = false;
-        release_port(ports, owner, replaced);
-    }
+    owner->open[owner->n_open++] = port;
 }
 
 void answered_ports_note_open(struct answered_ports *ports, const struct answered_port_key *key,
                               uint64_t now_us)
 {
-    list_port(ports, key, get_seconds(now_us), -AGE_MAX_S);
+    list_port(ports, key, get_seconds(now_us), 0);
 }
 
 enum openness answered_ports_get_openness(const struct answered_ports *ports,
@@ -480,7 +487,7 @@ static void write_ports(const struct answered_ports *ports, uint8_t protocol, si
     json_write_array_end(w);
 }
 
-/* Writes up to N_MAX histories as two members of a JSON object, and moves them to the end of TURNS. */
+/* Writes the next N_MAX histories of TURNS as two members of a JSON object. */
 static void write_histories(struct answered_ports *ports, const char *tcp_key, size_t n_max,
                             uint64_t now_us, struct json_writer *w)
 {

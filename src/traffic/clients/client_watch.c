@@ -78,7 +78,7 @@ static bool is_one_of_many(const struct watched *watched)
            (watched->entry == NULL || watched->entry->first != watched->entry->last);
 }
 
-/* Returns the record with a history for OUTCOME, or NULL. Scans and ranges get only half of the room. */
+/* Returns OUTCOME's port with a history, or NULL. Scans and ranges get only half of the room. */
 static struct answered_port *get_port(struct client_watch *watch,
                                       const struct answered_port_key *key,
                                       const struct watched *watched, const struct outcome *outcome)

@@ -272,7 +272,7 @@ static bool recall_loss(struct search *search)
     return entry->is_unfit;
 }
 
-/* Searches what the clients' packets have shown. Among equally severe findings the first one stays. */
+/* Searches what the clients' packets have shown. Of equally severe findings the first stays. */
 static void explain_traces(struct search *search)
 {
     search->is_found =

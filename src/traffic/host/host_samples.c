@@ -1,4 +1,4 @@
-/* Turns the traces of real clients into samples for this host's losses, and readings for the judge. */
+/* Turns real clients' traces into samples for this host's losses, and readings for the judge. */
 #include "traffic/host/host_path_vip.h"
 
 #include "base/xalloc.h"

@@ -42,8 +42,8 @@ bool obstacles_foresee(const struct obstacle_scene *scene, const struct loss *lo
 /* Looks for a firewall that drops neighbour discovery, if a port's IPv6 targets are all offline. */
 bool obstacles_explain_offline(const struct obstacle_scene *scene, struct obstacle *ret_obstacle);
 
-/* Finds out why this host loses clients at PORT_INDEX; loss_is_certain() must have held for LOSS. Returns
- * false if they may fail on purpose, as with banned clients or a closed port. */
+/* Finds out why this host loses clients at PORT_INDEX; loss_is_certain() must have held for
+ * LOSS. Returns false if they may fail on purpose, as banned clients do. */
 bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
                        const struct loss *loss, struct obstacle *ret_obstacle);
 
