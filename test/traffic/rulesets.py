@@ -21,9 +21,9 @@ from peers import TCP, UDP, Connections, ask
 
 # Those of the node "plain". Whoever raises one owes the users a reason.
 COSTS = {
-    "sets": 85,
+    "sets": 84,
     "maps": 19,
-    "rules that the first connection meets": 224,
+    "rules that the first connection meets": 221,
     "rules that a later connection meets": 107,
     "threads": 12,
     "timers in the source": 35,

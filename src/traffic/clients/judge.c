@@ -675,7 +675,7 @@ bool streaks_add(struct streaks *streaks, const struct ip *backend, enum outcome
         *streak = (struct streak){.backend = *backend};
     }
     if (streaks_count(kind)) {
-        streak->n_failed += streak->n_failed < STREAK_READINGS;
+        streak->n_failed = (uint8_t)MIN(streak->n_failed + 1, STREAK_READINGS);
         streak->n_quiet = 0;
         streak->has_refused |= kind == OUTCOME_REFUSED; /* An unreachable host is often silent. */
         streak->last_us = now_us;

@@ -43,6 +43,7 @@ static bool add_for_nat(struct ruleset_extras *needed, const struct service *ser
     is_new |= add(&needed->has_hashing, service->has_affinity);
     is_new |= add(&needed->has_affinity, service->affinity_timeout_s != 0);
     is_new |= add(&needed->has_second_try, has_second_try(service));
+    is_new |= add(&needed->has_unchecked, !service_trusts_checks(service));
     return is_new;
 }
 

@@ -286,6 +286,7 @@ static int check(bool is_direct, const struct timeouts *timeouts, struct error *
                                           .has_served = true,
                                           .has_watch = true,
                                           .has_unwatched = true,
+                                          .has_unchecked = true,
                                           .has_own_targets = true,
                                           .has_floating = true,
                                           .has_other_ports = true,

@@ -48,6 +48,7 @@ struct ruleset_extras {
     bool has_served;        /* The rules of served.nft in the inet table. */
     bool has_watch;         /* The rules that sample real clients. They need HAS_SERVED. */
     bool has_unwatched;     /* Those rules skip the addresses in SET_UNWATCHED. */
+    bool has_unchecked;     /* The rules that trace the TCP of SET_UNCHECKED by target. */
     bool has_own_targets;   /* The rules for targets on this node (SET_VISITORS). */
     bool has_floating;      /* The rules that trace the clients of floating addresses. */
     bool has_other_ports;   /* The rules for traffic.other_ports=node. */

@@ -173,6 +173,7 @@ int tables_write(enum table table, const struct table_variant *variant, struct b
     define_flag(&values, "has_served", extras->has_served || extras->has_watch);
     define_flag(&values, "has_watch", extras->has_watch);
     define_flag(&values, "has_unwatched", extras->has_unwatched);
+    define_flag(&values, "has_unchecked", extras->has_unchecked);
     define_flag(&values, "has_own_targets", extras->has_own_targets);
     define_flag(&values, "has_floating", extras->has_floating);
     define_flag(&values, "has_other_ports", extras->has_other_ports);

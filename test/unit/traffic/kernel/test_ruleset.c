@@ -47,25 +47,17 @@ static void load(struct ruleset *ruleset, struct ruleset_extras extras, size_t n
 /* A rule fails to load if it names a set or a chain that only another flag brings. */
 static void each_flag_loads_alone(void **state)
 {
-    static const struct ruleset_extras variants[] = {{.has_ipv6 = true},
-                                                     {.has_udp = true},
-                                                     {.has_direct = true},
-                                                     {.has_allow = true},
-                                                     {.has_hashing = true},
-                                                     {.has_client_source = true},
-                                                     {.has_node_source = true},
-                                                     {.has_second_try = true},
-                                                     {.has_served = true},
-                                                     {.has_watch = true, .has_unwatched = true},
-                                                     {.has_own_targets = true},
-                                                     {.has_floating = true},
-                                                     {.has_other_ports = true},
-                                                     {.has_bgp = true},
-                                                     {.has_mute = true},
-                                                     {.has_barriers = true},
-                                                     {.has_source_pools = true},
-                                                     {.has_affinity = true},
-                                                     {.has_connection_events = true}};
+    static const struct ruleset_extras variants[] = {
+        {.has_ipv6 = true},        {.has_udp = true},
+        {.has_direct = true},      {.has_allow = true},
+        {.has_hashing = true},     {.has_client_source = true},
+        {.has_node_source = true}, {.has_second_try = true},
+        {.has_served = true},      {.has_watch = true, .has_unwatched = true},
+        {.has_unchecked = true},   {.has_own_targets = true},
+        {.has_floating = true},    {.has_other_ports = true},
+        {.has_bgp = true},         {.has_mute = true},
+        {.has_barriers = true},    {.has_source_pools = true},
+        {.has_affinity = true},    {.has_connection_events = true}};
     struct error error = ERROR_INIT;
     struct ruleset *ruleset = NULL;
     struct timeouts timeouts = {0};
