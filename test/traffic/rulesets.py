@@ -21,12 +21,12 @@ from peers import TCP, UDP, Connections, ask
 
 # Those of the node "plain". Whoever raises one owes the users a reason.
 COSTS = {
-    "sets": 85,
+    "sets": 84,
     "maps": 19,
-    "rules that the first connection meets": 227,
-    "rules that a later connection meets": 114,
+    "rules that the first connection meets": 221,
+    "rules that a later connection meets": 107,
     "threads": 12,
-    "timers in the source": 34,
+    "timers in the source": 33,
 }
 
 QUIET_S = 5  # An update takes a ruleset for complete when it has stayed the same for this time.

@@ -11,6 +11,7 @@
 #define LBSTATE_TRAFFIC_VIPS_H
 
 #include "traffic/catalog/catalog.h"
+#include "traffic/clients/routed_clients.h"
 #include "traffic/core/findings.h"
 #include "traffic/core/routes.h"
 #include "traffic/failover/conflict_check.h"
@@ -36,19 +37,11 @@ enum vip_state {
 
 #define VIP_STATES (VIP_STAND_IN + 1)
 
-/* Says that the VIP has routed clients (clients/router_reports.h). */
-struct router_report {
-    uint32_t until_s; /* When this router report expires, on the monotonic clock. 0: no report. */
-    uint16_t port;    /* A self-test has reached this port through the router. */
-    uint8_t protocol; /* That of PORT. 0: no port. */
-};
-
-/* What the modules that only watch, such as the self-test, remember of a VIP until it is freed. */
+/* What the diagnosis remembers of a VIP until it is freed. */
 struct vip_notes {
-    struct host_path_vip *host_path; /* host_path.c's diagnosis: does the host pass the packets? */
+    struct host_path_vip *host_path; /* host_path.c's state, or NULL. */
+    struct router_test *router_test; /* router_test.c's state, for free(); or NULL. */
     struct router_report router_report;
-    struct router_test
-        *router_test;        /* The self-test's state for the router, for free(); or NULL. */
     uint64_t visited_ms;     /* When a round of the self-test last came to the VIP, or 0. */
     unsigned n_tried_rounds; /* The rounds that have sent it trials. Rotates ports and routers. */
     bool was_reached;        /* This node's self-test has reached the VIP. */

@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "rules/traffic/failover.h"
-#include "traffic/clients/router_reports.h"
 #include "traffic/clients/served.h"
 #include "traffic/kernel/sets.h"
 #include "traffic/net/route_lookup.h"
@@ -122,11 +121,12 @@ static bool may_be_harmless(const struct gateway_user *user)
 
 /* True: clients probably fail because VIP's gateway does. A gateway that has never answered may be
  * unused. It gives true only with NAT, if its predecessor or another node's gateway answered. */
-static bool loses_clients(const struct gateway_user *user)
+static bool loses_clients(const struct gateway_user *user, const struct catalog_record *record)
 {
     const struct gateway *gateway = user->gateway;
 
-    if (!router_reports_expect_clients(user->vip, clock_monotonic_us())) {
+    if (!routed_clients_are_expected(&user->vip->notes->router_report, record->watches_clients,
+                                     clock_monotonic_us())) {
         return false;
     }
     if (user->vip->is_direct) {
@@ -149,7 +149,7 @@ static enum finding_severity judge(const struct gateway_user *user,
     if (record->has_gateway_failover && user->gateway->peers >= needed) {
         return FINDING_UNFIT;
     }
-    return loses_clients(user) ? FINDING_UNSERVED : FINDING_WARNING;
+    return loses_clients(user, record) ? FINDING_UNSERVED : FINDING_WARNING;
 }
 
 /* True: GATEWAY gets a finding, as it is silent or the default route is missing. With direct

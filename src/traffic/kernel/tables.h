@@ -34,6 +34,7 @@ struct ruleset_extras {
     bool has_source_pools;  /* The rules that take SNAT addresses from a pool. */
     bool has_port_reuse;    /* The rules of port_reuse.nft. */
     bool has_kept_ports;    /* Those rules spare the addresses in SET_KEPT_PORTS. */
+    bool has_unchecked;     /* The rules that trace the TCP of SET_UNCHECKED by target. */
     bool has_affinity;      /* The rules of affinity.nft. */
     bool has_early_filter;  /* The chain that sees SYNs before a firewall's table `raw` does. */
     bool has_connection_events; /* The rules that log opened and closed connections. */

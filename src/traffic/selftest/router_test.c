@@ -134,11 +134,10 @@ static bool has_routed_client(const struct facts *facts, uint8_t protocol, uint1
 /* True if the port has served a client from behind a router within an hour. */
 static bool had_routed_client(const struct facts *facts, uint8_t protocol, uint16_t number)
 {
-    const struct answered_port *port = answered_ports_find(
+    return answered_ports_had_routed_client(
         facts->clients->answered_ports,
-        &(struct answered_port_key){facts->subject.vip->address, protocol, number});
-
-    return port != NULL && port_history_has_served(&port->history, true, clock_monotonic_us());
+        &(struct answered_port_key){facts->subject.vip->address, protocol, number},
+        clock_monotonic_us());
 }
 
 /* True if HOLDS is true for one of the address' first TRIAL_PLAN_PORTS_MAX ports of TCP. */

@@ -85,7 +85,7 @@ int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *addr
                 { *ret_clients = CLIENTS_UNKNOWN; return ERROR_NONE; }
 int served_find_way_back(struct mnl_socket *socket, bool is_direct, const struct ip *address, uint8_t protocol,
                          uint16_t port, bool is_routed, bool *ret_is_served, struct error *error) { return ERROR_NONE; }
-struct answered_port *answered_ports_find(const struct answered_ports *ports, const struct answered_port_key *key) { return NULL; }
+bool answered_ports_had_routed_client(const struct answered_ports *ports, const struct answered_port_key *key, uint64_t now_us) { return false; }
 int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,
                  void (*visit)(void *data, const struct ip *address), void *data,
                  struct error *error) { return ERROR_NONE; }
