@@ -86,8 +86,8 @@ struct link_test {
 struct router_turn {
     struct ip address;
     struct trial *trial; /* NULL unless one is open. */
-    size_t next;         /* Indexes into the addresses of the round. */
-    size_t next_report;
+    struct ip last;      /* The VIPs that were last examined for a trial, and for a report. */
+    struct ip last_reported;
     uint64_t due_us;
     uint64_t report_us;
 };
@@ -98,9 +98,8 @@ struct self_test {
     struct trials *trials;
     struct client_sources clients;
 
-    struct ip *addresses; /* Those of the present round. */
-    size_t n_addresses;
-    size_t n_subjects; /* The first so many have another holder that this node tests. */
+    struct ip *addresses; /* Those of the present round: this node tests their holders. */
+    size_t n_subjects;
     size_t next;
     uint64_t next_round_us;
     /* Over PROBER_SOURCES_MAX addresses have traffic.source=listen, so NEIGHBOUR_COST applies. */
@@ -474,15 +473,13 @@ static bool trial_address(struct self_test *test, const struct trial_subject *su
     return has_tried;
 }
 
-/* Lists all VIPs, first those that this node tests as another holder's client. */
+/* Lists the VIPs that this node tests as another holder's client. */
 static void begin_round(struct self_test *test, uint64_t now_us)
 {
     size_t n_listen_sources = 0;
-    size_t first_other = test->vips->table.n_entries;
 
     free(test->addresses);
-    test->addresses = xcalloc(first_other, sizeof *test->addresses);
-    test->n_addresses = first_other;
+    test->addresses = xcalloc(test->vips->table.n_entries, sizeof *test->addresses);
     test->n_subjects = 0;
     HASH_TABLE_FOR_EACH(const struct vip, vip, &test->vips->table, entry) {
         struct trial_subject subject;
@@ -490,11 +487,8 @@ static void begin_round(struct self_test *test, uint64_t now_us)
         if (is_tester(vip) && find_subject(test, &vip->address, &subject)) {
             test->addresses[test->n_subjects++] = vip->address;
             n_listen_sources += has_listen_source(&subject);
-        } else {
-            test->addresses[--first_other] = vip->address;
         }
     }
-    assert(first_other == test->n_subjects);
     test->lacks_neighbours = n_listen_sources > PROBER_SOURCES_MAX;
     test->next = 0;
     test->next_round_us = now_us + ROUND_US - TICK_MS * 1000 / 2;
@@ -578,17 +572,23 @@ static void test_link(struct self_test *test, uint64_t now_us)
     }
 }
 
-/* Moves *NEXT through the addresses of the round, and returns the first VIP that TAKES, or NULL. */
-static const struct vip *take_turn(const struct self_test *test, size_t *next,
+/* Goes through all VIPs after the one at *LAST, and returns the first that TAKES, or NULL. It doesn't
+ * use the list of the round, which can take hours with many VIPs, and lacks the new ones. */
+static const struct vip *take_turn(const struct self_test *test, struct ip *last,
                                    bool (*takes)(const struct client_sources *clients,
                                                  const struct vip *vip))
 {
-    for (size_t n = 0; n < MIN(test->n_addresses, ROUTER_CANDIDATES_MAX); n++) {
+    const struct hash_table *table = &test->vips->table;
+    struct hash_entry *entry = hash_table_find(table, last, sizeof *last);
+
+    for (size_t n = 0; n < MIN(table->n_entries, ROUTER_CANDIDATES_MAX); n++) {
         const struct vip *vip;
 
-        *next = (*next + 1) % test->n_addresses;
-        vip = vips_find(test->vips, &test->addresses[*next]);
-        if (vip != NULL && takes(&test->clients, vip)) {
+        entry = hash_table_next(table, entry);
+        entry = entry != NULL ? entry : hash_table_next(table, NULL);
+        vip = hash_table_object(entry, const struct vip, entry);
+        *last = vip->address;
+        if (takes(&test->clients, vip)) {
             return vip;
         }
     }
@@ -622,7 +622,7 @@ static void test_router(struct self_test *test, uint64_t now_us)
     }
     router->due_us = now_us + ROUTER_PAUSE_US;
     if (vip == NULL || !router_test_is_failing(vip)) {
-        vip = take_turn(test, &router->next, router_test_is_due);
+        vip = take_turn(test, &router->last, router_test_is_due);
     }
     if (vip == NULL || lacks_rules(vip) ||
         !router_test_begin(&test->clients, vip, &port, &options.way)) {
@@ -670,7 +670,7 @@ static void on_tick(uv_timer_t *timer)
     test_router(test, now_us);
     if (now_us >= test->router.report_us) {
         test->router.report_us = now_us + ROUTER_PAUSE_US;
-        (void)take_turn(test, &test->router.next_report, router_test_report);
+        (void)take_turn(test, &test->router.last_reported, router_test_report);
     }
     look_for_clients(test, now_us);
     failure_reports_expire(&test->failure_reports, now_us);
