@@ -20,11 +20,14 @@ static size_t count_done(const struct apply *apply)
 
 static void tell_progress(void *data)
 {
-    const struct apply *apply = data;
+    struct apply *apply = data;
 
     if (count_done(apply) > 0) {
         fprintf(apply->ctl->err, "Note: %zu of %zu changes were made%s\n", count_done(apply),
                 apply->n_steps, apply->hint_to_repeat);
+        if (apply->ctl->arguments->format != FORMAT_DEFAULT) {
+            apply_report_failure(apply, &(struct lbstate_error){.message = "Out of memory"});
+        }
     }
 }
 

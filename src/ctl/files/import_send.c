@@ -32,7 +32,10 @@ struct sender {
     struct step steps[BATCH_RECORDS_MAX];
     struct import_label labels[BATCH_RECORDS_MAX];
     size_t n_steps;
+    size_t n_reported;
     size_t size;
+
+    struct ctl_exit_hook outer_hook;
 };
 
 /* -- Networks that are served here ------------------------------------------
@@ -234,6 +237,7 @@ static int attempt(struct sender *sender, size_t *first, size_t end,
         end_of_done = find_end_of_done(sender, *first, end);
     }
     while (rv == LBSTATE_OK && *first < end_of_done) {
+        sender->n_reported = *first + 1;
         rv = report_result(sender, (*first)++, error);
     }
     if (rv != LBSTATE_OK || *first == end) {
@@ -274,7 +278,7 @@ static void clear_batch(struct sender *sender)
         step_close(&sender->steps[i]);
         free(sender->labels[i].place);
     }
-    sender->n_steps = 0;
+    sender->n_steps = sender->n_reported = 0;
     sender->size = 0;
 }
 
@@ -347,6 +351,21 @@ static int add_to_batch(void *data, struct import_record *record, struct lbstate
                : LBSTATE_OK;
 }
 
+/* A batch may take several requests. Counts the records that the earlier ones have stored. */
+static void report_stored(void *data)
+{
+    struct sender *sender = data;
+
+    for (size_t i = sender->n_reported; i < sender->n_steps; i++) {
+        const struct step *step = &sender->steps[i];
+
+        if (step->is_done && !step->is_skipped && step->action != STEP_REFUSED) {
+            import_report_success(sender->report, step, &sender->labels[i]);
+        }
+    }
+    sender->outer_hook.run(sender->outer_hook.data);
+}
+
 int import_send(const struct import_survey *survey, struct import_walk walk,
                 struct import_file *files, size_t n_files, struct lbstate_error *error)
 {
@@ -358,6 +377,8 @@ int import_send(const struct import_survey *survey, struct import_walk walk,
     sender->report = walk.report;
     sender->served = xalloc_check(json_object());
     sender->plan = plan_new(walk.ctl, NULL);
+    sender->outer_hook = walk.ctl->exit_hook;
+    walk.ctl->exit_hook = (struct ctl_exit_hook){report_stored, sender};
     walk.report = NULL;
     walk.visit = add_to_batch;
     walk.data = sender;
@@ -368,6 +389,7 @@ int import_send(const struct import_survey *survey, struct import_walk walk,
             rv = send_batch(sender, error);
         }
     }
+    walk.ctl->exit_hook = sender->outer_hook;
     clear_batch(sender);
     plan_free(sender->plan);
     json_decref(sender->served);
