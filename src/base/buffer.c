@@ -132,6 +132,36 @@ void buffer_trim(struct buffer *buffer)
     }
 }
 
+void buffer_sort(struct buffer *buffer, size_t item_size,
+                 int (*compare)(const void *, const void *))
+{
+    if (buffer->size > 0) {
+        qsort(buffer->data, buffer->size / item_size, item_size, compare);
+    }
+}
+
+void buffer_unique(struct buffer *buffer, size_t item_size,
+                   int (*compare)(const void *, const void *))
+{
+    size_t end = 0;
+
+    for (size_t at = 0; at < buffer->size; at += item_size) {
+        if (end == 0 || compare(buffer->data + end - item_size, buffer->data + at) != 0) {
+            memmove(buffer->data + end, buffer->data + at, item_size);
+            end += item_size;
+        }
+    }
+    buffer->size = end;
+}
+
+void *buffer_search(const struct buffer *buffer, const void *key, size_t item_size,
+                    int (*compare)(const void *, const void *))
+{
+    return buffer->size == 0
+               ? NULL
+               : bsearch(key, buffer->data, buffer->size / item_size, item_size, compare);
+}
+
 bool buffer_failed(const struct buffer *buffer)
 {
     return buffer->failed;

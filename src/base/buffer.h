@@ -40,6 +40,19 @@ void buffer_consume(struct buffer *buffer, size_t size);
 /* Frees unused memory. */
 void buffer_trim(struct buffer *buffer);
 
+/* These three treat the buffer as an array of items of ITEM_SIZE bytes, which may be empty. They
+ * allocate nothing. COMPARE is as for qsort(). */
+void buffer_sort(struct buffer *buffer, size_t item_size,
+                 int (*compare)(const void *, const void *));
+
+/* Keeps only the first of each run of equal items. */
+void buffer_unique(struct buffer *buffer, size_t item_size,
+                   int (*compare)(const void *, const void *));
+
+/* Returns an item of the sorted BUFFER that equals KEY, or NULL. */
+void *buffer_search(const struct buffer *buffer, const void *key, size_t item_size,
+                    int (*compare)(const void *, const void *));
+
 bool buffer_failed(const struct buffer *buffer);
 
 /* Adds a NUL, which size doesn't include, and returns the data, which the buffer still owns. NULL:

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static void (*end_process)(void *data);
 static void *end_data;
@@ -15,11 +16,19 @@ void xalloc_set_end(void (*end)(void *data), void *data)
 
 void xalloc_die(void)
 {
+    static const char message[] = "Out of memory\n";
+
+    /* The main thread still uses all that END_PROCESS and the exit handlers would touch. It may
+     * also hold the lock of stderr. */
+    if (gettid() != getpid()) {
+        (void)!write(STDERR_FILENO, message, sizeof message - 1);
+        _exit(1);
+    }
     if (end_process != NULL) {
         end_process(end_data);
         abort();
     }
-    fputs("Out of memory\n", stderr);
+    fputs(message, stderr);
     exit(1);
 }
 
@@ -62,6 +71,12 @@ void xalloc_check_buffer(const struct buffer *buffer)
     if (buffer_failed(buffer)) {
         xalloc_die();
     }
+}
+
+void xbuffer_append(struct buffer *buffer, const void *data, size_t size)
+{
+    buffer_append(buffer, data, size);
+    xalloc_check_buffer(buffer);
 }
 
 const char *xalloc_string(struct buffer *buffer)

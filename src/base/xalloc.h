@@ -1,7 +1,7 @@
 /* xalloc.h - allocators that end the process if memory runs out, for lbctl and lbtrafficd.
  *
  * lbstated and liblbstate survive a lack of memory, so code that they link must not use this file.
- * Only the main thread may call these functions. None returns NULL. */
+ * Any thread may call these functions, except xalloc_set_end(). None returns NULL. */
 #ifndef LBSTATE_BASE_XALLOC_H
 #define LBSTATE_BASE_XALLOC_H
 
@@ -9,10 +9,11 @@
 
 #include <stddef.h>
 
-/* Sets how xalloc_die() ends the process. END must not return, and must not use this file. With
- * NULL, as at the start, xalloc_die() prints "Out of memory" and exits with status 1. */
+/* Sets how xalloc_die() ends the process on the main thread. END must not return, and must not use
+ * this file. With NULL, as at the start, it prints "Out of memory" and exits with status 1. */
 void xalloc_set_end(void (*end)(void *data), void *data);
 
+/* Ends the process. On any thread but the main one, it prints "Out of memory" and calls _exit(1). */
 _Noreturn void xalloc_die(void);
 
 /* Returns the RESULT of another allocator, unless it is NULL. */
@@ -28,6 +29,9 @@ bool xtext_set(char **text, const char *value);
 
 /* Returns only if BUFFER hasn't failed. */
 void xalloc_check_buffer(const struct buffer *buffer);
+
+/* As buffer_append(). */
+void xbuffer_append(struct buffer *buffer, const void *data, size_t size);
 
 /* As buffer_string(). */
 const char *xalloc_string(struct buffer *buffer) __attribute__((returns_nonnull));

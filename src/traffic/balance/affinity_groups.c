@@ -1,6 +1,7 @@
 #include "traffic/balance/affinity_groups.h"
 
 #include "base/fnv.h"
+#include "base/xalloc.h"
 #include "traffic/plan/diversion.h"
 
 #include <assert.h>
@@ -42,15 +43,13 @@ static int compare_hashes(const void *left, const void *right)
 }
 
 /* Gives each target of PORT, the first port of GROUP, an id: its hash, or the next free number.
- * Entries outlast the daemon, so later releases must give the same ids. False: out of memory. */
-static bool assign_ids(const struct service_port *port, uint32_t group, struct affinity_target *out)
+ * Entries outlast the daemon, so later releases must give the same ids. */
+static void assign_ids(const struct service_port *port, uint32_t group, struct affinity_target *out)
 {
-    uint64_t *order = calloc(port->n_targets, sizeof *order); /* Each item is hash << 32 | index. */
+    uint64_t *order =
+        xcalloc(port->n_targets, sizeof *order); /* Each item is hash << 32 | index. */
     uint32_t next = 0;
 
-    if (order == NULL) {
-        return false;
-    }
     for (size_t i = 0; i < port->n_targets; i++) {
         const struct target *target = &port->targets[i];
         uint64_t hash = fnv_add(FNV_START, target->address.bytes, sizeof target->address.bytes);
@@ -66,7 +65,6 @@ static bool assign_ids(const struct service_port *port, uint32_t group, struct a
         out[(uint32_t)order[i]].id = group << AFFINITY_GROUP_SHIFT | next++;
     }
     free(order);
-    return true;
 }
 
 static void mark_active(const struct plan *plan, const struct service_port *port,
@@ -81,12 +79,15 @@ static void mark_active(const struct plan *plan, const struct service_port *port
     }
 }
 
-/* Puts the ports whose targets have the same addresses into one group. False: out of memory. */
-static bool form_groups(struct affinity_groups *groups, const struct plan *plan)
+void affinity_groups_init(struct affinity_groups *groups, const struct plan *plan)
 {
     size_t first_ports[AFFINITY_GROUPS_MAX];
     uint32_t n_groups = 0;
     size_t n_translations = 0;
+
+    *groups = (struct affinity_groups){
+        .targets = xcalloc(plan->service->n_targets, sizeof(struct affinity_target)),
+        .of_port = xcalloc(plan->service->n_ports, sizeof(struct affinity_target *))};
 
     for (size_t i = 0; i < plan->service->n_ports; i++) {
         const struct service_port *port = &plan->service->ports[i];
@@ -107,26 +108,11 @@ static bool form_groups(struct affinity_groups *groups, const struct plan *plan)
             first_ports[n_groups++] = i;
             groups->of_port[i] = groups->targets + groups->n_targets;
             groups->n_targets += port->n_targets;
-            if (!assign_ids(port, group, groups->of_port[i])) {
-                return false;
-            }
+            assign_ids(port, group, groups->of_port[i]);
         }
         groups->of_port[i] = groups->of_port[first_ports[group]];
         mark_active(plan, port, groups->of_port[i]);
     }
-    return true;
-}
-
-bool affinity_groups_init(struct affinity_groups *groups, const struct plan *plan)
-{
-    *groups = (struct affinity_groups){
-        .targets = calloc(plan->service->n_targets + 1, sizeof(struct affinity_target)),
-        .of_port = calloc(plan->service->n_ports + 1, sizeof(struct affinity_target *))};
-    if (groups->targets == NULL || groups->of_port == NULL || !form_groups(groups, plan)) {
-        affinity_groups_close(groups);
-        return false;
-    }
-    return true;
 }
 
 void affinity_groups_close(struct affinity_groups *groups)

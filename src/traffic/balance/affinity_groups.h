@@ -38,8 +38,8 @@ static inline bool affinity_is_remembered(const struct service *service,
            !method_of(port)->is_exclusive;
 }
 
-/* Forms the groups of the service of PLAN. False: out of memory, and GROUPS is empty. */
-MUST_CHECK bool affinity_groups_init(struct affinity_groups *groups, const struct plan *plan);
+/* Puts those ports of PLAN's service whose targets have the same addresses into one group. */
+void affinity_groups_init(struct affinity_groups *groups, const struct plan *plan);
 void affinity_groups_close(struct affinity_groups *groups);
 
 /* True: clients whose entry names the target with INDEX still go to it. PORT must have a group.

@@ -39,11 +39,7 @@ static int compare_latest_first(const void *left, const void *right)
 
 void affinity_merge_sort(struct buffer *addresses)
 {
-    const size_t size = sizeof(struct affinity_address);
-
-    if (addresses->size > 0) {
-        qsort(addresses->data, addresses->size / size, size, compare_addresses);
-    }
+    buffer_sort(addresses, sizeof(struct affinity_address), compare_addresses);
 }
 
 const struct affinity_address *affinity_merge_find(const struct buffer *addresses,
@@ -51,28 +47,17 @@ const struct affinity_address *affinity_merge_find(const struct buffer *addresse
 {
     const struct affinity_address wanted = {.ip.family = entry->family, .key = entry->key.address};
 
-    return addresses->size == 0 ? NULL
-                                : bsearch(&wanted, addresses->data, addresses->size / sizeof wanted,
-                                          sizeof wanted, compare_addresses);
+    return buffer_search(addresses, &wanted, sizeof wanted, compare_addresses);
 }
 
 /* Keeps one entry for each key, and returns their number. A dump may repeat an entry, too. */
 static size_t sort_unique(struct buffer *entries)
 {
-    struct affinity_entry *all = (void *)entries->data;
-    const size_t n_all = entries->size / sizeof *all;
-    size_t n = 0;
+    const size_t size = sizeof(struct affinity_entry);
 
-    if (n_all > 0) {
-        qsort(all, n_all, sizeof *all, compare_latest_first);
-    }
-    for (size_t i = 0; i < n_all; i++) {
-        if (n == 0 || compare_keys(&all[n - 1], &all[i]) != 0) {
-            all[n++] = all[i];
-        }
-    }
-    entries->size = n * sizeof *all;
-    return n;
+    buffer_sort(entries, size, compare_latest_first);
+    buffer_unique(entries, size, compare_keys);
+    return entries->size / size;
 }
 
 static uint64_t get_owner(const struct affinity_address *address)

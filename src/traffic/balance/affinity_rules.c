@@ -98,10 +98,7 @@ void affinity_rules_add_elements(const struct plan *plan, struct elements *out)
     if (service->affinity_timeout_s == 0) {
         return;
     }
-    if (!affinity_groups_init(&groups, plan)) {
-        elements_fail(out);
-        return;
-    }
+    affinity_groups_init(&groups, plan);
     elements_add(out, &(struct element){.address = service->address,
                                         .set = SET_AFFINITY_TIMEOUTS,
                                         .slot = affinity_rules_timeout_s(service)});

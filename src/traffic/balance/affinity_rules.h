@@ -22,7 +22,7 @@
 /* A slot table for new clients has the number group << 24 | picker << 16 | the port's index. */
 #define AFFINITY_PICKER_SHIFT 16
 
-/* Appends the affinity elements of PLAN to OUT, unsorted. The caller checks elements_failed(). */
+/* Appends the affinity elements of PLAN to OUT, unsorted. */
 void affinity_rules_add_elements(const struct plan *plan, struct elements *out);
 
 /* Returns the affinity timeout as the kernel applies it. 0: SERVICE has none. */

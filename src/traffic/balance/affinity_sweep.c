@@ -1,5 +1,6 @@
 #include "traffic/balance/affinity_sweep.h"
 
+#include "base/xalloc.h"
 #include "traffic/balance/affinity_groups.h"
 #include "traffic/balance/affinity_rules.h"
 #include "traffic/direct/direct.h"
@@ -86,13 +87,9 @@ void affinity_sweep_add_address(struct affinity_sweep *sweep, const struct ip *a
     added.busy_backends = busy_backends;
     if (get_timeout_ms(plan) != 0) {
         added.plan = plan;
-        sweep->has_failed |= !affinity_groups_init(&added.groups, plan);
+        affinity_groups_init(&added.groups, plan);
     }
-    buffer_append(&sweep->addresses, &added, sizeof added);
-    if (buffer_failed(&sweep->addresses)) {
-        affinity_groups_close(&added.groups);
-        sweep->has_failed = true;
-    }
+    xbuffer_append(&sweep->addresses, &added, sizeof added);
 }
 
 /* Returns the target whose affinity entry FLOW keeps alive, or NULL. A UDP flow does that only for
@@ -120,13 +117,11 @@ static const struct affinity_target *find_target(const struct address *address,
  * be forged, so it can keep an existing entry, but adds none. */
 void affinity_sweep_add_flow(struct affinity_sweep *sweep, size_t number, const struct flow *flow)
 {
+    const struct address *address = address_at(sweep, number);
     const struct affinity_target *target =
-        !sweep->has_failed && flow->is_translated && flow->is_open
-            ? find_target(address_at(sweep, number), flow)
-            : NULL;
+        flow->is_translated && flow->is_open ? find_target(address, flow) : NULL;
 
     if (target != NULL) {
-        const struct address *address = address_at(sweep, number);
         const struct affinity_entry entry = {
             .family = address->ip.family,
             .key = {target->id >> AFFINITY_GROUP_SHIFT << AFFINITY_GROUP_SHIFT, address->key,
@@ -141,9 +136,7 @@ void affinity_sweep_add_flow(struct affinity_sweep *sweep, size_t number, const 
 
 void affinity_sweep_skip(struct affinity_sweep *sweep, size_t number)
 {
-    if (!sweep->has_failed) {
-        address_at(sweep, number)->is_skipped = true;
-    }
+    address_at(sweep, number)->is_skipped = true;
 }
 
 static int compare_ids(const void *left, const void *right)
@@ -177,28 +170,9 @@ static int compare_newest_first(const void *left, const void *right)
     return compare_ids(&b->left_ms, &a->left_ms);
 }
 
-static struct entries sort_by_key(struct buffer *buffer)
+static struct entries get_entries(const struct buffer *buffer)
 {
-    const struct entries entries = {(void *)buffer->data, buffer->size / sizeof *entries.all};
-
-    if (entries.n > 0) {
-        qsort(entries.all, entries.n, sizeof *entries.all, compare_keys);
-    }
-    return entries;
-}
-
-static struct entries sort_unique(struct buffer *buffer)
-{
-    const struct entries sorted = sort_by_key(buffer);
-    size_t n = 0;
-
-    for (size_t i = 0; i < sorted.n; i++) {
-        if (n == 0 || compare_keys(&sorted.all[n - 1], &sorted.all[i]) != 0) {
-            sorted.all[n++] = sorted.all[i];
-        }
-    }
-    buffer->size = n * sizeof *sorted.all;
-    return (struct entries){sorted.all, n};
+    return (struct entries){(void *)buffer->data, buffer->size / sizeof(struct affinity_entry)};
 }
 
 static struct entries select_address(struct entries sorted, const struct address *address)
@@ -263,16 +237,13 @@ static void mark_busy(const struct address *address, const struct leaving *leavi
     }
 }
 
-/* Decides which entries of ADDRESS are deleted or renewed. False: out of memory. */
-static bool judge_entries(const struct address *address)
+/* Decides which entries of ADDRESS are deleted or renewed. */
+static void judge_entries(const struct address *address)
 {
     const uint32_t timeout_ms = get_timeout_ms(address->plan);
-    struct leaving *leaving = calloc(address->groups.n_targets + 1, sizeof *leaving);
+    struct leaving *leaving = xcalloc(address->groups.n_targets, sizeof *leaving);
     size_t n = 0;
 
-    if (leaving == NULL) {
-        return false;
-    }
     for (size_t i = 0; i < address->groups.n_targets; i++) {
         if (!address->groups.targets[i].is_active) {
             leaving[n++].id = address->groups.targets[i].id;
@@ -298,7 +269,6 @@ static bool judge_entries(const struct address *address)
         mark_busy(address, leaving, n);
     }
     free(leaving);
-    return true;
 }
 
 static uint64_t get_owner(const struct address *address)
@@ -327,7 +297,7 @@ static void apply_share(struct affinity_sweep *sweep, const struct address *addr
     size_t n_added = 0;
 
     if (n_owned >= usage_counts_bound(size, usage->n_entries)) {
-        buffer_append(&sweep->full, &address->ip, sizeof address->ip);
+        xbuffer_append(&sweep->full, &address->ip, sizeof address->ip);
         if (usage->n_entries > size - size / USAGE_COUNTS_QUOTAS &&
             n_owned == usage->n_of_largest) {
             delete_newest_half(address->entries);
@@ -374,26 +344,32 @@ static void apply_shares(struct affinity_sweep *sweep, struct entries entries, i
 
 int affinity_sweep_decide(struct affinity_sweep *sweep, struct error *error)
 {
-    const struct entries entries = sort_unique(&sweep->entries);
-    const struct entries flows = sort_by_key(&sweep->flows);
+    const struct entries flows = get_entries(&sweep->flows);
+    struct entries entries;
     struct buffer added = {0};
-    bool has_failed = sweep->has_failed || buffer_failed(&sweep->flows);
+    bool has_failed;
 
-    for (size_t i = 0; i < count_addresses(sweep) && !has_failed; i++) {
+    if (buffer_failed(&sweep->flows)) {
+        return error_no_memory(error);
+    }
+    buffer_sort(&sweep->flows, sizeof *flows.all, compare_keys);
+    buffer_sort(&sweep->entries, sizeof *entries.all, compare_keys);
+    buffer_unique(&sweep->entries, sizeof *entries.all, compare_keys);
+    entries = get_entries(&sweep->entries);
+    for (size_t i = 0; i < count_addresses(sweep); i++) {
         struct address *address = address_at(sweep, i);
 
         address->entries = select_address(entries, address);
         address->flows = select_address(flows, address);
         if (!address->is_skipped) {
             match_flows(address);
-            has_failed = !judge_entries(address);
+            judge_entries(address);
         }
     }
     apply_shares(sweep, entries, 4, &added);
     apply_shares(sweep, entries, 6, &added);
     buffer_append(&sweep->entries, added.data, added.size);
-    has_failed = has_failed || buffer_failed(&added) || buffer_failed(&sweep->entries) ||
-                 buffer_failed(&sweep->full);
+    has_failed = buffer_failed(&added) || buffer_failed(&sweep->entries);
     buffer_close(&added);
     return has_failed ? error_no_memory(error) : ERROR_NONE;
 }

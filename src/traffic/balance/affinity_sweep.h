@@ -39,7 +39,6 @@ struct affinity_sweep {
     /* Private. */
     struct buffer addresses;
     struct buffer flows;
-    bool has_failed;
 };
 
 void affinity_sweep_close(struct affinity_sweep *sweep);
@@ -61,7 +60,7 @@ void affinity_sweep_add_flow(struct affinity_sweep *sweep, size_t number, const 
 void affinity_sweep_skip(struct affinity_sweep *sweep, size_t number);
 
 /* Sets the action of each entry, appends the missing entries, and lists the addresses at their
- * quota in SWEEP's FULL. ERROR_NO_MEMORY, also if an earlier call for SWEEP has lacked memory. */
+ * quota in SWEEP's FULL. ERROR_NO_MEMORY: the entries or the added flows didn't fit. */
 MUST_CHECK int affinity_sweep_decide(struct affinity_sweep *sweep, struct error *error);
 
 #endif

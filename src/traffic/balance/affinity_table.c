@@ -1,5 +1,6 @@
 #include "traffic/balance/affinity_table.h"
 
+#include "base/xalloc.h"
 #include "traffic/balance/affinity_rules.h"
 #include "traffic/kernel/sets.h"
 
@@ -103,13 +104,10 @@ static int write_full(struct writer *writer, const struct affinity_sweep *sweep,
 {
     const struct ip *addresses = (const void *)sweep->full.data;
     const size_t n = sweep->full.size / sizeof *addresses;
-    struct raw_element *elements = calloc(n + 1, sizeof *elements);
+    struct raw_element *elements = xcalloc(n, sizeof *elements);
     bool has_any = n > 0;
     int code;
 
-    if (elements == NULL) {
-        return error_no_memory(error);
-    }
     for (size_t i = 0; i < n; i++) {
         elements[i] = (struct raw_element){.family = addresses[i].family,
                                            .key = addresses[i].bytes,

@@ -11,7 +11,7 @@
 
 #define CONNECTION_EVENTS_GROUP 27747
 
-/* Appends an element for each long-lived port to OUT. The caller checks elements_failed(). Pure. */
+/* Appends an element for each long-lived port to OUT. Pure. */
 void connection_events_add_elements(const struct plan *plan, struct elements *out);
 
 /* Gets the listen address and port from a MESSAGE of the NFLOG group. False: malformed. Pure. */

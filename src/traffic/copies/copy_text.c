@@ -1,5 +1,6 @@
 #include "traffic/copies/copy_text.h"
 
+#include "base/xalloc.h"
 #include "traffic/net/ip_packet.h"
 
 #include <linux/netfilter/nf_conntrack_tcp.h>
@@ -54,23 +55,21 @@ bool copy_text_add(struct buffer *page, const struct flow_record *record)
         return false;
     }
     memcpy(mark + PORTS_OFFSET, record->mark, sizeof record->mark);
-    buffer_append(page, mark, mark_size);
+    xbuffer_append(page, mark, mark_size);
     for (size_t i = 0; i < 4; i++) {
         ip_packet_put_16(bytes + PORTS_OFFSET + 2 * i, ports[i]);
         memcpy(bytes + ADDRESSES_OFFSET + i * get_address_size(flags), addresses[i],
                get_address_size(flags));
     }
-    buffer_append(page, bytes, get_size(flags));
+    xbuffer_append(page, bytes, get_size(flags));
     return true;
 }
 
 char *copy_text_finish(const struct buffer *page)
 {
-    char *text = buffer_failed(page) ? NULL : malloc(get_text_size(page->size) + 1);
+    char *text = xmalloc(get_text_size(page->size) + 1);
 
-    if (text != NULL) {
-        EVP_EncodeBlock((void *)text, (const void *)page->data, (int)page->size);
-    }
+    EVP_EncodeBlock((void *)text, (const void *)page->data, (int)page->size);
     return text;
 }
 
@@ -118,10 +117,10 @@ static int read_records(const uint8_t *bytes, size_t size, struct buffer *record
         /* A later release may carry more protocols. */
         if (record.key.protocol == IPPROTO_TCP || record.key.protocol == IPPROTO_UDP ||
             flow_key_is_affinity(&record.key)) {
-            buffer_append(records, &record, sizeof record);
+            xbuffer_append(records, &record, sizeof record);
         }
     }
-    return buffer_failed(records) ? error_no_memory(error) : ERROR_NONE;
+    return ERROR_NONE;
 }
 
 int copy_text_read(const char *text, size_t size, struct buffer *records, struct error *error)
@@ -133,10 +132,7 @@ int copy_text_read(const char *text, size_t size, struct buffer *records, struct
     if (size % 4 != 0 || size > get_text_size(COPY_TEXT_PAGE_SIZE)) {
         return error_set(error, ERROR_INVALID, "A list of flows can't have %zu bytes", size);
     }
-    bytes = malloc(size + 1);
-    if (bytes == NULL) {
-        return error_no_memory(error);
-    }
+    bytes = xmalloc(size + 1);
     n_bytes = EVP_DecodeBlock(bytes, (const void *)text, (int)size);
     /* OpenSSL decodes the padding, too. */
     for (size_t i = 1; i <= 2 && n_bytes > 0 && text[size - i] == '='; i++) {

@@ -12,11 +12,11 @@
 /* Appends RECORD to PAGE, which starts empty. False: PAGE is full, and unchanged. */
 bool copy_text_add(struct buffer *page, const struct flow_record *record);
 
-/* Returns PAGE in base64, for free(). NULL: out of memory, now or in copy_text_add(). */
+/* Returns PAGE in base64, for free(). */
 char *copy_text_finish(const struct buffer *page);
 
 /* Appends a struct flow_record to RECORDS for each flow in TEXT. After an error, RECORDS means
- * nothing. ERROR_INVALID: TEXT is malformed or too long. ERROR_NO_MEMORY. */
+ * nothing. ERROR_INVALID: TEXT is malformed or too long. */
 MUST_CHECK int copy_text_read(const char *text, size_t size, struct buffer *records,
                               struct error *error);
 

@@ -49,27 +49,21 @@ bool exchange_write_answer(struct lasting_table *table, struct lasting_cursor cu
     const bool is_first = lasting_table_check_cursor(table, &cursor);
     const bool has_more = lasting_table_read(table, &cursor, add_to_page, &page);
     char *text = copy_text_finish(&page);
-    const bool is_whole = text != NULL && !has_more;
 
     json_write_key(w, "copies");
     json_write_object_begin(w);
-    if (text == NULL) {
-        json_write_member(w, "unanswered", "Its lbtrafficd is out of memory");
-    } else {
-        json_write_member(w, "flows", text);
-        json_write_integer_member(w, "position", cursor.position);
-        json_write_integer_member(w, "since", cursor.since);
-        json_write_bool_member(w, "first", is_first);
-        json_write_bool_member(w, "more", has_more);
-        json_write_integer_member(w, "settled_revision", state.settled_revision);
-        json_write_integer_member(w, "lag_ms",
-                                  state.lag_ms > INT32_MAX ? -1 : (int64_t)state.lag_ms);
-        json_write_integer_member(w, "clock_ms", (int64_t)state.clock_ms);
-    }
+    json_write_member(w, "flows", text);
+    json_write_integer_member(w, "position", cursor.position);
+    json_write_integer_member(w, "since", cursor.since);
+    json_write_bool_member(w, "first", is_first);
+    json_write_bool_member(w, "more", has_more);
+    json_write_integer_member(w, "settled_revision", state.settled_revision);
+    json_write_integer_member(w, "lag_ms", state.lag_ms > INT32_MAX ? -1 : (int64_t)state.lag_ms);
+    json_write_integer_member(w, "clock_ms", (int64_t)state.clock_ms);
     json_write_object_end(w);
     free(text);
     buffer_close(&page);
-    return is_whole;
+    return !has_more;
 }
 
 static int64_t get_integer(const json_t *object, const char *key)

@@ -49,7 +49,7 @@ bool exchange_write_answer(struct lasting_table *table, struct lasting_cursor cu
                            struct exchange_state state, struct json_writer *w);
 
 /* Reads the member COPIES of an answer. The caller closes the records, also after an error.
- * ERROR_INVALID: COPIES is malformed. ERROR_NO_MEMORY. */
+ * ERROR_INVALID: COPIES is malformed. */
 MUST_CHECK int exchange_read_answer(const json_t *copies, struct exchange_answer *ret_answer,
                                     struct error *error);
 

@@ -1,5 +1,6 @@
 #include "traffic/direct/audit.h"
 
+#include "base/xalloc.h"
 #include "traffic/direct/direct.h"
 #include "traffic/flows/counters.h"
 #include "traffic/kernel/nat.h"
@@ -49,7 +50,6 @@ struct pass {
     struct audit *audit;
     struct hash_table groups;
     bool has_excess; /* Some service has more than AUDIT_QUOTA entries. */
-    bool lacks_memory;
 };
 
 static int compare_address(const struct audited *service, unsigned family, const uint8_t *address)
@@ -213,7 +213,7 @@ static void judge_group(const struct pass *pass, struct group *group)
 }
 
 /* Returns the group of NOTE's connection. For a new group, decides whether its connections must
- * end. NULL: out of memory. */
+ * end. */
 static struct group *get_group(struct pass *pass, const struct note *note)
 {
     struct group wanted = {
@@ -226,11 +226,7 @@ static struct group *get_group(struct pass *pass, const struct note *note)
     if (group != NULL) {
         return group;
     }
-    group = malloc(sizeof *group);
-    if (group == NULL) {
-        pass->lacks_memory = true;
-        return NULL;
-    }
+    group = xmalloc(sizeof *group);
     *group = wanted;
     hash_table_add(&pass->groups, &group->entry, &group->name, sizeof group->name);
     judge_group(pass, group);
@@ -348,11 +344,7 @@ static void visit(void *data, struct sync_table_entry *entry)
         return;
     }
     group = get_group(pass, &entry->note);
-    if (group == NULL) {
-        return;
-    }
     if (group->first == group->end) {
-        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the hash table owns GROUP. */
         await_record(pass, entry, is_recent);
         return;
     }
@@ -380,7 +372,7 @@ static void count_group(const struct pass *pass, const struct group *group)
         if (target == NULL) {
             const struct orphan orphan = {service->address, group->name.target};
 
-            buffer_append(&pass->audit->orphans, &orphan, sizeof orphan);
+            xbuffer_append(&pass->audit->orphans, &orphan, sizeof orphan);
         }
         if (group->n_open > 0 && (target != NULL || backend != NULL)) {
             const struct count count = {.key = target != NULL
@@ -388,7 +380,7 @@ static void count_group(const struct pass *pass, const struct group *group)
                                                    : nat_backend_counter(service, backend),
                                         .n_open = group->n_open};
 
-            buffer_append(&pass->audit->counts, &count, sizeof count);
+            xbuffer_append(&pass->audit->counts, &count, sizeof count);
             (void)keeps(pass->services[i]->plan, group, &count.key.target,
                         pass->services[i]->is_busy);
         }
@@ -435,9 +427,8 @@ int audit_run(struct sync_table *sync_table, struct audited *const *services, si
         free(group);
     }
     hash_table_close(&pass.groups);
-    return pass.lacks_memory || buffer_failed(&ret_audit->counts) ||
-                   buffer_failed(&ret_audit->orphans) || buffer_failed(&ret_audit->dropped) ||
-                   buffer_failed(&ret_audit->checked) || buffer_failed(&ret_audit->provoked)
+    return buffer_failed(&ret_audit->dropped) || buffer_failed(&ret_audit->checked) ||
+                   buffer_failed(&ret_audit->provoked)
                ? error_no_memory(error)
                : ERROR_NONE;
 }

@@ -122,7 +122,7 @@ static int collect(const struct nlmsghdr *message, void *data)
         struct ip address = {.family = policy.sel.family == AF_INET ? 4 : 6};
 
         memcpy(address.bytes, &policy.sel.daddr, ip_size(&address));
-        buffer_append(&policies->barriers, &address, sizeof address);
+        xbuffer_append(&policies->barriers, &address, sizeof address);
     } else {
         policies->read_mark |= reads_mark(message);
     }
@@ -159,9 +159,6 @@ static int review(struct mnl_socket **socket, struct barriers *barriers)
 
     rtnetlink_begin(&buffer, XFRM_MSG_GETPOLICY, NLM_F_DUMP, 0);
     errno_value = ask(socket, &buffer, collect, &found);
-    if (errno_value == 0 && buffer_failed(&found.barriers)) {
-        errno_value = ENOMEM;
-    }
     if (errno_value == 0 && barriers->n_chosen > 0) {
         barriers->needs_plain_marks = found.read_mark || answers_inherit_marks();
     }

@@ -1,6 +1,7 @@
 #include "traffic/direct/direct.h"
 
 #include "base/fnv.h"
+#include "base/xalloc.h"
 #include "traffic/balance/slots.h"
 #include "traffic/plan/diversion.h"
 #include "traffic/kernel/nat.h"
@@ -221,12 +222,8 @@ void direct_add_hold_elements(const struct plan *plan, bool is_held, struct elem
 void direct_add_elements(const struct plan *plan, bool is_held, struct elements *out)
 {
     const struct service *service = plan->service;
-    struct host *hosts = calloc(service->n_targets + 1, sizeof *hosts);
+    struct host *hosts = xcalloc(service->n_targets, sizeof *hosts);
 
-    if (hosts == NULL) {
-        elements_fail(out);
-        return;
-    }
     add_hosts(plan, hosts, out);
     free(hosts);
     add(service, (struct element){.set = SET_DIRECT_CONNECTIONS}, out);

@@ -30,7 +30,7 @@ uint32_t direct_target_id(const struct ip *address);
 /* Returns the 4 bytes of ADDRESS for a struct map_key, in memory order: IPv4 plain, IPv6 hashed. */
 uint32_t direct_key_address(const struct ip *address);
 
-/* Appends the elements of PLAN to OUT, unsorted. A lack of memory shows in elements_failed(). */
+/* Appends the elements of PLAN to OUT, unsorted. */
 void direct_add_elements(const struct plan *plan, bool is_held, struct elements *out);
 
 /* As direct_add_elements(), but only the elements that depend on IS_HELD. */

@@ -4,7 +4,6 @@
 
 #include <assert.h>
 #include <linux/netfilter.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -59,23 +58,6 @@ static void read_element(void *data, const struct raw_element *element)
     reader->is_enough = reader->map != MAP_KEPT && reader->n_taken >= READING_MAX;
 }
 
-/* Removes duplicates, because a dump repeats elements while its map changes. */
-static void drop_repeated(struct buffer *notes)
-{
-    size_t n = 0;
-
-    if (notes->size == 0) {
-        return;
-    }
-    qsort(notes->data, notes_count(notes), sizeof(struct note), note_compare_keys);
-    for (size_t i = 0; i < notes_count(notes); i++) {
-        if (n == 0 || note_compare_keys(notes_at(notes, n - 1), notes_at(notes, i)) != 0) {
-            *notes_at(notes, n++) = *notes_at(notes, i);
-        }
-    }
-    notes->size = n * sizeof(struct note);
-}
-
 int maps_read(struct maps *maps, enum map map, struct buffer *out, struct map_reading *ret_reading,
               struct error *error)
 {
@@ -90,7 +72,9 @@ int maps_read(struct maps *maps, enum map map, struct buffer *out, struct map_re
         ret_reading->n_strays += reader.n_strays;
         ret_reading->has_more |= reader.is_enough;
     }
-    drop_repeated(out);
+    /* A dump repeats elements while its map changes. */
+    buffer_sort(out, sizeof(struct note), note_compare_keys);
+    buffer_unique(out, sizeof(struct note), note_compare_keys);
     return rv == ERROR_NONE && buffer_failed(out) ? error_no_memory(error) : rv;
 }
 

@@ -74,24 +74,18 @@ void removed_targets_note_change(struct removed_targets *removed_targets,
                                  int64_t now_s)
 {
     struct buffer staying = {0};
-    size_t n;
 
     for (size_t i = 0; i < after->n_ports; i++) {
         for (size_t j = 0; j < after->ports[i].n_targets; j++) {
-            buffer_append(&staying, &after->ports[i].targets[j].address, sizeof(struct ip));
+            xbuffer_append(&staying, &after->ports[i].targets[j].address, sizeof(struct ip));
         }
     }
-    xalloc_check_buffer(&staying);
-    n = staying.size / sizeof(struct ip);
-    if (n > 0) {
-        qsort(staying.data, n, sizeof(struct ip), ip_compare_leading);
-    }
+    buffer_sort(&staying, sizeof(struct ip), ip_compare_leading);
     for (size_t i = 0; i < before->n_ports; i++) {
         for (size_t j = 0; j < before->ports[i].n_targets; j++) {
             const struct ip *target = &before->ports[i].targets[j].address;
 
-            if (n == 0 ||
-                bsearch(target, staying.data, n, sizeof *target, ip_compare_leading) == NULL) {
+            if (buffer_search(&staying, target, sizeof *target, ip_compare_leading) == NULL) {
                 add(removed_targets, &before->address, target, false, now_s);
             }
         }

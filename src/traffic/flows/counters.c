@@ -1,6 +1,7 @@
 #include "traffic/flows/counters.h"
 
 #include "base/clock.h"
+#include "base/xalloc.h"
 #include "traffic/direct/direct.h"
 #include "traffic/kernel/sets.h"
 
@@ -42,7 +43,7 @@ static void add_count(void *data, const struct element *element, uint64_t n_pack
 {
     const struct count count = {.key = *element, .n_total = n_packets};
 
-    buffer_append(data, &count, sizeof count);
+    xbuffer_append(data, &count, sizeof count);
 }
 
 /* Adds each counter of the DSR table to the same counter of the NAT table, and drops the former. */
@@ -83,7 +84,6 @@ static int read_totals(struct counters *counters, struct error *error)
     struct counts *counts = &counters->counts;
     struct mnl_socket *socket = NULL;
     int rv = nfnetlink_open(&socket, error);
-    size_t n;
 
     for (size_t i = 0; i < sizeof sets / sizeof sets[0] && rv == ERROR_NONE; i++) {
         if (counters->scope == NULL || sets[i] == SET_SENT_PORTS || sets[i] == SET_SENT_HOSTS) {
@@ -91,20 +91,13 @@ static int read_totals(struct counters *counters, struct error *error)
         }
     }
     nfnetlink_close(socket);
-    if (rv == ERROR_NONE && buffer_failed(&counters->buffer)) {
-        rv = error_no_memory(error);
-    }
-    n = counters->buffer.size / sizeof *counts->all;
-    if (rv != ERROR_NONE || n == 0) {
+    if (rv != ERROR_NONE || counters->buffer.size == 0) {
         return rv;
     }
+    buffer_sort(&counters->buffer, sizeof *counts->all, compare_keys);
+    buffer_unique(&counters->buffer, sizeof *counts->all, compare_keys);
     counts->all = (void *)counters->buffer.data;
-    qsort(counts->all, n, sizeof *counts->all, compare_keys);
-    for (size_t i = 0; i < n; i++) {
-        if (i == 0 || compare_keys(&counts->all[counts->n - 1], &counts->all[i]) != 0) {
-            counts->all[counts->n++] = counts->all[i];
-        }
-    }
+    counts->n = counters->buffer.size / sizeof *counts->all;
     add_direct_totals(counts);
     return ERROR_NONE;
 }
@@ -191,10 +184,7 @@ static int end_reading(void *data, struct error *error)
 {
     struct counters *counters = data;
 
-    if (!source_ports_finish(&counters->source_ports, &counters->ports) &&
-        error->code == ERROR_NONE) {
-        return error_no_memory(error);
-    }
+    source_ports_finish(&counters->source_ports, &counters->ports);
     counters->counts.ports = (const void *)counters->ports.data;
     counters->counts.n_ports = counters->ports.size / sizeof(struct port_use);
     return (int)error->code;

@@ -120,8 +120,5 @@ void drain_probes_finish(struct drain_probes *probes, bool is_complete)
     buffer_close(&probes->known);
     probes->known = probes->seen;
     buffer_init(&probes->seen);
-    if (probes->known.size > 0) {
-        qsort(probes->known.data, probes->known.size / sizeof(struct connection),
-              sizeof(struct connection), compare);
-    }
+    buffer_sort(&probes->known, sizeof(struct connection), compare);
 }

@@ -1,5 +1,6 @@
 #include "traffic/flows/flow_message.h"
 
+#include "base/xalloc.h"
 #include "traffic/flows/flow_hints.h"
 #include "traffic/net/trial_mark.h"
 
@@ -70,12 +71,9 @@ static struct flow get_flow(const struct nf_conntrack *entry)
 
 int flow_message_parse(const struct nlmsghdr *message, struct flow *ret_flow, struct error *error)
 {
-    struct nf_conntrack *entry = nfct_new();
+    struct nf_conntrack *entry = xalloc_check(nfct_new());
     int code = ERROR_NONE;
 
-    if (entry == NULL) {
-        return error_no_memory(error);
-    }
     if (nfct_nlmsg_parse(message, entry) < 0) {
         code = error_set(error, ERROR_IO, "netfilter: a flow can't be parsed");
     } else {

@@ -8,7 +8,7 @@
 #include <libnetfilter_conntrack/libnetfilter_conntrack.h>
 #include <linux/netfilter/nf_conntrack_tcp.h>
 
-/* Gets the flow in the kernel's MESSAGE. ERROR_IO: it is malformed. ERROR_NO_MEMORY. */
+/* Gets the flow in the kernel's MESSAGE. ERROR_IO: it is malformed. */
 MUST_CHECK int flow_message_parse(const struct nlmsghdr *message, struct flow *ret_flow,
                                   struct error *error);
 

@@ -47,13 +47,9 @@ void reconnects_add_elements(const struct plan *plan, struct elements *out)
             }
         }
     }
-    if (elements_failed(&usable) || elements_failed(&unusable)) {
-        elements_fail(out);
-    } else if (elements_count(&usable) > 0) {
-        elements_sort(&usable);
-        elements_sort(&unusable);
-        elements_subtract(&usable, &unusable, out);
-    }
+    elements_sort(&usable);
+    elements_sort(&unusable);
+    elements_subtract(&usable, &unusable, out);
     elements_close(&usable);
     elements_close(&unusable);
 }

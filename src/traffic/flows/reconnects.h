@@ -16,8 +16,7 @@
 /* The nftables set of the flows to delete. The key is the flow's reply tuple. */
 #define RECONNECTS_SET "reconnects"
 
-/* Appends to OUT, unsorted, the set elements of the targets that get new TCP connections. A lack of
- * memory shows in elements_failed(). Pure. */
+/* Appends to OUT, unsorted, the set elements of the targets that get new TCP connections. Pure. */
 void reconnects_add_elements(const struct plan *plan, struct elements *out);
 
 #endif

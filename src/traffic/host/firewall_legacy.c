@@ -1,4 +1,5 @@
 /* Reads the tables of iptables-legacy. The kernel has validated their sizes and offsets. */
+#include "base/xalloc.h"
 #include "traffic/host/firewall_rules.h"
 
 #include <errno.h>
@@ -204,7 +205,7 @@ static void add_chain(struct table *table, size_t start, uint32_t hook)
                                               &chain_index) == ACTION_DROP;
     snprintf(chain.table, sizeof(chain.table), "%s", table->kind->name);
     snprintf(chain.name, sizeof(chain.name), "%s", names[hook]);
-    buffer_append(&table->firewall->chains, &chain, sizeof(chain));
+    xbuffer_append(&table->firewall->chains, &chain, sizeof(chain));
     table->starts[table->n_chains++] = start;
 }
 
@@ -230,7 +231,7 @@ static void add_table(struct table *table)
             add_chain(table, at + entry.size, NF_INET_NUMHOOKS);
         }
     }
-    for (size_t i = 0; i < table->n_chains && !buffer_failed(&table->firewall->chains); i++) {
+    for (size_t i = 0; i < table->n_chains; i++) {
         const struct firewall_chain *chain =
             firewall_at(table->firewall, chains, firewall_chain, table->first_chain + i);
         size_t end = chain->is_base ? table->info.underflow[chain->hook] : table->info.size;
@@ -257,10 +258,7 @@ static int fetch_table(struct table *table, int fd, struct error *error)
                                : error_errno(error, ERROR_IO, errno, "iptables-legacy");
     }
     size = (socklen_t)sizeof(*table->entries) + table->info.size;
-    table->entries = calloc(1, size);
-    if (table->entries == NULL) {
-        return error_no_memory(error);
-    }
+    table->entries = xcalloc(1, size);
     memcpy(table->entries->name, table->info.name, sizeof(table->entries->name));
     table->entries->size = table->info.size;
     if (getsockopt(fd, level, IPT_SO_GET_ENTRIES, table->entries, &size) != 0) {

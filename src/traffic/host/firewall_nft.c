@@ -1,4 +1,5 @@
 /* Reads nftables: filter chains, nat chains that may precede lbstate's, and their jump targets. */
+#include "base/xalloc.h"
 #include "traffic/host/firewall_rules.h"
 #include "traffic/kernel/nfnetlink.h"
 #include "traffic/kernel/table_names.h"
@@ -121,8 +122,8 @@ static bool find_chain(struct reader *reader, const char *name, size_t *ret_inde
     }
     memcpy(chain.table, current->table, sizeof(chain.table));
     snprintf(chain.name, sizeof(chain.name), "%s", name);
-    buffer_append(&reader->firewall->chains, &chain, sizeof(chain));
-    return !buffer_failed(&reader->firewall->chains);
+    xbuffer_append(&reader->firewall->chains, &chain, sizeof(chain));
+    return true;
 }
 
 static enum firewall_action read_verdict(struct reader *reader, const struct nlattr *data,
@@ -352,7 +353,7 @@ static void on_members(void *data, const struct nlmsghdr *message)
         memcpy(member.high, member.low, sizeof(member.high));
         member.action = read_verdict(set->reader, nfnetlink_find_nested(item, NFTA_SET_ELEM_DATA),
                                      &member.next_chain);
-        buffer_append(&set->members, &member, sizeof(member));
+        xbuffer_append(&set->members, &member, sizeof(member));
     }
 }
 
@@ -387,7 +388,6 @@ static void read_set(struct set *set, const char *name)
 {
     struct reader *reader = set->reader;
     const struct firewall_chain chain = *get_chain(reader, reader->chain);
-    size_t n;
 
     set->is_opaque = reader->error.code != ERROR_NONE ||
                      ask(reader->inner, NFT_MSG_GETSET, &chain, name, on_set, set,
@@ -397,15 +397,10 @@ static void read_set(struct set *set, const char *name)
                               &reader->error) != ERROR_NONE) {
         return;
     }
-    if (buffer_failed(&set->members)) {
-        error_no_memory(&reader->error);
-    }
-    n = set->members.size / sizeof(struct member);
-    if (n > 0) {
-        qsort(set->members.data, n, sizeof(struct member), compare_members);
-    }
+    buffer_sort(&set->members, sizeof(struct member), compare_members);
     if ((set->flags & NFT_SET_INTERVAL) != 0) {
-        close_intervals((void *)set->members.data, n, set->key_size);
+        close_intervals((void *)set->members.data, set->members.size / sizeof(struct member),
+                        set->key_size);
     }
 }
 
@@ -603,7 +598,7 @@ static void append_chain(struct reader *reader, struct firewall_chain chain,
     snprintf(chain.device, sizeof(chain.device), "%s", get_text(device));
     if ((chain.hook != NF_INET_INGRESS || device != NULL) &&
         firewall_count(reader->firewall, chains, firewall_chain) < FIREWALL_CHAINS_MAX) {
-        buffer_append(&reader->firewall->chains, &chain, sizeof(chain));
+        xbuffer_append(&reader->firewall->chains, &chain, sizeof(chain));
     }
 }
 

@@ -5,15 +5,7 @@ int firewall_read(struct firewall *firewall, bool insists, struct error *error)
 {
     int code = firewall_read_nft(firewall, error);
 
-    if (code == ERROR_NONE) {
-        code = firewall_read_legacy(firewall, insists, error);
-    }
-    if (code == ERROR_NONE &&
-        (buffer_failed(&firewall->chains) || buffer_failed(&firewall->rules) ||
-         buffer_failed(&firewall->tests) || buffer_failed(&firewall->ranges))) {
-        code = error_no_memory(error);
-    }
-    return code;
+    return code != ERROR_NONE ? code : firewall_read_legacy(firewall, insists, error);
 }
 
 bool firewall_may_differ(const struct firewall *firewall, bool insists)

@@ -1,5 +1,7 @@
 #include "traffic/host/firewall_rules.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <string.h>
 
@@ -24,12 +26,12 @@ void firewall_add_range(struct firewall *firewall, struct firewall_test *test, c
     }
     memcpy(range.low, low, test->size);
     memcpy(range.high, high, test->size);
-    buffer_append(&firewall->ranges, &range, sizeof(range));
+    xbuffer_append(&firewall->ranges, &range, sizeof(range));
 }
 
 void firewall_add_test(struct firewall *firewall, const struct firewall_test *test)
 {
-    buffer_append(&firewall->tests, test, sizeof(*test));
+    xbuffer_append(&firewall->tests, test, sizeof(*test));
 }
 
 void firewall_add_equality(struct firewall *firewall, size_t offset, size_t size, const void *value,
@@ -77,7 +79,7 @@ void firewall_end_rule(struct firewall *firewall, size_t chain, enum firewall_ac
         owner->first_rule = (uint32_t)firewall_count(firewall, rules, firewall_rule);
     }
     firewall->n_ended_tests = n_tests;
-    buffer_append(&firewall->rules, &rule, sizeof(rule));
+    xbuffer_append(&firewall->rules, &rule, sizeof(rule));
 }
 
 void firewall_close(struct firewall *firewall)

@@ -1,7 +1,8 @@
 #include "traffic/kernel/element.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 static_assert(sizeof(struct element) == 2 * sizeof(struct ip) + 12,
@@ -105,7 +106,7 @@ const struct set_layout set_layouts[SET_ID_MAX] = {
 
 void elements_add(struct elements *elements, const struct element *element)
 {
-    buffer_append(&elements->buffer, element, sizeof(*element));
+    xbuffer_append(&elements->buffer, element, sizeof(*element));
 }
 
 void elements_clear(struct elements *elements)
@@ -118,16 +119,6 @@ void elements_close(struct elements *elements)
     buffer_close(&elements->buffer);
 }
 
-void elements_fail(struct elements *elements)
-{
-    buffer_reserve(&elements->buffer, SIZE_MAX);
-}
-
-bool elements_failed(const struct elements *elements)
-{
-    return buffer_failed(&elements->buffer);
-}
-
 static int compare(const void *a, const void *b)
 {
     return memcmp(a, b, sizeof(struct element));
@@ -135,19 +126,8 @@ static int compare(const void *a, const void *b)
 
 void elements_sort(struct elements *elements)
 {
-    size_t n = elements_count(elements);
-    size_t n_kept = 1;
-
-    if (n == 0) {
-        return;
-    }
-    qsort(elements_at(elements, 0), n, sizeof(struct element), compare);
-    for (size_t i = 1; i < n; i++) {
-        if (compare(elements_at(elements, n_kept - 1), elements_at(elements, i)) != 0) {
-            *elements_at(elements, n_kept++) = *elements_at(elements, i);
-        }
-    }
-    elements->buffer.size = n_kept * sizeof(struct element);
+    buffer_sort(&elements->buffer, sizeof(struct element), compare);
+    buffer_unique(&elements->buffer, sizeof(struct element), compare);
 }
 
 void elements_subtract(const struct elements *a, const struct elements *b, struct elements *out)

@@ -142,7 +142,7 @@ struct element {
     uint8_t set; /* The set that has the element: an enum set_id. */
 };
 
-/* A growing array; zeroed, it is empty. After a lack of memory, elements_failed() stays true. */
+/* A growing array; zeroed, it is empty. */
 struct elements {
     struct buffer buffer;
 };
@@ -160,8 +160,6 @@ static inline size_t elements_count(const struct elements *elements)
 void elements_add(struct elements *elements, const struct element *element);
 void elements_clear(struct elements *elements);
 void elements_close(struct elements *elements);
-void elements_fail(struct elements *elements);
-bool elements_failed(const struct elements *elements);
 
 /* Sorts ELEMENTS, by listen address first, and removes duplicates. */
 void elements_sort(struct elements *elements);

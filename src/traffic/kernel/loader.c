@@ -106,9 +106,10 @@ int loader_read_held(struct loader *loader, struct elements *out, struct error *
 int loader_send(struct loader *loader, struct mnl_socket *socket, const struct buffer *batch,
                 struct error *error)
 {
-    int code = buffer_failed(batch) ? error_no_memory(error)
-                                    : transactions_begin(loader->transactions, error);
+    int code;
 
+    xalloc_check_buffer(batch);
+    code = transactions_begin(loader->transactions, error);
     return code != ERROR_NONE
                ? code
                : transactions_end(loader->transactions,
@@ -207,9 +208,7 @@ static int flush(struct load *load, struct error *error)
 
     loader_keep_former(loader, loader->socket, &load->former);
     elements_clear(&load->former);
-    if (elements_failed(&load->deleted) || elements_failed(&load->added)) {
-        code = error_no_memory(error);
-    } else if (count_pending(load) > 0) {
+    if (count_pending(load) > 0) {
         code = transactions_begin(loader->transactions, error);
         if (code == ERROR_NONE) {
             code =
@@ -218,10 +217,7 @@ static int flush(struct load *load, struct error *error)
         }
     }
     if (code == ERROR_NONE) {
-        buffer_append(&loader->postponed, load->postponed.data, load->postponed.size);
-        if (buffer_failed(&load->postponed) || buffer_failed(&loader->postponed)) {
-            code = error_no_memory(error);
-        }
+        xbuffer_append(&loader->postponed, load->postponed.data, load->postponed.size);
     }
     elements_clear(&load->deleted);
     elements_clear(&load->added);
@@ -274,7 +270,7 @@ static void postpone(struct load *load, size_t first, struct postponed postponed
         }
     }
     if (n_kept < elements_count(&load->added)) {
-        buffer_append(&load->postponed, &postponed, sizeof postponed);
+        xbuffer_append(&load->postponed, &postponed, sizeof postponed);
         load->added.buffer.size = n_kept * sizeof(struct element);
     }
 }
@@ -303,9 +299,6 @@ static int add_postponed(struct load *load, bool adds_all, struct error *error)
         postponed->size -= sizeof last;
         memcpy(&last, postponed->data + postponed->size, sizeof last);
         service_elements(last.plan, false, &load->new);
-        if (elements_failed(&load->new)) {
-            return error_no_memory(error);
-        }
         for (size_t i = 0; i < elements_count(&load->new); i++) {
             if (can_wait(elements_at(&load->new, i)->set, last.is_new_direct)) {
                 elements_add(&load->added, elements_at(&load->new, i));
@@ -325,8 +318,8 @@ static int add_postponed(struct load *load, bool adds_all, struct error *error)
 }
 
 /* Adds to LOAD the elements that differ between the state before CHANGE and PLAN. */
-static int add_difference(struct load *load, const struct load_change *change,
-                          const struct plan *plan, struct error *error)
+static void add_difference(struct load *load, const struct load_change *change,
+                           const struct plan *plan)
 {
     size_t n_added = elements_count(&load->added);
     size_t n_deleted = elements_count(&load->deleted);
@@ -342,9 +335,6 @@ static int add_difference(struct load *load, const struct load_change *change,
         service_elements(change->old_plan, change->was_held, &load->old);
         service_elements(plan, change->is_held, &load->new);
     }
-    if (elements_failed(&load->old) || elements_failed(&load->new)) {
-        return error_no_memory(error);
-    }
     elements_subtract(&load->old, &load->new, &load->deleted);
     elements_subtract(&load->new, &load->old, &load->added);
     if (is_direct(plan)) {
@@ -357,15 +347,6 @@ static int add_difference(struct load *load, const struct load_change *change,
         postpone(load, n_added,
                  (struct postponed){plan, is_direct(plan) && elements_count(&load->old) == 0});
     }
-    return ERROR_NONE;
-}
-
-static int apply_alone(struct load *load, const struct load_change *change, const struct plan *plan,
-                       struct error *error)
-{
-    int code = add_difference(load, change, plan, error);
-
-    return code != ERROR_NONE ? code : flush(load, error);
 }
 
 /* True: the error concerns the whole table, and not the size or the contents of a service. */
@@ -380,13 +361,11 @@ static int refuse(struct load *load, struct load_change *change, struct error *e
     if (get_accepted(change) == NULL) {
         return (int)error->code;
     }
-    change->refusal = strdup(error->message);
-    if (change->refusal == NULL) {
-        return error_no_memory(error);
-    }
+    change->refusal = xstrdup(error->message);
     error_clear(error);
     forget_postponed(load->loader, change->old_plan);
-    return apply_alone(load, change, NULL, error);
+    add_difference(load, change, NULL);
+    return flush(load, error);
 }
 
 /* Loads CHANGES. To find a service that the kernel refuses, this halves the number of services in a
@@ -399,16 +378,11 @@ static int apply(struct load *load, struct load_change *changes, size_t n_change
     load->postpones = n_changes > POSTPONING_CHANGES;
     for (size_t first = 0; first < n_changes;) {
         size_t n = 0;
-        int code = ERROR_NONE;
+        int code;
 
-        while (code == ERROR_NONE && first + n < n_changes && n < max_services &&
-               count_pending(load) < PART_ELEMENTS) {
-            code =
-                add_difference(load, &changes[first + n], get_accepted(&changes[first + n]), error);
+        while (first + n < n_changes && n < max_services && count_pending(load) < PART_ELEMENTS) {
+            add_difference(load, &changes[first + n], get_accepted(&changes[first + n]));
             n++;
-        }
-        if (code != ERROR_NONE) {
-            return code;
         }
         code = flush(load, error);
         if (code == ERROR_NONE) {
@@ -492,10 +466,7 @@ static int prepare_direct(struct loader *loader, struct load_change *changes, si
     error_prefix(error, "Direct return needs the module nft_fwd_netdev: ");
     for (size_t i = 0; i < n_changes; i++) {
         if (is_direct(changes[i].new_plan)) {
-            changes[i].refusal = strdup(error->message);
-            if (changes[i].refusal == NULL) {
-                return error_no_memory(error);
-            }
+            changes[i].refusal = xstrdup(error->message);
         }
     }
     error_clear(error);
@@ -554,12 +525,9 @@ int loader_change(struct loader *loader, struct load_change *changes, size_t n_c
 static int delete_strays(struct load *load, const struct load_change *changes, size_t n_changes,
                          struct error *error)
 {
-    struct ip *known = calloc(n_changes + 1, sizeof(*known));
+    struct ip *known = xcalloc(n_changes, sizeof(*known));
     int code = ERROR_NONE;
 
-    if (known == NULL) {
-        return error_no_memory(error);
-    }
     for (size_t i = 0; i < n_changes; i++) {
         known[i] = changes[i].address;
     }

@@ -28,7 +28,7 @@
  * step. The rules look a client up once for each such length. */
 #define NAT_PREFIX_STEP 4U
 
-/* Appends the NAT elements of PLAN to OUT, unsorted. The caller checks elements_failed(). */
+/* Appends the NAT elements of PLAN to OUT, unsorted. */
 void nat_add_elements(const struct plan *plan, bool is_held, struct elements *out);
 
 /* As nat_add_elements(), but only the elements that depend on IS_HELD. */

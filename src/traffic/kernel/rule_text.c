@@ -1,5 +1,7 @@
 #include "traffic/kernel/rule_text.h"
 
+#include "base/xalloc.h"
+
 #include <ctype.h>
 #include <string.h>
 
@@ -218,13 +220,12 @@ int rule_text_expand(const struct rule_line *lines, struct buffer *values, int o
 {
     struct expansion expansion = {.values = values, .out = out, .only_family = only_family};
 
-    if (buffer_string(values) == NULL) {
-        return error_no_memory(error);
-    }
+    (void)xalloc_string(values);
     write_lines(&expansion, NULL, lines, -1);
     if (expansion.unknown.start != NULL) {
         return error_set(error, ERROR_NOT_FOUND, "The rules have the unknown name %.*s",
                          (int)expansion.unknown.size, expansion.unknown.start);
     }
-    return buffer_failed(out) ? error_no_memory(error) : ERROR_NONE;
+    xalloc_check_buffer(out);
+    return ERROR_NONE;
 }

@@ -44,7 +44,7 @@ extern const struct rule_number {
 void rule_text_define(struct buffer *values, const char *name, const char *text);
 
 /* Appends the expansion of LINES to OUT. ONLY_FAMILY is 4, 6, or 0 for both.
- * ERROR_NOT_FOUND: a name is unknown. ERROR_NO_MEMORY. */
+ * ERROR_NOT_FOUND: a name is unknown. */
 MUST_CHECK int rule_text_expand(const struct rule_line *lines, struct buffer *values,
                                 int only_family, struct buffer *out, struct error *error);
 

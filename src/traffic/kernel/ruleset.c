@@ -106,10 +106,7 @@ static int run(struct nft_ctx *context, enum table_kind table, struct buffer *te
     int status;
 
     buffer_printf(text, "list set %s %s\n", tables[table].name, tables[table].listed_set);
-    if (buffer_string(text) == NULL) {
-        return error_no_memory(error);
-    }
-    status = nft_run_cmd_from_buffer(context, text->data);
+    status = nft_run_cmd_from_buffer(context, xalloc_string(text));
     (void)nft_ctx_get_output_buffer(context); /* Reading the buffer empties it. */
     return status == 0 ? ERROR_NONE : set_nft_error(nft_ctx_get_error_buffer(context), error);
 }
@@ -209,8 +206,7 @@ int ruleset_open(struct ruleset **ret_ruleset, struct error *error)
     ruleset->context = new_context();
     if (ruleset->context == NULL || nft_ctx_buffer_output(ruleset->context) != 0 ||
         nft_ctx_buffer_error(ruleset->context) != 0) {
-        ruleset_close(ruleset);
-        return error_no_memory(error);
+        xalloc_die();
     }
     *ret_ruleset = ruleset;
     return ERROR_NONE;

@@ -1,7 +1,7 @@
 /* ruleset.h - loads the chains and rules of the .nft files (tables.h) through libnftables.
  *
  * All records share the rules, and only add set elements (element.h) and idle timeouts
- * (timeouts.h). The functions block. Errors: ERROR_IO with nft's message, ERROR_NO_MEMORY. */
+ * (timeouts.h). The functions block. Errors: ERROR_IO with nft's message. */
 #ifndef LBSTATE_TRAFFIC_RULESET_H
 #define LBSTATE_TRAFFIC_RULESET_H
 
@@ -14,7 +14,7 @@ struct ruleset;
 
 /* Call it, and ruleset_check(), while the process has few descriptors: libnftables passes its
  * socket to select(), which aborts above 1,023. ERROR_CONFLICT, also from ruleset_check():
- * libnftables is too old. ERROR_IO: no netlink socket can be opened. ERROR_NO_MEMORY. */
+ * libnftables is too old. ERROR_IO: no netlink socket can be opened. */
 MUST_CHECK int ruleset_open(struct ruleset **ret_ruleset, struct error *error);
 
 /* RULESET may be NULL. */

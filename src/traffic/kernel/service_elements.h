@@ -5,8 +5,7 @@
 #include "traffic/plan/plan.h"
 #include "traffic/kernel/element.h"
 
-/* Replaces the contents of OUT by the sorted elements of PLAN, or by none if PLAN is NULL. The
- * caller checks elements_failed(). */
+/* Replaces the contents of OUT by the sorted elements of PLAN, or by none if PLAN is NULL. */
 void service_elements(const struct plan *plan, bool is_held, struct elements *out);
 
 /* As service_elements(), but only the few elements that depend on IS_HELD. PLAN isn't NULL. */

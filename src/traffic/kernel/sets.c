@@ -1,5 +1,6 @@
 #include "traffic/kernel/sets.h"
 
+#include "base/xalloc.h"
 #include "traffic/kernel/table_names.h"
 
 #include <arpa/inet.h>
@@ -243,9 +244,8 @@ static int batch_send(struct batch *batch, struct mnl_socket *socket, struct err
     int code;
 
     batch_put_mark(batch, NFNL_MSG_BATCH_END);
-    code = buffer_failed(&batch->buffer)
-               ? error_no_memory(error)
-               : nfnetlink_send_batch(socket, batch->buffer.data, batch->buffer.size, error);
+    xalloc_check_buffer(&batch->buffer);
+    code = nfnetlink_send_batch(socket, batch->buffer.data, batch->buffer.size, error);
     buffer_close(&batch->buffer);
     return code;
 }
@@ -293,20 +293,16 @@ static int replace_former(struct mnl_socket *socket, const struct elements *form
     for (enum set_id set = SET_FORMER_HOSTS; code == ERROR_NONE && set < SET_ID_MAX; set++) {
         code = sets_collect(socket, set, &found, error);
     }
-    if (code == ERROR_NONE && elements_count(&found) > 0) {
-        qsort(elements_at(&found, 0), elements_count(&found), sizeof(struct element),
-              compare_places);
-        for (size_t i = 0; i < elements_count(former); i++) {
-            const struct element *old =
-                bsearch(elements_at(former, i), elements_at(&found, 0), elements_count(&found),
-                        sizeof *old, compare_places);
+    buffer_sort(&found.buffer, sizeof(struct element), compare_places);
+    for (size_t i = 0; i < elements_count(former); i++) {
+        const struct element *old =
+            buffer_search(&found.buffer, elements_at(former, i), sizeof *old, compare_places);
 
-            if (old != NULL) {
-                elements_add(&deleted, old);
-            }
+        if (old != NULL) {
+            elements_add(&deleted, old);
         }
-        elements_sort(&deleted);
     }
+    elements_sort(&deleted);
     code = code != ERROR_NONE ? code : sets_change(socket, &deleted, former, error);
     elements_close(&found);
     elements_close(&deleted);
@@ -443,7 +439,8 @@ int sets_list_names(struct mnl_socket *socket, uint8_t family, enum object_kind 
         mnl_attr_put_u32(request, NFTA_OBJ_TYPE, htonl(NFT_OBJECT_CT_TIMEOUT));
     }
     code = sets_allow_missing(nfnetlink_request(socket, request, add_name, out, error), error);
-    return code == ERROR_NONE && buffer_failed(out) ? error_no_memory(error) : code;
+    xalloc_check_buffer(out);
+    return code;
 }
 
 int sets_keep_alive(struct mnl_socket *socket, bool has_direct, struct error *error)
@@ -661,7 +658,5 @@ static void collect(void *data, const struct element *element, uint64_t n_packet
 int sets_collect(struct mnl_socket *socket, enum set_id set, struct elements *out,
                  struct error *error)
 {
-    int code = sets_read(socket, set, collect, out, error);
-
-    return code == ERROR_NONE && elements_failed(out) ? error_no_memory(error) : code;
+    return sets_read(socket, set, collect, out, error);
 }

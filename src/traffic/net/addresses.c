@@ -1,5 +1,6 @@
 #include "traffic/net/addresses.h"
 
+#include "base/xalloc.h"
 #include "traffic/net/rtnetlink.h"
 
 #include <errno.h>
@@ -47,7 +48,7 @@ static int collect(const struct nlmsghdr *message, void *data)
     struct placed_address address;
 
     if (parse(message, &address)) {
-        buffer_append(data, &address, sizeof address);
+        xbuffer_append(data, &address, sizeof address);
     }
     return MNL_CB_OK;
 }
@@ -66,7 +67,7 @@ int addresses_list(struct buffer *all, struct error *error)
         return error_errno(error, errno_value == EINTR ? ERROR_UNAVAILABLE : ERROR_IO, errno_value,
                            "Cannot list the floating addresses");
     }
-    return buffer_failed(all) ? error_no_memory(error) : ERROR_NONE;
+    return ERROR_NONE;
 }
 
 static void begin_change(union rtnetlink_buffer *buffer, uint16_t type, uint16_t flags,

@@ -29,15 +29,13 @@ struct inventory_watch {
     bool has_news;
 };
 
-/* Returns ARRAY with a zeroed element after its N elements. NULL: out of memory. */
+/* Returns ARRAY with a zeroed element after its N elements. */
 static void *extend(void *array, size_t n, size_t size)
 {
     bool is_full = (n & (n - 1)) == 0; /* The array's capacity is a power of two. */
-    char *extended = is_full ? reallocarray(array, n == 0 ? 1 : 2 * n, size) : array;
+    char *extended = is_full ? xalloc_check(reallocarray(array, n == 0 ? 1 : 2 * n, size)) : array;
 
-    if (extended != NULL) {
-        memset(extended + n * size, 0, size);
-    }
+    memset(extended + n * size, 0, size);
     return extended;
 }
 
@@ -134,9 +132,6 @@ static int add_interface(const struct nlmsghdr *message, void *data)
     struct interface *interface =
         extend(inventory->interfaces, inventory->n_interfaces, sizeof *interface);
 
-    if (interface == NULL) {
-        return MNL_CB_ERROR;
-    }
     inventory->interfaces = interface;
     interface += inventory->n_interfaces++;
     interface->index = header->ifi_index;
@@ -182,9 +177,6 @@ static int add_address(const struct nlmsghdr *message, void *data)
         return MNL_CB_OK;
     }
     address = extend(inventory->addresses, inventory->n_addresses, sizeof *address);
-    if (address == NULL) {
-        return MNL_CB_ERROR;
-    }
     inventory->addresses = address;
     address += inventory->n_addresses++;
     address->interface = interface->index;

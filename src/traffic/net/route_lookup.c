@@ -1,5 +1,6 @@
 #include "traffic/net/route_lookup.h"
 
+#include "base/xalloc.h"
 #include "traffic/net/rtnetlink.h"
 #include "traffic/net/sysctl.h"
 
@@ -37,12 +38,9 @@ int route_lookup_open(struct route_lookup **ret_route_lookup, struct error *erro
 {
     static const int groups[] = {RTNLGRP_LINK,       RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV4_RULE,
                                  RTNLGRP_IPV6_ROUTE, RTNLGRP_IPV6_RULE,  RTNLGRP_IPV4_NETCONF};
-    struct route_lookup *route_lookup = calloc(1, sizeof(*route_lookup));
+    struct route_lookup *route_lookup = xcalloc(1, sizeof(*route_lookup));
     bool is_open;
 
-    if (route_lookup == NULL) {
-        return error_no_memory(error);
-    }
     route_lookup->requests = open_socket();
     route_lookup->notifications = route_lookup->requests == NULL ? NULL : open_socket();
     is_open = route_lookup->notifications != NULL;

@@ -1,5 +1,6 @@
 #include "traffic/net/subnet_routes.h"
 
+#include "base/xalloc.h"
 #include "traffic/net/rtnetlink.h"
 
 #include <errno.h>
@@ -38,7 +39,7 @@ static int collect(const struct nlmsghdr *message, void *data)
         }
     }
     if (is_marked) {
-        buffer_append(data, &route, sizeof route);
+        xbuffer_append(data, &route, sizeof route);
     }
     return MNL_CB_OK;
 }
@@ -78,7 +79,7 @@ int subnet_routes_list(struct buffer *all, struct error *error)
         return error_errno(error, errno_value == EINTR ? ERROR_UNAVAILABLE : ERROR_IO, errno_value,
                            "Cannot list the routes");
     }
-    return buffer_failed(all) ? error_no_memory(error) : ERROR_NONE;
+    return ERROR_NONE;
 }
 
 /* The protocol is that of the route for an address with a prefix. So routing daemons and

@@ -168,9 +168,9 @@ static int talk(struct tls_session *s)
         s->output.has_shaken_hands = true;
         status = SSL_write(s->ssl, s->request.data, (int)s->request.size);
     }
-    while (status > 0 && response->size < sizeof data && !buffer_failed(response)) {
+    while (status > 0 && response->size < sizeof data) {
         status = SSL_read(s->ssl, data, (int)(sizeof data - response->size));
-        buffer_append(response, data, status > 0 ? (size_t)status : 0);
+        xbuffer_append(response, data, status > 0 ? (size_t)status : 0);
     }
     return status;
 }
@@ -183,7 +183,7 @@ static void run_step(struct tls_session *s)
     int status;
 
     ERR_clear_error();
-    if ((s->ssl == NULL && !begin(s)) || buffer_failed(&s->input) ||
+    if ((s->ssl == NULL && !begin(s)) ||
         (size > 0 && BIO_write(SSL_get_rbio(s->ssl), s->input.data, size) != size)) {
         output->failure = probe_result_of_errno(ENOMEM);
         return;
@@ -196,10 +196,7 @@ static void run_step(struct tls_session *s)
         output->failure = describe_failure(s);
     }
     while ((size = BIO_read(SSL_get_wbio(s->ssl), data, sizeof data)) > 0) {
-        buffer_append(&output->to_send, data, (size_t)size);
-    }
-    if (buffer_failed(&output->to_send) || buffer_failed(&output->response)) {
-        output->failure = probe_result_of_errno(ENOMEM);
+        xbuffer_append(&output->to_send, data, (size_t)size);
     }
 }
 
@@ -390,7 +387,7 @@ void tls_session_step(struct tls_session *session, const void *data, size_t size
     struct tls_thread *thread = session->thread;
 
     assert(!session->is_busy && session->output.failure.decision == PROBE_PENDING);
-    buffer_append(&session->input, data, size);
+    xbuffer_append(&session->input, data, size);
     session->is_busy = true;
     session->step_started_us = clock_monotonic_us();
     pthread_mutex_lock(&thread->lock);

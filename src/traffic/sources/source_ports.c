@@ -1,9 +1,12 @@
 #include "traffic/sources/source_ports.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define KEY_WITH_PORT_SIZE offsetof(struct port_use, address)
 
@@ -28,11 +31,7 @@ void source_ports_add(struct source_ports *ports, const struct flow *flow)
     port = hash_table_object(hash_table_find(&ports->ports, &first, KEY_WITH_PORT_SIZE),
                              struct counted_port, entry);
     if (port == NULL) {
-        port = malloc(sizeof *port);
-        if (port == NULL) {
-            ports->has_failed = true;
-            return;
-        }
+        port = xmalloc(sizeof *port);
         port->use = first;
         hash_table_add(&ports->ports, &port->entry, &port->use, KEY_WITH_PORT_SIZE);
     }
@@ -41,7 +40,6 @@ void source_ports_add(struct source_ports *ports, const struct flow *flow)
     }
     port->use.n_used++;
     port->use.n_lasting += flow->left_s > SOURCE_PORTS_BRIEF_S;
-    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the hash table owns PORT. */
 }
 
 static int compare_fullest_first(const void *left, const void *right)
@@ -53,44 +51,31 @@ static int compare_fullest_first(const void *left, const void *right)
                                   : memcmp(a, b, KEY_WITH_PORT_SIZE);
 }
 
+static int compare_keys(const void *left, const void *right)
+{
+    return memcmp(left, right, sizeof(struct port_key));
+}
+
 static int compare_keys_first(const void *left, const void *right)
 {
-    int order = memcmp(left, right, sizeof(struct port_key));
+    int order = compare_keys(left, right);
 
     return order != 0 ? order : compare_fullest_first(left, right);
 }
 
-/* Keeps each key's busiest target port, sorts by falling use, and returns how many USES stay. */
-static size_t keep_fullest(struct port_use *uses, size_t n)
+void source_ports_finish(struct source_ports *ports, struct buffer *out)
 {
-    size_t n_kept = 0;
-
-    qsort(uses, n, sizeof *uses, compare_keys_first);
-    for (size_t i = 0; i < n; i++) {
-        if (i == 0 || memcmp(&uses[i].key, &uses[n_kept - 1].key, sizeof uses->key) != 0) {
-            uses[n_kept++] = uses[i];
-        }
-    }
-    qsort(uses, n_kept, sizeof *uses, compare_fullest_first);
-    return n_kept < SOURCE_PORTS_LISTED_MAX ? n_kept : SOURCE_PORTS_LISTED_MAX;
-}
-
-bool source_ports_finish(struct source_ports *ports, struct buffer *out)
-{
-    bool is_complete;
 
     assert(out->size == 0);
     HASH_TABLE_FOR_EACH_SAFE(struct counted_port, port, &ports->ports, entry) {
-        buffer_append(out, &port->use, sizeof port->use);
+        xbuffer_append(out, &port->use, sizeof port->use);
         hash_table_remove(&ports->ports, &port->entry);
         free(port);
     }
-    is_complete = !ports->has_failed && !buffer_failed(out);
     hash_table_close(&ports->ports);
-    ports->has_failed = false;
-    if (is_complete && out->size > 0) {
-        out->size = sizeof(struct port_use) *
-                    keep_fullest((void *)out->data, out->size / sizeof(struct port_use));
-    }
-    return is_complete;
+    /* Keep each key's busiest target port. */
+    buffer_sort(out, sizeof(struct port_use), compare_keys_first);
+    buffer_unique(out, sizeof(struct port_use), compare_keys);
+    buffer_sort(out, sizeof(struct port_use), compare_fullest_first);
+    out->size = MIN(out->size, SOURCE_PORTS_LISTED_MAX * sizeof(struct port_use));
 }

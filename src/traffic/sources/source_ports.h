@@ -34,13 +34,12 @@ struct port_use {
 /* The counts of one dump of the flows. A zeroed struct is empty. All members are private. */
 struct source_ports {
     struct hash_table ports;
-    bool has_failed;
 };
 
 void source_ports_add(struct source_ports *ports, const struct flow *flow);
 
 /* Fills the empty buffer OUT with a struct port_use for each key, by falling N_USED, up to
- * SOURCE_PORTS_LISTED_MAX. Empties PORTS. False: out of memory, here or in source_ports_add(). */
-MUST_CHECK bool source_ports_finish(struct source_ports *ports, struct buffer *out);
+ * SOURCE_PORTS_LISTED_MAX. Empties PORTS. */
+void source_ports_finish(struct source_ports *ports, struct buffer *out);
 
 #endif

@@ -50,7 +50,7 @@ static uint32_t get_id(const struct service *service, size_t port, size_t target
     struct affinity_groups groups;
     uint32_t id;
 
-    assert_true(affinity_groups_init(&groups, plan));
+    affinity_groups_init(&groups, plan);
     id = groups.of_port[port] == NULL ? UINT32_MAX : groups.of_port[port][target].id;
     affinity_groups_close(&groups);
     plan_unref(plan);

@@ -53,7 +53,6 @@ static size_t count_in(const struct elements *all, enum set_id set)
 {
     size_t n = 0;
 
-    assert_false(elements_failed(all));
     for (size_t i = 0; i < elements_count(all); i++) {
         n += elements_at(all, i)->set == set;
     }

@@ -161,7 +161,7 @@ static void ports_are_counted_for_each_source_and_target(void **state)
     flow.source = flow.client;
     add_flows(&ports, &flow, 9);
 
-    assert_true(source_ports_finish(&ports, &out));
+    source_ports_finish(&ports, &out);
     uses = (const void *)out.data;
     assert_int_equal(out.size, 3 * sizeof *uses);
     assert_int_equal(uses[0].target_port, 80);
@@ -185,7 +185,7 @@ static void only_the_fullest_are_listed(void **state)
         flow.target = host(i);
         add_flows(&ports, &flow, i == SOURCE_PORTS_LISTED_MAX ? 2 : 1);
     }
-    assert_true(source_ports_finish(&ports, &out));
+    source_ports_finish(&ports, &out);
     assert_int_equal(out.size, SOURCE_PORTS_LISTED_MAX * sizeof(struct port_use));
     assert_int_equal(((const struct port_use *)(const void *)out.data)->n_used, 2);
     buffer_close(&out);

@@ -59,7 +59,6 @@ static size_t count(enum set_id set)
     size_t n = 0;
 
     service_elements(plan(), true, &elements);
-    assert_false(elements_failed(&elements));
     for (size_t i = 0; i < elements_count(&elements); i++) {
         n += elements_at(&elements, i)->set == set;
     }
