@@ -169,7 +169,7 @@ static void begin_round(uv_timer_t *timer)
     struct share_watch *watch = timer->data;
     const bool lacks_events =
         watch->has_listened && !queue_empty(&watch->vips->rules->adapted) &&
-        (watch->listener == NULL || forwarding_lacks_log(watch->vips->forwarding));
+        (watch->listener == NULL || forwarding_get_gaps(watch->vips->forwarding).lacks_log);
 
     findings_set(watch->vips->findings, OWNER_SHARE_WATCH,
                  lacks_events ? CODE_NFLOG_MISSING_FOR_BALANCE : CODE_NONE, NULL);

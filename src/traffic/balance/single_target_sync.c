@@ -55,7 +55,7 @@ void single_target_sync_free(struct single_target_sync *choices)
 {
     if (choices != NULL) {
         buffer_close(&choices->restored);
-        single_ties_close(&choices->ties);
+        free(choices->ties.all);
         free(choices);
     }
 }
@@ -78,11 +78,8 @@ void single_target_sync_restore(struct single_target_sync *choices,
                                 const struct saved_single_target *saved, size_t n)
 {
     assert(choices->restored.size == 0);
-    if (n > 0) {
-        buffer_append(&choices->restored, saved, n * sizeof *saved);
-        xalloc_check_buffer(&choices->restored);
-        qsort(choices->restored.data, n, sizeof *saved, compare_saved);
-    }
+    xbuffer_append(&choices->restored, saved, n * sizeof *saved);
+    buffer_sort(&choices->restored, sizeof *saved, compare_saved);
 }
 
 void single_target_sync_list(const struct single_target_sync *choices, struct buffer *out)
@@ -119,6 +116,21 @@ static struct chosen_port *find_port(struct vip_single_ports *own, const struct 
     return NULL;
 }
 
+/* Calls VISIT for each other VIP with single ports that traffic.with ties to VIP. */
+static void visit_partners(const struct vip *vip, void (*visit)(void *data, struct vip *partner),
+                           void *data)
+{
+    const struct tie *own = ties_find(&vip->vips->single_targets->ties, &vip->address);
+
+    for (const struct tie *tie = own == NULL ? NULL : own->first; tie != NULL; tie = tie->next) {
+        struct vip *partner = vips_find(vip->vips, &tie->address);
+
+        if (partner != NULL && partner != vip && partner->single_ports != NULL) {
+            visit(data, partner);
+        }
+    }
+}
+
 static void mark_partner(void *data, struct vip *partner)
 {
     (void)data;
@@ -128,7 +140,7 @@ static void mark_partner(void *data, struct vip *partner)
 /* Call it when a port of VIP changes its state or its choice. */
 static void mark_tied(const struct vip *vip)
 {
-    single_ties_visit(&vip->vips->single_targets->ties, vip, mark_partner, NULL);
+    visit_partners(vip, mark_partner, NULL);
 }
 
 static void free_ports(struct vip *vip)
@@ -172,15 +184,12 @@ static struct single_port recall(const struct vip *vip, const struct service_por
         vip->address, {.protocol = port->protocol, .listen_port = port->first}};
     const struct buffer *restored = &vip->vips->single_targets->restored;
     const struct chosen_port *former = find_port(vip->single_ports, &key.choice);
-    const struct saved_single_target *saved = NULL;
+    const struct saved_single_target *saved;
 
     if (former != NULL) {
         return former->single;
     }
-    if (restored->size > 0) {
-        saved =
-            bsearch(&key, restored->data, restored->size / sizeof key, sizeof key, compare_saved);
-    }
+    saved = buffer_search(restored, &key, sizeof key, compare_saved);
     return (struct single_port){.choice = saved != NULL ? saved->choice : key.choice};
 }
 
@@ -509,7 +518,7 @@ static void advance_ports(struct vip_single_ports *own)
 
     add_members(&list, own);
     if (may_choose(own)) {
-        single_ties_visit(&own->vip->vips->single_targets->ties, own->vip, add_partner, &list);
+        visit_partners(own->vip, add_partner, &list);
     }
     xalloc_check_buffer(&list);
     all = (void *)list.data;
@@ -573,9 +582,71 @@ static void follow_address(struct vip_single_ports *own, const char *parent, enu
         stage == STAGE_TRUE || (own->is_staged && vip_is_wanted(vip) && !may_choose(own));
 }
 
+/* The family is 0 if the record has no traffic.with, or is gone. */
+static struct ip read_with(const struct vip *vip)
+{
+    const struct catalog_record *record = catalog_find(&vip->vips->catalog, &vip->address, NULL);
+
+    return record == NULL ? (struct ip){0} : record->with;
+}
+
+static bool have_ties_changed(const struct ties *ties, const struct vips *vips)
+{
+    QUEUE_FOR_EACH(const struct vip, vip, &vips->marked, in_marked) {
+        const struct tie *tie = ties_find(ties, &vip->address);
+        const struct ip with = read_with(vip);
+
+        if (tie == NULL ? with.family != 0 : ip_compare(&tie->with, &with) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct ties read_ties(const struct vips *vips)
+{
+    struct tie *all;
+    size_t n = 0;
+
+    HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
+        n += read_with(vip).family != 0;
+    }
+    all = xcalloc(2 * n + 1, sizeof *all);
+    n = 0;
+    HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
+        const struct ip with = read_with(vip);
+
+        if (with.family != 0) {
+            all[n++] = (struct tie){
+                .address = vip->address, .with = with, .prefer = "", .project = "", .network = ""};
+        }
+    }
+    return ties_connect(all, n);
+}
+
+static size_t count_group(const struct ties *ties, const struct vip *vip)
+{
+    const struct tie *tie = ties_find(ties, &vip->address);
+
+    return tie == NULL ? 1 : tie->first->n_group;
+}
+
+/* Updates the ties, and marks each VIP with single ports whose group has changed. */
 void single_target_sync_prepare(struct vips *vips)
 {
-    single_ties_update(&vips->single_targets->ties, vips);
+    struct ties *ties = &vips->single_targets->ties;
+    struct ties before = *ties;
+
+    if (!have_ties_changed(ties, vips)) {
+        return;
+    }
+    *ties = read_ties(vips);
+    HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
+        if (vip->single_ports != NULL && count_group(&before, vip) != count_group(ties, vip)) {
+            vips_mark(vip);
+        }
+    }
+    free(before.all);
 }
 
 void single_target_sync_update(struct vip *vip, const struct catalog_record *record,

@@ -8,7 +8,7 @@
 
 #include "base/buffer.h"
 #include "base/queue.h"
-#include "traffic/balance/single_ties.h"
+#include "rules/keys/ties.h"
 #include "traffic/core/vips.h"
 
 struct saved_single_target {
@@ -24,7 +24,7 @@ struct single_target_sync {
     struct buffer restored; /* Sorted struct saved_single_target, until the records are loaded. */
     struct queue all;  /* All struct vip_single_ports. They take turns to resend their choices. */
     struct queue news; /* The struct vip_single_ports whose choices are to be sent at once. */
-    struct ties ties;
+    struct ties ties;  /* From traffic.with. Kept, as each update of a tied VIP needs them. */
     uint32_t last_switch;
     uint64_t next_repeat_us;
     uint64_t next_burst_us;

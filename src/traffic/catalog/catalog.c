@@ -294,11 +294,10 @@ static void add_routes(struct network *network, const char *list, struct route *
         /* Skip values that aren't subnets, such as a bridge's ipv4.address=none. */
         if (ip_subnet_parse(element, &route->subnet)) {
             route->subnet.address = ip_subnet_first(&route->subnet);
-            buffer_append(&network->routes, route, sizeof *route);
+            xbuffer_append(&network->routes, route, sizeof *route);
         }
     }
     text_list_close(&elements);
-    xalloc_check_buffer(&network->routes);
 }
 
 static const char *get(const struct lbstate_network *record, const char *key)

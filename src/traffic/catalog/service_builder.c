@@ -181,10 +181,10 @@ static void add_target(struct builder *b, struct destination *d, const struct se
         b->service.has_blind_port |= check.is_elsewhere || !check.has_second_try ||
                                      check.first != check.last || listen->first != listen->last;
         target.check = (uint32_t)(b->checks.size / sizeof check);
-        buffer_append(&b->checks, &check, sizeof check);
+        xbuffer_append(&b->checks, &check, sizeof check);
     }
     b->service.has_blind_port |= b->check == NULL;
-    buffer_append(&b->targets, &target, sizeof target);
+    xbuffer_append(&b->targets, &target, sizeof target);
     b->n_targets++;
 }
 
@@ -250,7 +250,7 @@ static int add_ports(struct builder *b, const char *protocol, const char *listen
             run.is_first = r == 0 && !run.continues;
             run.first = (uint16_t)port;
             run.last = (uint16_t)(port + n - 1);
-            buffer_append(&b->ports, &run, sizeof run);
+            xbuffer_append(&b->ports, &run, sizeof run);
             b->service.n_ports++;
             for (size_t i = 0; i < n_destinations; i++) {
                 add_target(b, &destinations[i], &run, range);
@@ -328,9 +328,6 @@ static int finish(struct builder *b, const struct service **ret_service, struct 
     struct service *service = &b->service;
     struct service_port *ports = (void *)b->ports.data;
 
-    xalloc_check_buffer(&b->ports);
-    xalloc_check_buffer(&b->targets);
-    xalloc_check_buffer(&b->checks);
     if (b->checks.size > 0) {
         index_checks(b, targets);
     }
@@ -536,10 +533,9 @@ static void list_backends(struct builder *b, const struct lbstate_load_balancer 
                 .state = d->target.state,
                 .is_left_out = d->n_namings < MAX(record->n_ports, 1)};
 
-            buffer_append(&b->backends, &backend, sizeof backend);
+            xbuffer_append(&b->backends, &backend, sizeof backend);
         }
     }
-    xalloc_check_buffer(&b->backends);
     b->service.backends = (const void *)b->backends.data;
     b->service.n_backends = b->backends.size / sizeof(struct service_backend);
 }

@@ -331,7 +331,7 @@ static void on_timer(uv_timer_t *timer)
         read_attempts(watch, last_us);
     }
     if (!transfer_watch_is_started(&watch->transfers) ||
-        forwarding_lacks_log(watch->vips->forwarding)) {
+        forwarding_get_gaps(watch->vips->forwarding).lacks_log) {
         warn_without_transfers(watch->vips);
     }
     transfer_watch_collect(&watch->transfers, take_transfer, watch);

@@ -3,7 +3,6 @@
 
 #include "base/clock.h"
 #include "traffic/bgp/advertisement.h"
-#include "traffic/core/record_warnings.h"
 #include "traffic/core/report_lists.h"
 #include "traffic/core/vip_rules.h"
 #include "traffic/failover/answers.h"
@@ -13,9 +12,11 @@
 #include "traffic/health/health_report.h"
 #include "traffic/health/open_ports.h"
 #include "traffic/health/reactions.h"
+#include "traffic/net/protected_addresses.h"
 #include "traffic/sources/source_pools.h"
 
 #include <assert.h>
+#include <netinet/in.h>
 
 static void load_rules(struct vip *vip, const struct vip_facts *facts, struct plan *plan)
 {
@@ -88,17 +89,95 @@ static void update_reach(struct vip *vip, const struct vip_facts *facts)
     queue_keep(&vips->reports->waiting, &vip->report->in_waiting, vip->reach.is_waiting);
 }
 
+/* Returns what is odd about TARGET, such as "is a broadcast address", or NULL. WAYS may be NULL;
+ * otherwise WAYS[AT] is the kind of the kernel's route to TARGET (enum way). */
+static const char *target_fault(const struct ip *target, const uint8_t *ways, size_t at)
+{
+    const char *fault = ip_host_fault(target);
+
+    if (fault == NULL && ip_is_link_local(target)) {
+        return "is a link-local address";
+    }
+    if (fault == NULL && ways != NULL && ways[at] == WAY_BROADCAST) {
+        return "is a broadcast address";
+    }
+    return fault;
+}
+
+/* Returns the first target of SERVICE that is no ordinary host address, or NULL. */
+static const struct ip *find_odd_target(const struct service *service, const uint8_t *ways,
+                                        const char **ret_fault)
+{
+    size_t at = 0;
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        for (size_t k = 0; k < service->ports[i].n_targets; k++) {
+            const struct ip *target = &service->ports[i].targets[k].address;
+
+            *ret_fault = target_fault(target, ways, at++);
+            if (*ret_fault != NULL) {
+                return target;
+            }
+        }
+    }
+    *ret_fault = service->has_default ? target_fault(&service->default_target, ways, at) : NULL;
+    return *ret_fault == NULL ? NULL : &service->default_target;
+}
+
+/* Returns the address of a member if the record uses that member's cluster port, *RET_PORT; or
+ * NULL. A plain TCP check passes on that port, so nothing else would show the conflict. */
+static const struct ip *find_cluster_port(const struct vip *vip, const struct service *service,
+                                          uint16_t *ret_port)
+{
+    const struct protected_addresses *members = vip->vips->protected_addresses;
+    const struct service_check *check =
+        vip->floating != NULL ? &vip->floating->service.check : NULL;
+
+    if (check != NULL && check->protocol == IPPROTO_TCP &&
+        protected_addresses_has_port(members, &check->address, check->first)) {
+        *ret_port = check->first;
+        return &check->address;
+    }
+    for (size_t i = 0; service != NULL && i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+
+        for (size_t k = 0; port->protocol == IPPROTO_TCP && k < port->n_targets; k++) {
+            const struct target *target = &port->targets[k];
+            uint16_t number = target->port != 0 ? target->port : port->first;
+
+            if (protected_addresses_has_port(members, &target->address, number)) {
+                *ret_port = number;
+                return &target->address;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* Warns of odd records that are served anyway. The API refuses such records, but a restore or
+ * direct SQL can store them. */
 static void update_record_warnings(struct vip *vip, const struct vip_facts *facts)
 {
-    const struct record_facts known = {
-        .service = is_checked_here(vip, facts) ? vip->health->service : NULL,
-        .own_check = vip->floating != NULL ? &vip->floating->service.check : NULL,
-        .is_stray = facts->route != NULL && facts->route->is_stray,
-        .ways = vip->reach.service_routes.ways,
-        .members = vip->vips->protected_addresses,
-    };
+    struct findings *findings = vip->findings;
+    const struct service *service = is_checked_here(vip, facts) ? vip->health->service : NULL;
+    const char *fault = NULL;
+    const struct ip *target =
+        service == NULL ? NULL : find_odd_target(service, vip->reach.service_routes.ways, &fault);
+    uint16_t port = 0;
+    const struct ip *member = find_cluster_port(vip, service, &port);
 
-    record_warnings_check(vip->findings, &known);
+    if (target != NULL) {
+        findings_set(findings, OWNER_RECORD_WARNINGS, CODE_BACKEND_IS_NO_HOST,
+                     FIELDS(.backend = target, .reason = fault));
+    } else if (member != NULL) {
+        findings_set(findings, OWNER_RECORD_WARNINGS, CODE_RECORD_USES_CLUSTER_PORT,
+                     FIELDS(.backend = member, .port_number = port));
+    } else if (service != NULL && facts->route != NULL && facts->route->is_stray) {
+        findings_set(findings, OWNER_RECORD_WARNINGS, CODE_ADDRESS_OUTSIDE_ROUTES,
+                     FIELDS(.family = service->address.family));
+    } else {
+        findings_clear(findings, OWNER_RECORD_WARNINGS);
+    }
 }
 
 static void update_fault(struct vip *vip, const struct vip_facts *facts)

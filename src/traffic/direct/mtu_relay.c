@@ -69,10 +69,9 @@ int mtu_relay_read(const struct vips *vips, const json_t *told, struct error *er
         struct too_big too_big;
 
         if (read_one(json_array_get(told, i), &too_big) && is_translated(vips, &too_big)) {
-            buffer_append(&all, &too_big, sizeof too_big);
+            xbuffer_append(&all, &too_big, sizeof too_big);
         }
     }
-    xalloc_check_buffer(&all);
     rv = too_big_send((const void *)all.data, all.size / sizeof(struct too_big), error);
     buffer_close(&all);
     return rv;

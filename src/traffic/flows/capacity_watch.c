@@ -196,10 +196,9 @@ static void report_ports(struct capacity_watch *watch)
 
         if (vip != NULL && vip->is_held && !has_address(&warned, &vip->address)) {
             warn_of_port(vip, i);
-            buffer_append(&warned, &vip->address, sizeof vip->address);
+            xbuffer_append(&warned, &vip->address, sizeof vip->address);
         }
     }
-    xalloc_check_buffer(&warned);
     for (size_t i = 0; i < watch->warned.size / sizeof *before; i++) {
         const struct vip *vip = vips_find(watch->vips, &before[i]);
 

@@ -86,15 +86,12 @@ bool drain_probes_visit(struct drain_probes *probes, const struct service *servi
 {
     struct connection connection = {
         .client = flow->client, .client_port = flow->client_port, .port = flow->port};
-    const struct connection *known = NULL;
+    const struct connection *known;
 
     if (!nat_drains_flow(service, flow)) {
         return false;
     }
-    if (probes->known.size > 0) {
-        known = bsearch(&connection, probes->known.data, probes->known.size / sizeof connection,
-                        sizeof connection, compare);
-    }
+    known = buffer_search(&probes->known, &connection, sizeof connection, compare);
     if (known != NULL) {
         connection = *known;
     }

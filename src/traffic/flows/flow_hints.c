@@ -105,8 +105,7 @@ static int compare_entries(const void *a, const void *b)
 
 static bool has_entry(const struct buffer *entries, const struct entry *entry)
 {
-    return entries->size > 0 && bsearch(entry, entries->data, count_entries(entries),
-                                        sizeof(*entry), compare_entries) != NULL;
+    return buffer_search(entries, entry, sizeof(*entry), compare_entries) != NULL;
 }
 
 /* Sorts ENTRIES, and merges those with the same key. */
@@ -115,10 +114,7 @@ static void sort_entries(struct buffer *entries)
     struct entry *all = (void *)entries->data;
     size_t n = 0;
 
-    if (entries->size == 0) {
-        return;
-    }
-    qsort(all, count_entries(entries), sizeof(*all), compare_entries);
+    buffer_sort(entries, sizeof(*all), compare_entries);
     for (size_t i = 0; i < count_entries(entries); i++) {
         if (n > 0 && compare_entries(&all[n - 1], &all[i]) == 0) {
             all[n - 1].is_due &= all[i].is_due;

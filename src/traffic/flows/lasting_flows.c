@@ -222,8 +222,7 @@ static void take_insertion(struct lasting_flows *flows, const struct flow_operat
         return;
     }
     if (following.service == NULL || !flows->options.admits(flows->options.data, flow)) {
-        buffer_append(&flows->undone, flow, sizeof *flow);
-        xalloc_check_buffer(&flows->undone);
+        xbuffer_append(&flows->undone, flow, sizeof *flow);
         if (is_tcp && following.service != NULL) {
             reset_both(flows, &record);
         }

@@ -19,8 +19,7 @@ void lasting_schedule_round(struct lasting_flows *flows)
 
 void lasting_enqueue(struct lasting_flows *flows, struct queued item)
 {
-    buffer_append(&flows->queue, &item, sizeof item);
-    xalloc_check_buffer(&flows->queue);
+    xbuffer_append(&flows->queue, &item, sizeof item);
     if (flows->n_queued++ == flows->n_done) {
         lasting_schedule_round(flows);
     }

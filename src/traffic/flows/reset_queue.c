@@ -25,8 +25,7 @@ static size_t count(const struct reset_list *list)
 
 static void push(struct reset_list *list, const struct item *item)
 {
-    buffer_append(&list->items, item, sizeof *item);
-    xalloc_check_buffer(&list->items);
+    xbuffer_append(&list->items, item, sizeof *item);
 }
 
 /* False: LIST is empty. */
@@ -154,8 +153,7 @@ void reset_queue_take(struct reset_queue *queue, uint64_t now_ms, struct buffer 
         }
         flow = flow_from_record(&item.record);
         push_repetitions(queue, item, now_ms);
-        buffer_append(&out[item.ends], &flow, sizeof flow);
-        xalloc_check_buffer(&out[item.ends]);
+        xbuffer_append(&out[item.ends], &flow, sizeof flow);
     }
     queue->has_backlog = count(&queue->prompt) > 0;
 }

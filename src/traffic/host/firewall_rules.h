@@ -1,6 +1,5 @@
 /* firewall_rules.h - the common form in which firewall.h keeps nftables and iptables rules. Each
- * test compares some bytes of a struct packet_image. The structs are compared as bytes. Without
- * memory the firewall's buffers become failed (buffer_failed()). */
+ * test compares some bytes of a struct packet_image. The structs are compared as bytes. */
 #ifndef LBSTATE_TRAFFIC_FIREWALL_RULES_H
 #define LBSTATE_TRAFFIC_FIREWALL_RULES_H
 

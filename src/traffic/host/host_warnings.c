@@ -75,8 +75,8 @@ static void check_record(const struct vip *vip, bool lacks_timeouts, bool lacks_
 
 static void check_features(struct host_warnings *warnings, const struct vips *vips)
 {
-    const bool lacks_timeouts = forwarding_lacks_timeouts(vips->forwarding);
-    const bool lacks_labels = forwarding_lacks_labels(vips->forwarding);
+    const bool lacks_timeouts = forwarding_get_gaps(vips->forwarding).lacks_timeouts;
+    const bool lacks_labels = forwarding_get_gaps(vips->forwarding).lacks_labels;
 
     if (!lacks_timeouts && !lacks_labels && !warnings->lacked_timeouts) {
         return;

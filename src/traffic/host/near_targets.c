@@ -207,7 +207,7 @@ static void visit_vip(struct round *round, const struct vip *vip)
 
 static void check_bridges(const struct vips *vips)
 {
-    const bool drops = forwarding_lacks_bridges(vips->forwarding) &&
+    const bool drops = forwarding_get_gaps(vips->forwarding).lacks_bridges &&
                        (sysctl_read("bridge/bridge-nf-call-iptables") > 0 ||
                         sysctl_read("bridge/bridge-nf-call-ip6tables") > 0);
 

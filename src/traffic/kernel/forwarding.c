@@ -53,9 +53,7 @@ struct forwarding {
     uint64_t reported_number; /* The last number that on_committed() has got. */
 
     struct bridges bridges;
-    bool lacks_bridges;
-    bool lacks_timeouts;
-    struct kernel_gaps gaps;
+    struct forwarding_gaps gaps;
     bool has_br_netfilter; /* The kernel module br_netfilter is loaded. */
     struct own_forwarding own_forwarding;
     bool must_configure_interfaces;
@@ -230,14 +228,12 @@ static int adopt(struct forwarding *forwarding, struct elements *held, struct er
 
     elements_sort(held);
     for (size_t i = 0; code == ERROR_NONE && i < elements_count(held); i++) {
-        struct ruleset_entry *entry;
+        const struct element *element = elements_at(held, i);
 
-        if (elements_at(held, i)->set != SET_HELD) {
-            continue;
+        if (element->set == SET_HELD) {
+            ruleset_queue_get(&forwarding->queue, &element->address)->loaded.is_held = true;
+            forwarding->trusts_adopted = true;
         }
-        entry = ruleset_queue_get(&forwarding->queue, &elements_at(held, i)->address);
-        entry->loaded.is_held = true;
-        forwarding->trusts_adopted = true;
     }
     return code;
 }
@@ -496,24 +492,9 @@ bool forwarding_is_loading(const struct forwarding *forwarding, const struct ip 
             entry->loaded.plan->version != entry->noted.plan->version);
 }
 
-bool forwarding_lacks_bridges(const struct forwarding *forwarding)
+struct forwarding_gaps forwarding_get_gaps(const struct forwarding *forwarding)
 {
-    return forwarding->lacks_bridges;
-}
-
-bool forwarding_lacks_timeouts(const struct forwarding *forwarding)
-{
-    return forwarding->lacks_timeouts;
-}
-
-bool forwarding_lacks_log(const struct forwarding *forwarding)
-{
-    return forwarding->gaps.lacks_log;
-}
-
-bool forwarding_lacks_labels(const struct forwarding *forwarding)
-{
-    return forwarding->gaps.lacks_labels;
+    return forwarding->gaps;
 }
 
 unsigned forwarding_count_flushes(const struct forwarding *forwarding)
@@ -609,10 +590,7 @@ static void finish_change(struct forwarding *forwarding, const struct load_chang
     if ((entry->is_refused || was_refused) && change->new_plan != NULL) {
         forwarding->options.on_refused(forwarding->options.data, &entry->address, change->refusal);
     }
-    if (entry->committed.plan == NULL && entry->loaded.plan == NULL &&
-        queue_empty(&entry->noted_link) && queue_empty(&entry->committed_link)) {
-        ruleset_queue_remove(&forwarding->queue, entry);
-    }
+    ruleset_queue_remove_if_unused(&forwarding->queue, entry);
 }
 
 static void note_barriers(struct forwarding *forwarding)
@@ -648,9 +626,11 @@ static void finish_job(uv_work_t *work, int status)
         bool was_flushed =
             forwarding->reported_number != 0 && !loader_has_found_table(forwarding->loader);
 
-        forwarding->lacks_bridges = left_out->bridges.code != ERROR_NONE;
-        forwarding->lacks_timeouts = left_out->timeouts.code != ERROR_NONE;
-        forwarding->gaps = left_out->gaps;
+        forwarding->gaps =
+            (struct forwarding_gaps){.lacks_bridges = left_out->bridges.code != ERROR_NONE,
+                                     .lacks_timeouts = left_out->timeouts.code != ERROR_NONE,
+                                     .lacks_log = left_out->gaps.lacks_log,
+                                     .lacks_labels = left_out->gaps.lacks_labels};
         forwarding->n_flushes += was_flushed;
         /* Another program has deleted the table; record that here, as the nftables event may be
          * lost. After a failed rebuild, though, the table may never have been created. */
@@ -660,7 +640,7 @@ static void finish_job(uv_work_t *work, int status)
         forwarding->n_failed_rebuilds = has_failed ? forwarding->n_failed_rebuilds + 1 : 0;
         forwarding->has_mute =
             job->extras.has_mute && !has_failed && left_out->arp.code == ERROR_NONE;
-        ruleset_fallback_log(left_out, has_failed);
+        loader_log_left_out(forwarding->loader, has_failed);
     }
     forwarding->needs_rebuild |= has_failed;
     forwarding->must_configure_interfaces |=
@@ -757,7 +737,6 @@ static void queue_work(struct forwarding *forwarding, uv_work_cb run, uv_after_w
 static void start_job(struct forwarding *forwarding)
 {
     struct ruleset_job *job = &forwarding->job;
-    size_t n = 0;
     bool rebuilds;
 
     if (forwarding->is_running || forwarding->is_closing) {
@@ -782,10 +761,6 @@ static void start_job(struct forwarding *forwarding)
         barriers_prepare(&forwarding->barriers);
         forwarding->needs_plain_marks = barriers_need_plain_marks(&forwarding->barriers);
     }
-    for (struct queue *link = forwarding->queue.committed.next;
-         link != &forwarding->queue.committed; link = link->next) {
-        n++;
-    }
     *job = (struct ruleset_job){
         .number = forwarding->last_number,
         .rebuilds = rebuilds,
@@ -800,13 +775,15 @@ static void start_job(struct forwarding *forwarding)
         .sets_clamp = forwarding->needed.extras.has_bgp && forwarding->last_number != 0 &&
                       (rebuilds || forwarding->clamps != job->clamps),
         .clamps = forwarding->clamps,
-        .changes =
-            xcalloc(rebuilds ? forwarding->queue.entries.n_entries : n, sizeof(*job->changes)),
+        .changes = xcalloc(rebuilds ? forwarding->queue.entries.n_entries
+                                    : ruleset_queue_count_committed(&forwarding->queue),
+                           sizeof(*job->changes)),
     };
     job->extras.has_barriers &= !forwarding->needs_plain_marks;
     job->extras.own_forwarding = &job->own_forwarding;
     job->extras.timeouts = &job->timeouts;
     if (rebuilds) {
+        foreign_changes_note_rebuild(&forwarding->foreign_changes);
         HASH_TABLE_FOR_EACH(struct ruleset_entry, entry, &forwarding->queue.entries, in_table) {
             add_change(forwarding, entry);
         }
@@ -814,9 +791,6 @@ static void start_job(struct forwarding *forwarding)
     while (!queue_empty(&forwarding->queue.committed)) {
         add_change(forwarding, queue_object(forwarding->queue.committed.next, struct ruleset_entry,
                                             committed_link));
-    }
-    if (rebuilds) {
-        foreign_changes_note_rebuild(&forwarding->foreign_changes);
     }
     forwarding->may_rebuild &= !rebuilds;
     forwarding->needs_rebuild &= !rebuilds;

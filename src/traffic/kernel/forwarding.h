@@ -114,15 +114,15 @@ void forwarding_clamp(struct forwarding *forwarding, bool clamps);
 /* True: the kernel hasn't got ADDRESS' latest version yet, and hasn't refused it or the table. */
 bool forwarding_is_loading(const struct forwarding *forwarding, const struct ip *address);
 
-/* True: the kernel has refused the rules for the bridges. The log says why. */
-bool forwarding_lacks_bridges(const struct forwarding *forwarding);
+/* The optional rules that the kernel has refused or lacks. All are false before the first load. */
+struct forwarding_gaps {
+    bool lacks_bridges;  /* The rules for the bridges. The log says why. */
+    bool lacks_timeouts; /* The timeouts of single flows. The log says why. */
+    bool lacks_log;      /* The rules for NFLOG. */
+    bool lacks_labels;   /* Conntrack labels. */
+};
 
-/* True: the kernel has refused the timeouts of single flows. The log says why. */
-bool forwarding_lacks_timeouts(const struct forwarding *forwarding);
-
-/* True: the kernel lacks the rules for NFLOG, or conntrack labels. False before the first load. */
-bool forwarding_lacks_log(const struct forwarding *forwarding);
-bool forwarding_lacks_labels(const struct forwarding *forwarding);
+struct forwarding_gaps forwarding_get_gaps(const struct forwarding *forwarding);
 
 /* Returns how often another program has deleted the table. */
 unsigned forwarding_count_flushes(const struct forwarding *forwarding);

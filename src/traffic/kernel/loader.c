@@ -39,7 +39,7 @@ struct loader {
 
     struct buffer postponed; /* An array of struct postponed. */
     struct left_out_rules left_out;
-    struct ruleset_extras extras; /* The flags of the last rebuild. */
+    struct ruleset_extras extras; /* Of the last rebuild. Only its flags outlast it. */
     bool has_found_table;         /* The table existed when the last rebuild began. */
 
     size_t n_direct;            /* The loaded services with direct return. */
@@ -167,7 +167,7 @@ static int renew_port_order(struct loader *loader, struct error *error)
 
 int loader_keep_alive(struct loader *loader, struct error *error)
 {
-    const int code = keep_alive(loader, sets_have_direct_table(loader->socket), error);
+    const int code = keep_alive(loader, sets_have_table(loader->socket, NFPROTO_NETDEV), error);
 
     return code != ERROR_NONE ? code : renew_port_order(loader, error);
 }
@@ -547,31 +547,127 @@ static int delete_strays(struct load *load, const struct load_change *changes, s
     return code != ERROR_NONE ? code : flush(load, error);
 }
 
+static int run_ruleset(struct loader *loader, bool replaces, const struct bridges *bridges,
+                       struct ruleset_extras extras, struct error *error)
+{
+    int code = transactions_begin(loader->transactions, error);
+
+    if (code != ERROR_NONE) {
+        return code;
+    }
+    code = (replaces ? ruleset_replace : ruleset_load)(loader->ruleset, bridges, extras, error);
+    return transactions_end(loader->transactions, code);
+}
+
+/* Loads the rules, and declares only the `ct timeout` objects that the table lacks. */
+static int run_with_timeouts(struct loader *loader, bool replaces, const struct bridges *bridges,
+                             struct error *error)
+{
+    struct ruleset_extras extras = loader->extras;
+    struct buffer existing = {0};
+    int code =
+        replaces ? ERROR_NONE
+                 : sets_list_names(loader->socket, NFPROTO_INET, OBJECT_TIMEOUT, &existing, error);
+
+    if (code == ERROR_NONE) {
+        extras.timeout_objects = buffer_string(&existing);
+        code = run_ruleset(loader, replaces, bridges, extras, error);
+    }
+    if (code == ERROR_IO && existing.size > 0 && !sets_have_table(loader->socket, NFPROTO_INET)) {
+        /* Another program has deleted the table. Load again, and declare all timeout objects. */
+        error_clear(error);
+        code = run_ruleset(loader, replaces, bridges, loader->extras, error);
+    }
+    buffer_close(&existing);
+    return code;
+}
+
+/* Loads the rules. If the kernel refuses them, tries again without the flows' idle timeouts. */
+static int try_timeouts(struct loader *loader, bool replaces, const struct bridges *bridges,
+                        struct error *error)
+{
+    struct ruleset_extras extras = loader->extras;
+    int code = run_with_timeouts(loader, replaces, bridges, error);
+
+    if (code == ERROR_IO) {
+        struct error first = *error;
+
+        error_clear(error);
+        extras.timeouts = NULL;
+        code = run_ruleset(loader, replaces, bridges, extras, error);
+        if (code == ERROR_NONE) {
+            loader->left_out.timeouts = first;
+        }
+    }
+    return code;
+}
+
+/* Loads the rules, and after a failure again without those for bridges, which few hosts need. */
+static int try_bridges(struct loader *loader, bool replaces, const struct bridges *bridges,
+                       struct error *error)
+{
+    int code = try_timeouts(loader, replaces, bridges, error);
+
+    if (code == ERROR_IO && bridges->n > 0) {
+        struct error first = *error;
+
+        error_clear(error);
+        code = try_timeouts(loader, replaces, NULL, error);
+        if (code == ERROR_NONE) {
+            loader->left_out.bridges = first;
+        }
+    }
+    return code;
+}
+
+/* Loads the inet table, without the optional rules that the kernel refuses. */
+static int load_inet(struct loader *loader, const struct bridges *bridges, struct error *error)
+{
+    int code;
+
+    loader->left_out.gaps = ruleset_get_gaps(loader->ruleset);
+    error_clear(&loader->left_out.bridges);
+    error_clear(&loader->left_out.timeouts);
+    code = try_bridges(loader, false, bridges, error);
+    if (code == ERROR_IO) {
+        /* Replace the table: it may have sets or chains of the same name and another type. */
+        error_clear(error);
+        code = try_bridges(loader, true, bridges, error);
+    }
+    return code;
+}
+
+/* Floating addresses work without the arp table, so its failure is only noted. */
+static void load_arp(struct loader *loader)
+{
+    struct error *error = &loader->left_out.arp;
+
+    error_clear(error);
+    if (loader->extras.has_mute && transactions_begin(loader->transactions, error) == ERROR_NONE) {
+        (void)transactions_end(loader->transactions, ruleset_load_arp(loader->ruleset, error));
+    }
+}
+
 int loader_rebuild(struct loader *loader, const struct bridges *bridges,
                    struct ruleset_extras extras, struct load_change *changes, size_t n_changes,
                    struct error *error)
 {
-    const struct ruleset_fallback rules = {.socket = loader->socket,
-                                           .ruleset = loader->ruleset,
-                                           .transactions = loader->transactions,
-                                           .extras = extras,
-                                           .errors = &loader->left_out};
     struct elements found = {0};
     struct load load = {.loader = loader, .found = &found};
     int code;
 
     loader->extras = extras;
-    loader->extras.own_forwarding = NULL;
-    loader->extras.timeouts = NULL;
     loader->has_found_table = sets_have_table(loader->socket, NFPROTO_INET);
     transactions_note_rebuild(loader->transactions);
     buffer_close(&loader->postponed);
     loader->n_direct = 0;
     loader->has_direct_rules = false;
-    code = ruleset_fallback_load(&rules, bridges, error);
+    code = load_inet(loader, bridges, error);
     code = code != ERROR_NONE ? code : keep_alive(loader, false, error);
     code = code != ERROR_NONE ? code : renew_port_order(loader, error);
-    ruleset_fallback_load_arp(&rules);
+    load_arp(loader);
+    loader->extras.own_forwarding = NULL;
+    loader->extras.timeouts = NULL;
     code = code != ERROR_NONE ? code : prepare_direct(loader, changes, n_changes, true, error);
     for (enum set_id set = 0; code == ERROR_NONE && !set_is_former(set); set++) {
         code = sets_collect(loader->socket, set, &found, error);
@@ -584,8 +680,8 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
         code = apply(&load, changes, n_changes, error);
     }
     if (code == ERROR_NONE) {
-        code = finish_direct(loader, changes, n_changes, sets_have_direct_table(loader->socket),
-                             error);
+        code = finish_direct(loader, changes, n_changes,
+                             sets_have_table(loader->socket, NFPROTO_NETDEV), error);
     }
     load_close(&load);
     elements_close(&found);
@@ -595,6 +691,27 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
 const struct left_out_rules *loader_get_left_out(const struct loader *loader)
 {
     return &loader->left_out;
+}
+
+void loader_log_left_out(const struct loader *loader, bool has_failed)
+{
+    const struct left_out_rules *left_out = &loader->left_out;
+
+    if (left_out->arp.code != ERROR_NONE && !has_failed) {
+        log_event(LOG_LEVEL_WARNING, "forwarding",
+                  "Can't load the rules for ARP; floating addresses are renewed twice a second",
+                  LOG_TEXT("error", left_out->arp.message));
+    }
+    if (left_out->bridges.code != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "forwarding",
+                  "Can't load the rules for bridges; clients fail if br_netfilter is on",
+                  LOG_TEXT("error", left_out->bridges.message));
+    }
+    if (left_out->timeouts.code != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "forwarding",
+                  "Can't set the timeouts of flows; `lbtrafficd --check` says what is lost",
+                  LOG_TEXT("error", left_out->timeouts.message));
+    }
 }
 
 bool loader_has_found_table(const struct loader *loader)

@@ -6,7 +6,6 @@
 #include "traffic/host/bridges.h"
 #include "traffic/kernel/address_state.h"
 #include "traffic/kernel/element.h"
-#include "traffic/kernel/ruleset_fallback.h"
 #include "traffic/kernel/ruleset.h"
 #include "traffic/kernel/transactions.h"
 #include "traffic/plan/plan.h"
@@ -48,8 +47,19 @@ MUST_CHECK int loader_send(struct loader *loader, struct mnl_socket *socket,
 void loader_keep_former(struct loader *loader, struct mnl_socket *socket,
                         const struct elements *former);
 
+/* Why optional rules were left out. ERROR_NONE: the rules are loaded, or weren't asked for. */
+struct left_out_rules {
+    struct error bridges;
+    struct error timeouts; /* Why the rules for the flows' idle timeouts were refused. */
+    struct error arp;      /* Why the table of the family arp (mute.h) was refused. */
+    struct kernel_gaps gaps;
+};
+
 /* Returns why the last rebuild has left out optional rules. LOADER owns the result. */
 const struct left_out_rules *loader_get_left_out(const struct loader *loader);
+
+/* Logs what the last rebuild has left out. HAS_FAILED: the whole rebuild has failed. */
+void loader_log_left_out(const struct loader *loader, bool has_failed);
 
 /* Renews the elements of RULESET_ALIVE_SET and PORT_ORDER_SET. A rebuild does so, too. */
 MUST_CHECK int loader_keep_alive(struct loader *loader, struct error *error);

@@ -34,16 +34,23 @@ struct ruleset_entry *ruleset_queue_get(struct ruleset_queue *queue, const struc
     return entry;
 }
 
-void ruleset_queue_remove(struct ruleset_queue *queue, struct ruleset_entry *entry)
+void ruleset_queue_remove_if_unused(struct ruleset_queue *queue, struct ruleset_entry *entry)
 {
-    hash_table_remove(&queue->entries, &entry->in_table);
-    queue_remove(&entry->noted_link);
-    queue_remove(&entry->committed_link);
-    plan_unref(entry->noted.plan);
-    plan_unref(entry->committed.plan);
-    plan_unref(entry->loading.plan);
-    plan_unref(entry->loaded.plan);
-    free(entry);
+    if (entry->committed.plan == NULL && entry->loaded.plan == NULL &&
+        queue_empty(&entry->noted_link) && queue_empty(&entry->committed_link)) {
+        remove_entry(queue, entry);
+    }
+}
+
+size_t ruleset_queue_count_committed(const struct ruleset_queue *queue)
+{
+    size_t n = 0;
+
+    for (const struct queue *link = queue->committed.next; link != &queue->committed;
+         link = link->next) {
+        n++;
+    }
+    return n;
 }
 
 static void enqueue(struct queue *queue, struct queue *link)
@@ -94,10 +101,22 @@ void ruleset_queue_init(struct ruleset_queue *queue)
     queue_init(&queue->committed);
 }
 
+static void remove_entry(struct ruleset_queue *queue, struct ruleset_entry *entry)
+{
+    hash_table_remove(&queue->entries, &entry->in_table);
+    queue_remove(&entry->noted_link);
+    queue_remove(&entry->committed_link);
+    plan_unref(entry->noted.plan);
+    plan_unref(entry->committed.plan);
+    plan_unref(entry->loading.plan);
+    plan_unref(entry->loaded.plan);
+    free(entry);
+}
+
 void ruleset_queue_close(struct ruleset_queue *queue)
 {
     HASH_TABLE_FOR_EACH_SAFE(struct ruleset_entry, entry, &queue->entries, in_table) {
-        ruleset_queue_remove(queue, entry);
+        remove_entry(queue, entry);
     }
     hash_table_close(&queue->entries);
 }

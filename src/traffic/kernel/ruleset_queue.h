@@ -41,7 +41,10 @@ struct ruleset_entry *ruleset_queue_find(const struct ruleset_queue *queue,
                                          const struct ip *address);
 struct ruleset_entry *ruleset_queue_get(struct ruleset_queue *queue, const struct ip *address);
 
-void ruleset_queue_remove(struct ruleset_queue *queue, struct ruleset_entry *entry);
+/* Frees ENTRY if it has no plan in the kernel, and no change of it waits. */
+void ruleset_queue_remove_if_unused(struct ruleset_queue *queue, struct ruleset_entry *entry);
+
+size_t ruleset_queue_count_committed(const struct ruleset_queue *queue);
 
 /* Copies FROM to STATE, with a new reference to the plan. A state without a plan isn't held. */
 void ruleset_queue_assign(struct address_state *state, struct address_state from);

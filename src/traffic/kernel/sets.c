@@ -405,11 +405,6 @@ bool sets_have_table(struct mnl_socket *socket, uint8_t family)
     return sets_identify_table(socket, family, &handle, &error) == ERROR_NONE;
 }
 
-bool sets_have_direct_table(struct mnl_socket *socket)
-{
-    return sets_have_table(socket, NFPROTO_NETDEV);
-}
-
 /* Collects the name of a dumped object, unless its first attribute names another table. */
 static void add_name(void *data, const struct nlmsghdr *message)
 {

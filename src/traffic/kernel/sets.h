@@ -18,7 +18,6 @@ MUST_CHECK int sets_renew(struct mnl_socket *socket, const struct elements *form
 
 /* True: the kernel has lbstate's table of FAMILY, which is an NFPROTO_ constant. */
 bool sets_have_table(struct mnl_socket *socket, uint8_t family);
-bool sets_have_direct_table(struct mnl_socket *socket);
 
 /* Gets the handle of lbstate's table of FAMILY, which changes when the table is created anew. */
 MUST_CHECK int sets_identify_table(struct mnl_socket *socket, uint8_t family, uint64_t *ret_handle,

@@ -312,8 +312,7 @@ static struct probe_result receive(struct probe_connection *c, const struct tls_
     if (output != NULL) {
         return decrypt(c, data, (size_t)n);
     }
-    buffer_append(&c->response, data, (size_t)n);
-    xalloc_check_buffer(&c->response);
+    xbuffer_append(&c->response, data, (size_t)n);
     result = judge(c, NULL, NULL);
     return result.decision == PROBE_PENDING ? wait_for(c, UV_READABLE) : result;
 }

@@ -407,8 +407,7 @@ ssize_t stream_send(struct stream *stream, const char *data, size_t size)
     if (next_sequence(stream) - stream->start + size > SENT_MAX) {
         return fail(EMSGSIZE);
     }
-    buffer_append(&stream->sent, data, size);
-    xalloc_check_buffer(&stream->sent);
+    xbuffer_append(&stream->sent, data, size);
     send_data(stream, first);
     wait_again(stream, REPEAT_MS, REPEAT_MS);
     return (ssize_t)size;
