@@ -460,9 +460,34 @@ static void fnv_has_the_values_of_its_standard(void **state)
     assert_int_equal(fnv_add_text(FNV_START, "\xe9"), fnv_add(FNV_START, "\xe9", 2));
 }
 
+static int compare_first_bytes(const void *a, const void *b)
+{
+    return memcmp(a, b, 1);
+}
+
+static void buffer_items_are_sorted_and_found(void **state)
+{
+    struct buffer buffer = {0};
+
+    (void)state;
+    buffer_sort(&buffer, 2, compare_first_bytes);
+    buffer_unique(&buffer, 2, compare_first_bytes);
+    assert_null(buffer_search(&buffer, "a", 2, compare_first_bytes));
+
+    buffer_append_string(&buffer, "c1c2a3d4d5d6");
+    buffer_unique(&buffer, 2, compare_first_bytes);
+    assert_string_equal(buffer_string(&buffer), "c1a3d4");
+    buffer_sort(&buffer, 2, compare_first_bytes);
+    assert_string_equal(buffer_string(&buffer), "a3c1d4");
+    assert_ptr_equal(buffer_search(&buffer, "d", 2, compare_first_bytes), buffer.data + 4);
+    assert_null(buffer_search(&buffer, "b", 2, compare_first_bytes));
+    buffer_close(&buffer);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(buffer_items_are_sorted_and_found),
         cmocka_unit_test(error_is_set_and_prefixed),
         cmocka_unit_test(error_is_cut_at_a_character),
         cmocka_unit_test(error_table_is_complete),

@@ -788,9 +788,8 @@ static void start_job(struct forwarding *forwarding)
             add_change(forwarding, entry);
         }
     }
-    while (!queue_empty(&forwarding->queue.committed)) {
-        add_change(forwarding, queue_object(forwarding->queue.committed.next, struct ruleset_entry,
-                                            committed_link));
+    QUEUE_FOR_EACH_POP(struct ruleset_entry, entry, &forwarding->queue.committed, committed_link) {
+        add_change(forwarding, entry);
     }
     forwarding->may_rebuild &= !rebuilds;
     forwarding->needs_rebuild &= !rebuilds;

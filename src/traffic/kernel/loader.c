@@ -106,10 +106,8 @@ int loader_read_held(struct loader *loader, struct elements *out, struct error *
 int loader_send(struct loader *loader, struct mnl_socket *socket, const struct buffer *batch,
                 struct error *error)
 {
-    int code;
+    int code = transactions_begin(loader->transactions, error);
 
-    xalloc_check_buffer(batch);
-    code = transactions_begin(loader->transactions, error);
     return code != ERROR_NONE
                ? code
                : transactions_end(loader->transactions,
@@ -570,7 +568,7 @@ static int run_with_timeouts(struct loader *loader, bool replaces, const struct 
                  : sets_list_names(loader->socket, NFPROTO_INET, OBJECT_TIMEOUT, &existing, error);
 
     if (code == ERROR_NONE) {
-        extras.timeout_objects = buffer_string(&existing);
+        extras.timeout_objects = xalloc_string(&existing);
         code = run_ruleset(loader, replaces, bridges, extras, error);
     }
     if (code == ERROR_IO && existing.size > 0 && !sets_have_table(loader->socket, NFPROTO_INET)) {

@@ -63,7 +63,7 @@ static struct nft_ctx *new_context(void)
     if (fd >= 0) {
         close(fd);
     }
-    context = nft_ctx_new(NFT_CTX_DEFAULT);
+    context = xalloc_check(nft_ctx_new(NFT_CTX_DEFAULT));
     if (fd >= 0 && getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &domain_size) == 0 &&
         domain == AF_NETLINK) {
         (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &size, sizeof(size));
@@ -87,11 +87,13 @@ static int write_deletions(struct mnl_socket *socket, enum table_kind table, enu
     const char *keyword = kind == OBJECT_CHAIN ? "chain" : "set";
     struct buffer names = {0};
     int code = sets_list_names(socket, tables[table].family, kind, &names, error);
-    char *rest = code == ERROR_NONE && buffer_string(&names) != NULL ? names.data : NULL;
+    char *rest;
     const char *name;
 
-    while ((name = strsep(&rest, " ")) != NULL && *name != '\0' && buffer_string(text) != NULL) {
-        if (!declares(text->data, keyword, name) &&
+    xbuffer_append(&names, "", 1);
+    rest = code == ERROR_NONE ? names.data : NULL;
+    while ((name = strsep(&rest, " ")) != NULL && *name != '\0') {
+        if (!declares(xalloc_string(text), keyword, name) &&
             !(kind == OBJECT_SET && declares(text->data, "map", name))) {
             buffer_printf(text, "delete %s %s %s\n", keyword, tables[table].name, name);
         }
@@ -204,7 +206,7 @@ int ruleset_open(struct ruleset **ret_ruleset, struct error *error)
                          "libnftables is too old: lbtrafficd needs 1.0.6 or later");
     }
     ruleset->context = new_context();
-    if (ruleset->context == NULL || nft_ctx_buffer_output(ruleset->context) != 0 ||
+    if (nft_ctx_buffer_output(ruleset->context) != 0 ||
         nft_ctx_buffer_error(ruleset->context) != 0) {
         xalloc_die();
     }

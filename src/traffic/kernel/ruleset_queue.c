@@ -34,6 +34,18 @@ struct ruleset_entry *ruleset_queue_get(struct ruleset_queue *queue, const struc
     return entry;
 }
 
+static void remove_entry(struct ruleset_queue *queue, struct ruleset_entry *entry)
+{
+    hash_table_remove(&queue->entries, &entry->in_table);
+    queue_remove(&entry->noted_link);
+    queue_remove(&entry->committed_link);
+    plan_unref(entry->noted.plan);
+    plan_unref(entry->committed.plan);
+    plan_unref(entry->loading.plan);
+    plan_unref(entry->loaded.plan);
+    free(entry);
+}
+
 void ruleset_queue_remove_if_unused(struct ruleset_queue *queue, struct ruleset_entry *entry)
 {
     if (entry->committed.plan == NULL && entry->loaded.plan == NULL &&
@@ -53,17 +65,10 @@ size_t ruleset_queue_count_committed(const struct ruleset_queue *queue)
     return n;
 }
 
-static void enqueue(struct queue *queue, struct queue *link)
-{
-    if (queue_empty(link)) {
-        queue_push(queue, link);
-    }
-}
-
 void ruleset_queue_note(struct ruleset_queue *queue, struct ruleset_entry *entry)
 {
     entry->notes_weights = false;
-    enqueue(&queue->noted, &entry->noted_link);
+    queue_keep(&queue->noted, &entry->noted_link, true);
 }
 
 void ruleset_queue_note_weights(struct ruleset_queue *queue, const struct plan *plan)
@@ -73,7 +78,7 @@ void ruleset_queue_note_weights(struct ruleset_queue *queue, const struct plan *
     assert(entry != NULL && entry->noted.plan != NULL && !plan->service->is_direct);
     ruleset_queue_assign(&entry->noted, (struct address_state){plan, entry->noted.is_held});
     entry->notes_weights |= queue_empty(&entry->noted_link);
-    enqueue(&queue->noted, &entry->noted_link);
+    queue_keep(&queue->noted, &entry->noted_link, true);
 }
 
 void ruleset_queue_commit(struct ruleset_queue *queue)
@@ -82,7 +87,7 @@ void ruleset_queue_commit(struct ruleset_queue *queue)
         ruleset_queue_assign(&entry->committed, entry->noted);
         entry->commits_weights =
             entry->notes_weights && (entry->commits_weights || queue_empty(&entry->committed_link));
-        enqueue(&queue->committed, &entry->committed_link);
+        queue_keep(&queue->committed, &entry->committed_link, true);
     }
 }
 
@@ -90,7 +95,7 @@ void ruleset_queue_retry_refused(struct ruleset_queue *queue)
 {
     HASH_TABLE_FOR_EACH(struct ruleset_entry, entry, &queue->entries, in_table) {
         if (entry->is_refused) {
-            enqueue(&queue->committed, &entry->committed_link);
+            queue_keep(&queue->committed, &entry->committed_link, true);
         }
     }
 }
@@ -99,18 +104,6 @@ void ruleset_queue_init(struct ruleset_queue *queue)
 {
     queue_init(&queue->noted);
     queue_init(&queue->committed);
-}
-
-static void remove_entry(struct ruleset_queue *queue, struct ruleset_entry *entry)
-{
-    hash_table_remove(&queue->entries, &entry->in_table);
-    queue_remove(&entry->noted_link);
-    queue_remove(&entry->committed_link);
-    plan_unref(entry->noted.plan);
-    plan_unref(entry->committed.plan);
-    plan_unref(entry->loading.plan);
-    plan_unref(entry->loaded.plan);
-    free(entry);
 }
 
 void ruleset_queue_close(struct ruleset_queue *queue)

@@ -144,11 +144,9 @@ static void batch_put_mark(struct batch *batch, unsigned type)
     char *room;
 
     batch_end_message(batch);
-    room = buffer_reserve(&batch->buffer, NFNETLINK_REQUEST_SIZE);
-    if (room != NULL) {
-        batch->buffer.size +=
-            nfnetlink_begin(room, NFNL_SUBSYS_NONE, type, NFPROTO_UNSPEC, 0)->nlmsg_len;
-    }
+    room = xalloc_check(buffer_reserve(&batch->buffer, NFNETLINK_REQUEST_SIZE));
+    batch->buffer.size +=
+        nfnetlink_begin(room, NFNL_SUBSYS_NONE, type, NFPROTO_UNSPEC, 0)->nlmsg_len;
 }
 
 static void batch_begin_message(struct batch *batch, unsigned type, struct set_name set)
@@ -156,10 +154,7 @@ static void batch_begin_message(struct batch *batch, unsigned type, struct set_n
     char *room;
 
     batch_end_message(batch);
-    room = buffer_reserve(&batch->buffer, MESSAGE_SIZE_MAX);
-    if (room == NULL) {
-        return;
-    }
+    room = xalloc_check(buffer_reserve(&batch->buffer, MESSAGE_SIZE_MAX));
     batch->message = begin_message(room, type, type == NFT_MSG_NEWSETELEM ? NLM_F_CREATE : 0, set);
     batch->list = mnl_attr_nest_start(batch->message, NFTA_SET_ELEM_LIST_ELEMENTS);
 }
@@ -196,9 +191,7 @@ static void batch_put_element(struct batch *batch, unsigned type, struct set_nam
     if (batch->message == NULL || batch->message->nlmsg_len > MESSAGE_SIZE_MAX - ELEMENT_SIZE_MAX) {
         batch_begin_message(batch, type, set);
     }
-    if (batch->message != NULL) {
-        put_element(batch->message, element, type == NFT_MSG_NEWSETELEM);
-    }
+    put_element(batch->message, element, type == NFT_MSG_NEWSETELEM);
 }
 
 static void batch_put_set(struct batch *batch, unsigned type, enum set_id set, int family,
@@ -244,7 +237,6 @@ static int batch_send(struct batch *batch, struct mnl_socket *socket, struct err
     int code;
 
     batch_put_mark(batch, NFNL_MSG_BATCH_END);
-    xalloc_check_buffer(&batch->buffer);
     code = nfnetlink_send_batch(socket, batch->buffer.data, batch->buffer.size, error);
     buffer_close(&batch->buffer);
     return code;
@@ -265,11 +257,9 @@ int sets_change(struct mnl_socket *socket, const struct elements *deleted,
 static void batch_put_flush(struct batch *batch, struct set_name set)
 {
     batch_begin_message(batch, NFT_MSG_DELSETELEM, set);
-    if (batch->message != NULL) {
-        mnl_attr_nest_cancel(batch->message, batch->list);
-        batch->buffer.size += batch->message->nlmsg_len;
-        batch->message = NULL;
-    }
+    mnl_attr_nest_cancel(batch->message, batch->list);
+    batch->buffer.size += batch->message->nlmsg_len;
+    batch->message = NULL;
 }
 
 static int compare_places(const void *left, const void *right)

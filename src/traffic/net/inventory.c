@@ -313,37 +313,23 @@ int inventory_read(struct inventory *inventory, struct error *error)
                              errno_value, "Cannot read the network interfaces");
 }
 
-static bool subscribe(struct mnl_socket *socket)
-{
-    int groups[] = {RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV6_IFADDR, RTNLGRP_IPV4_NETCONF,
-                    RTNLGRP_IPV6_NETCONF};
-    bool is_done = mnl_socket_bind(socket, 0, MNL_SOCKET_AUTOPID) == 0;
-
-    for (size_t i = 0; is_done && i < sizeof groups / sizeof *groups; i++) {
-        is_done = mnl_socket_setsockopt(socket, NETLINK_ADD_MEMBERSHIP, &groups[i],
-                                        sizeof groups[i]) == 0;
-    }
-    return is_done;
-}
-
 int inventory_watch_open(struct inventory_watch **ret_watch, struct error *error)
 {
-    struct inventory_watch *watch = xcalloc(1, sizeof *watch);
+    static const int groups[] = {RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV6_IFADDR,
+                                 RTNLGRP_IPV4_NETCONF, RTNLGRP_IPV6_NETCONF};
+    struct mnl_socket *socket = rtnetlink_open(groups, sizeof groups / sizeof *groups);
 
-    watch->socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_NONBLOCK | SOCK_CLOEXEC);
-    if (watch->socket == NULL || !subscribe(watch->socket)) {
-        int code = error_errno(error, ERROR_IO, errno, "Cannot follow the network interfaces");
-
-        inventory_watch_close(watch);
-        return code;
+    if (socket == NULL) {
+        return error_errno(error, ERROR_IO, errno, "Cannot follow the network interfaces");
     }
-    *ret_watch = watch;
+    *ret_watch = xcalloc(1, sizeof **ret_watch);
+    (*ret_watch)->socket = socket;
     return ERROR_NONE;
 }
 
 void inventory_watch_close(struct inventory_watch *watch)
 {
-    if (watch != NULL && watch->socket != NULL) {
+    if (watch != NULL) {
         mnl_socket_close(watch->socket);
     }
     free(watch);

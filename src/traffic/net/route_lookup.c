@@ -23,34 +23,15 @@ struct route_lookup {
     struct hop cache[N_CACHED]; /* The interfaces' settings, by index modulo N_CACHED. */
 };
 
-static struct mnl_socket *open_socket(void)
-{
-    struct mnl_socket *socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC | SOCK_NONBLOCK);
-
-    if (socket != NULL && mnl_socket_bind(socket, 0, MNL_SOCKET_AUTOPID) != 0) {
-        mnl_socket_close(socket);
-        return NULL;
-    }
-    return socket;
-}
-
 int route_lookup_open(struct route_lookup **ret_route_lookup, struct error *error)
 {
     static const int groups[] = {RTNLGRP_LINK,       RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV4_RULE,
                                  RTNLGRP_IPV6_ROUTE, RTNLGRP_IPV6_RULE,  RTNLGRP_IPV4_NETCONF};
     struct route_lookup *route_lookup = xcalloc(1, sizeof(*route_lookup));
-    bool is_open;
 
-    route_lookup->requests = open_socket();
-    route_lookup->notifications = route_lookup->requests == NULL ? NULL : open_socket();
-    is_open = route_lookup->notifications != NULL;
-    for (size_t i = 0; i < sizeof(groups) / sizeof(groups[0]) && is_open; i++) {
-        int group = groups[i];
-
-        is_open = mnl_socket_setsockopt(route_lookup->notifications, NETLINK_ADD_MEMBERSHIP, &group,
-                                        sizeof(group)) == 0;
-    }
-    if (!is_open) {
+    route_lookup->requests = rtnetlink_open(NULL, 0);
+    route_lookup->notifications = rtnetlink_open(groups, sizeof groups / sizeof *groups);
+    if (route_lookup->requests == NULL || route_lookup->notifications == NULL) {
         int code = error_errno(error, ERROR_IO, errno, "Can't follow the host's routes");
 
         route_lookup_close(route_lookup);
@@ -117,20 +98,13 @@ static int stop_at_address(const struct nlmsghdr *message, void *data)
  * such as eth0:1. NETLINK_GET_STRICT_CHK makes the kernel list only that interface's addresses. */
 static bool lacks_ipv4(uint32_t index)
 {
-    struct mnl_socket *socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
     union rtnetlink_buffer buffer;
     struct ifaddrmsg *header = rtnetlink_begin(&buffer, RTM_GETADDR, NLM_F_DUMP, sizeof(*header));
     bool has_address = false;
-    bool is_known;
-    int on = 1;
 
     header->ifa_family = AF_INET;
     header->ifa_index = index;
-    is_known = socket != NULL &&
-               mnl_socket_setsockopt(socket, NETLINK_GET_STRICT_CHK, &on, sizeof(on)) == 0 &&
-               rtnetlink_ask(&socket, &buffer, stop_at_address, &has_address) == 0;
-    rtnetlink_close(socket);
-    return is_known && !has_address;
+    return rtnetlink_ask_filtered(&buffer, stop_at_address, &has_address) == 0 && !has_address;
 }
 
 static struct hop describe(struct route_lookup *route_lookup, uint32_t index)

@@ -40,6 +40,37 @@ int rtnetlink_ask(struct mnl_socket **socket, union rtnetlink_buffer *buffer, mn
     return errno_value;
 }
 
+static bool set_option(struct mnl_socket *socket, int option, int value)
+{
+    return mnl_socket_setsockopt(socket, option, &value, sizeof value) == 0;
+}
+
+int rtnetlink_ask_filtered(union rtnetlink_buffer *buffer, mnl_cb_t take, void *data)
+{
+    struct mnl_socket *socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
+    const int errno_value = socket != NULL && set_option(socket, NETLINK_GET_STRICT_CHK, 1)
+                                ? rtnetlink_ask(&socket, buffer, take, data)
+                                : errno;
+
+    rtnetlink_close(socket);
+    return errno_value;
+}
+
+struct mnl_socket *rtnetlink_open(const int *groups, size_t n_groups)
+{
+    struct mnl_socket *socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    bool is_open = socket != NULL && mnl_socket_bind(socket, 0, MNL_SOCKET_AUTOPID) == 0;
+
+    for (size_t i = 0; is_open && i < n_groups; i++) {
+        is_open = set_option(socket, NETLINK_ADD_MEMBERSHIP, groups[i]);
+    }
+    if (!is_open) {
+        rtnetlink_close(socket);
+        return NULL;
+    }
+    return socket;
+}
+
 void rtnetlink_close(struct mnl_socket *socket)
 {
     if (socket != NULL) {

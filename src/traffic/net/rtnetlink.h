@@ -24,6 +24,13 @@ void *rtnetlink_begin(union rtnetlink_buffer *buffer, uint16_t type, uint16_t fl
 int rtnetlink_ask(struct mnl_socket **socket, union rtnetlink_buffer *buffer, mnl_cb_t take,
                   void *data);
 
+/* As rtnetlink_ask() with a temporary socket, for a dump that the kernel filters by its header. */
+int rtnetlink_ask_filtered(union rtnetlink_buffer *buffer, mnl_cb_t take, void *data);
+
+/* Returns a non-blocking socket that gets the notifications of the RTNLGRP_ constants in GROUPS.
+ * NULL: errno says why not. */
+struct mnl_socket *rtnetlink_open(const int *groups, size_t n_groups);
+
 /* Closes a netlink socket of any family. SOCKET may be NULL. */
 void rtnetlink_close(struct mnl_socket *socket);
 

@@ -48,22 +48,12 @@ static int collect(const struct nlmsghdr *message, void *data)
  * so the kernel is asked to send only those with the right protocol. */
 static int dump(uint8_t family, struct buffer *all)
 {
-    struct mnl_socket *socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
     union rtnetlink_buffer buffer;
     struct rtmsg *header = rtnetlink_begin(&buffer, RTM_GETROUTE, NLM_F_DUMP, sizeof *header);
-    int is_strict = 1;
-    int errno_value;
 
     header->rtm_family = family;
     header->rtm_protocol = RTPROT_KERNEL;
-    if (socket == NULL ||
-        mnl_socket_setsockopt(socket, NETLINK_GET_STRICT_CHK, &is_strict, sizeof is_strict) != 0) {
-        errno_value = errno;
-    } else {
-        errno_value = rtnetlink_ask(&socket, &buffer, collect, all);
-    }
-    rtnetlink_close(socket);
-    return errno_value;
+    return rtnetlink_ask_filtered(&buffer, collect, all);
 }
 
 int subnet_routes_list(struct buffer *all, struct error *error)
