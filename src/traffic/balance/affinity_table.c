@@ -111,7 +111,7 @@ static int write_full(struct writer *writer, const struct affinity_sweep *sweep,
     for (size_t i = 0; i < n; i++) {
         elements[i] = (struct raw_element){.family = addresses[i].family,
                                            .key = addresses[i].bytes,
-                                           .key_size = addresses[i].family == 4 ? 4 : 16};
+                                           .key_size = ip_size(&addresses[i])};
     }
     code = sets_read_raw(writer->socket, false, AFFINITY_FULL_SET, note_element, &has_any, error);
     if (code == ERROR_NONE && has_any) {

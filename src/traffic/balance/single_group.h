@@ -1,6 +1,6 @@
 /* single_group.h - the *group* of single ports that should lead to one server
  * (doc/reference/single-target.md). Ports of one record belong together by their hosts, and ports
- * of tied records by their backends' names. Pure functions. Without memory the process ends. */
+ * of tied records by their backends' names. Pure functions. */
 #ifndef LBSTATE_TRAFFIC_SINGLE_GROUP_H
 #define LBSTATE_TRAFFIC_SINGLE_GROUP_H
 

@@ -1,5 +1,5 @@
 /* catalog_record.h - what the catalog keeps of one record. The functions copy the parts that a
- * watch event only lends. No I/O. Without memory the process ends (base/xalloc.h). */
+ * watch event only lends. No I/O. */
 #ifndef LBSTATE_TRAFFIC_CATALOG_RECORD_H
 #define LBSTATE_TRAFFIC_CATALOG_RECORD_H
 

@@ -553,7 +553,7 @@ static int run_ruleset(struct loader *loader, bool replaces, const struct bridge
     if (code != ERROR_NONE) {
         return code;
     }
-    code = (replaces ? ruleset_replace : ruleset_load)(loader->ruleset, bridges, extras, error);
+    code = ruleset_load(loader->ruleset, bridges, extras, replaces, error);
     return transactions_end(loader->transactions, code);
 }
 

@@ -229,8 +229,8 @@ struct kernel_gaps ruleset_get_gaps(const struct ruleset *ruleset)
                                 .lacks_labels = !ruleset->has_labels};
 }
 
-static int load_inet(struct ruleset *ruleset, const char *removal, const struct bridges *bridges,
-                     struct ruleset_extras extras, struct error *error)
+int ruleset_load(struct ruleset *ruleset, const struct bridges *bridges,
+                 struct ruleset_extras extras, bool replaces, struct error *error)
 {
     const struct table_variant variant = {.extras = extras,
                                           .bridges = bridges,
@@ -239,19 +239,7 @@ static int load_inet(struct ruleset *ruleset, const char *removal, const struct 
                                           .has_mangling = ruleset->has_mangling,
                                           .has_option_reset = ruleset->has_option_reset};
 
-    return load(ruleset, TABLE_INET, removal, &variant, error);
-}
-
-int ruleset_load(struct ruleset *ruleset, const struct bridges *bridges,
-                 struct ruleset_extras extras, struct error *error)
-{
-    return load_inet(ruleset, "flush", bridges, extras, error);
-}
-
-int ruleset_replace(struct ruleset *ruleset, const struct bridges *bridges,
-                    struct ruleset_extras extras, struct error *error)
-{
-    return load_inet(ruleset, "delete", bridges, extras, error);
+    return load(ruleset, TABLE_INET, replaces ? "delete" : "flush", &variant, error);
 }
 
 int ruleset_load_direct(struct ruleset *ruleset, const struct entrances *entrances,
@@ -302,7 +290,7 @@ static int check(bool is_direct, const struct timeouts *timeouts, struct error *
         nft_ctx_set_dry_run(ruleset->context, true);
         code = is_direct
                    ? ruleset_load_direct(ruleset, &(struct entrances){0}, extras, false, error)
-                   : ruleset_load(ruleset, NULL, extras, error);
+                   : ruleset_load(ruleset, NULL, extras, false, error);
     }
     ruleset_close(ruleset);
     return code;

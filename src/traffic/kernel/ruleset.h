@@ -29,13 +29,10 @@ struct kernel_gaps {
 struct kernel_gaps ruleset_get_gaps(const struct ruleset *ruleset);
 
 /* Creates the inet table, or replaces its rules in one transaction. Sets and chains that the new
- * rules don't declare are deleted; the other sets keep their elements. BRIDGES may be NULL. */
+ * rules don't declare are deleted; the other sets keep their elements. With REPLACES, the
+ * whole table is new, and has no elements. BRIDGES may be NULL. */
 MUST_CHECK int ruleset_load(struct ruleset *ruleset, const struct bridges *bridges,
-                            struct ruleset_extras extras, struct error *error);
-
-/* Replaces the whole inet table by a new one without elements. */
-MUST_CHECK int ruleset_replace(struct ruleset *ruleset, const struct bridges *bridges,
-                               struct ruleset_extras extras, struct error *error);
+                            struct ruleset_extras extras, bool replaces, struct error *error);
 
 /* Loads the table for direct return. Its maps of flows keep their elements, unless REPLACES. It has
  * both families, and only the flags of EXTRAS matter. */

@@ -21,7 +21,7 @@ struct placed_address {
 bool addresses_is_floating(const struct nlmsghdr *message);
 
 /* Replaces the content of ALL by a struct placed_address for each floating address.
- * ERROR_UNAVAILABLE: changes kept interrupting the dump. ERROR_IO: it failed. */
+ * ERROR_UNAVAILABLE: changes kept interrupting the dump. ERROR_IO, ERROR_NO_MEMORY: it failed. */
 MUST_CHECK int addresses_list(struct buffer *all, struct error *error);
 
 /* Adds ADDRESS to its interface. ERROR_CONFLICT: it is there already, floating or not. ERROR_IO:

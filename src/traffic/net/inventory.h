@@ -28,7 +28,7 @@ struct inventory {
 struct inventory_watch;
 
 /* Fills INVENTORY, which must be zeroed, and needs inventory_close() after a failure, too.
- * ERROR_UNAVAILABLE: a change has interrupted the dump. ERROR_IO: it failed. */
+ * ERROR_UNAVAILABLE: a change has interrupted the dump. ERROR_IO, ERROR_NO_MEMORY: it failed. */
 MUST_CHECK int inventory_read(struct inventory *inventory, struct error *error);
 
 /* Subscribes to changes of interfaces. ERROR_IO: netlink fails. */

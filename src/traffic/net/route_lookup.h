@@ -44,7 +44,7 @@ enum {
 
 struct route_lookup;
 
-/* Subscribes to changes of routes. Fails if netlink does (ERROR_IO), or without memory. */
+/* Subscribes to changes of routes. ERROR_IO: netlink fails. */
 MUST_CHECK int route_lookup_open(struct route_lookup **ret_route_lookup, struct error *error);
 
 /* Closes the sockets, and frees ROUTE_LOOKUP, which may be NULL. */

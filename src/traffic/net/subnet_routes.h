@@ -17,7 +17,7 @@ struct subnet_route {
 };
 
 /* Replaces the content of ALL by a struct subnet_route for each such route. ERROR_UNAVAILABLE:
- * changes kept interrupting the dump. ERROR_IO: it failed. */
+ * changes kept interrupting the dump. ERROR_IO, ERROR_NO_MEMORY: it failed. */
 MUST_CHECK int subnet_routes_list(struct buffer *all, struct error *error);
 
 /* Adds ROUTE, or renews it: an IPv6 route expires after 7 s. With REPLACES, it takes the place of

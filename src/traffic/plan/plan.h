@@ -4,7 +4,7 @@
  * needs a change exactly if a new plan differs from the last. Pure functions.
  *
  * A plan must not change once it has a second reference. Any thread may read a plan, but only the
- * loop may take or release references. Without memory the process ends (base/xalloc.h). */
+ * loop may take or release references. */
 #ifndef LBSTATE_TRAFFIC_PLAN_H
 #define LBSTATE_TRAFFIC_PLAN_H
 

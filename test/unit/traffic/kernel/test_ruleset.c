@@ -39,7 +39,7 @@ static void load(struct ruleset *ruleset, struct ruleset_extras extras, size_t n
 {
     struct error error = ERROR_INIT;
 
-    if (ruleset_load(ruleset, NULL, extras, &error) != ERROR_NONE) {
+    if (ruleset_load(ruleset, NULL, extras, false, &error) != ERROR_NONE) {
         fail_msg("Variant %zu: %s", number, error.message);
     }
 }
