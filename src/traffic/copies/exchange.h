@@ -43,13 +43,12 @@ void exchange_write_question(const struct exchange_question *question,
 /* False: TEXT is malformed. */
 bool exchange_read_question(const char *text, struct exchange_question *ret_question);
 
-/* Writes the member "copies" with the changes of TABLE after CURSOR. True: those were all changes.
- * Without memory, the member says so instead. */
+/* Writes the member "copies" with the changes of TABLE after CURSOR. True: those were all changes. */
 bool exchange_write_answer(struct lasting_table *table, struct lasting_cursor cursor,
                            struct exchange_state state, struct json_writer *w);
 
 /* Reads the member COPIES of an answer. The caller closes the records, also after an error.
- * ERROR_INVALID: COPIES is malformed. ERROR_NO_MEMORY. */
+ * ERROR_INVALID: COPIES is malformed. */
 MUST_CHECK int exchange_read_answer(const json_t *copies, struct exchange_answer *ret_answer,
                                     struct error *error);
 

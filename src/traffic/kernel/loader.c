@@ -39,7 +39,7 @@ struct loader {
 
     struct buffer postponed; /* An array of struct postponed. */
     struct left_out_rules left_out;
-    struct ruleset_extras extras; /* The flags of the last rebuild. */
+    struct ruleset_extras extras; /* Of the last rebuild. Only its flags outlast it. */
     bool has_found_table;         /* The table existed when the last rebuild began. */
 
     size_t n_direct;            /* The loaded services with direct return. */
@@ -106,8 +106,7 @@ int loader_read_held(struct loader *loader, struct elements *out, struct error *
 int loader_send(struct loader *loader, struct mnl_socket *socket, const struct buffer *batch,
                 struct error *error)
 {
-    int code = buffer_failed(batch) ? error_no_memory(error)
-                                    : transactions_begin(loader->transactions, error);
+    int code = transactions_begin(loader->transactions, error);
 
     return code != ERROR_NONE
                ? code
@@ -166,7 +165,7 @@ static int renew_port_order(struct loader *loader, struct error *error)
 
 int loader_keep_alive(struct loader *loader, struct error *error)
 {
-    const int code = keep_alive(loader, sets_have_direct_table(loader->socket), error);
+    const int code = keep_alive(loader, sets_have_table(loader->socket, NFPROTO_NETDEV), error);
 
     return code != ERROR_NONE ? code : renew_port_order(loader, error);
 }
@@ -207,9 +206,7 @@ static int flush(struct load *load, struct error *error)
 
     loader_keep_former(loader, loader->socket, &load->former);
     elements_clear(&load->former);
-    if (elements_failed(&load->deleted) || elements_failed(&load->added)) {
-        code = error_no_memory(error);
-    } else if (count_pending(load) > 0) {
+    if (count_pending(load) > 0) {
         code = transactions_begin(loader->transactions, error);
         if (code == ERROR_NONE) {
             code =
@@ -218,10 +215,7 @@ static int flush(struct load *load, struct error *error)
         }
     }
     if (code == ERROR_NONE) {
-        buffer_append(&loader->postponed, load->postponed.data, load->postponed.size);
-        if (buffer_failed(&load->postponed) || buffer_failed(&loader->postponed)) {
-            code = error_no_memory(error);
-        }
+        xbuffer_append(&loader->postponed, load->postponed.data, load->postponed.size);
     }
     elements_clear(&load->deleted);
     elements_clear(&load->added);
@@ -274,7 +268,7 @@ static void postpone(struct load *load, size_t first, struct postponed postponed
         }
     }
     if (n_kept < elements_count(&load->added)) {
-        buffer_append(&load->postponed, &postponed, sizeof postponed);
+        xbuffer_append(&load->postponed, &postponed, sizeof postponed);
         load->added.buffer.size = n_kept * sizeof(struct element);
     }
 }
@@ -303,9 +297,6 @@ static int add_postponed(struct load *load, bool adds_all, struct error *error)
         postponed->size -= sizeof last;
         memcpy(&last, postponed->data + postponed->size, sizeof last);
         service_elements(last.plan, false, &load->new);
-        if (elements_failed(&load->new)) {
-            return error_no_memory(error);
-        }
         for (size_t i = 0; i < elements_count(&load->new); i++) {
             if (can_wait(elements_at(&load->new, i)->set, last.is_new_direct)) {
                 elements_add(&load->added, elements_at(&load->new, i));
@@ -325,8 +316,8 @@ static int add_postponed(struct load *load, bool adds_all, struct error *error)
 }
 
 /* Adds to LOAD the elements that differ between the state before CHANGE and PLAN. */
-static int add_difference(struct load *load, const struct load_change *change,
-                          const struct plan *plan, struct error *error)
+static void add_difference(struct load *load, const struct load_change *change,
+                           const struct plan *plan)
 {
     size_t n_added = elements_count(&load->added);
     size_t n_deleted = elements_count(&load->deleted);
@@ -342,9 +333,6 @@ static int add_difference(struct load *load, const struct load_change *change,
         service_elements(change->old_plan, change->was_held, &load->old);
         service_elements(plan, change->is_held, &load->new);
     }
-    if (elements_failed(&load->old) || elements_failed(&load->new)) {
-        return error_no_memory(error);
-    }
     elements_subtract(&load->old, &load->new, &load->deleted);
     elements_subtract(&load->new, &load->old, &load->added);
     if (is_direct(plan)) {
@@ -357,15 +345,6 @@ static int add_difference(struct load *load, const struct load_change *change,
         postpone(load, n_added,
                  (struct postponed){plan, is_direct(plan) && elements_count(&load->old) == 0});
     }
-    return ERROR_NONE;
-}
-
-static int apply_alone(struct load *load, const struct load_change *change, const struct plan *plan,
-                       struct error *error)
-{
-    int code = add_difference(load, change, plan, error);
-
-    return code != ERROR_NONE ? code : flush(load, error);
 }
 
 /* True: the error concerns the whole table, and not the size or the contents of a service. */
@@ -380,13 +359,11 @@ static int refuse(struct load *load, struct load_change *change, struct error *e
     if (get_accepted(change) == NULL) {
         return (int)error->code;
     }
-    change->refusal = strdup(error->message);
-    if (change->refusal == NULL) {
-        return error_no_memory(error);
-    }
+    change->refusal = xstrdup(error->message);
     error_clear(error);
     forget_postponed(load->loader, change->old_plan);
-    return apply_alone(load, change, NULL, error);
+    add_difference(load, change, NULL);
+    return flush(load, error);
 }
 
 /* Loads CHANGES. To find a service that the kernel refuses, this halves the number of services in a
@@ -399,16 +376,11 @@ static int apply(struct load *load, struct load_change *changes, size_t n_change
     load->postpones = n_changes > POSTPONING_CHANGES;
     for (size_t first = 0; first < n_changes;) {
         size_t n = 0;
-        int code = ERROR_NONE;
+        int code;
 
-        while (code == ERROR_NONE && first + n < n_changes && n < max_services &&
-               count_pending(load) < PART_ELEMENTS) {
-            code =
-                add_difference(load, &changes[first + n], get_accepted(&changes[first + n]), error);
+        while (first + n < n_changes && n < max_services && count_pending(load) < PART_ELEMENTS) {
+            add_difference(load, &changes[first + n], get_accepted(&changes[first + n]));
             n++;
-        }
-        if (code != ERROR_NONE) {
-            return code;
         }
         code = flush(load, error);
         if (code == ERROR_NONE) {
@@ -492,10 +464,7 @@ static int prepare_direct(struct loader *loader, struct load_change *changes, si
     error_prefix(error, "Direct return needs the module nft_fwd_netdev: ");
     for (size_t i = 0; i < n_changes; i++) {
         if (is_direct(changes[i].new_plan)) {
-            changes[i].refusal = strdup(error->message);
-            if (changes[i].refusal == NULL) {
-                return error_no_memory(error);
-            }
+            changes[i].refusal = xstrdup(error->message);
         }
     }
     error_clear(error);
@@ -554,12 +523,9 @@ int loader_change(struct loader *loader, struct load_change *changes, size_t n_c
 static int delete_strays(struct load *load, const struct load_change *changes, size_t n_changes,
                          struct error *error)
 {
-    struct ip *known = calloc(n_changes + 1, sizeof(*known));
+    struct ip *known = xcalloc(n_changes, sizeof(*known));
     int code = ERROR_NONE;
 
-    if (known == NULL) {
-        return error_no_memory(error);
-    }
     for (size_t i = 0; i < n_changes; i++) {
         known[i] = changes[i].address;
     }
@@ -579,31 +545,127 @@ static int delete_strays(struct load *load, const struct load_change *changes, s
     return code != ERROR_NONE ? code : flush(load, error);
 }
 
+static int run_ruleset(struct loader *loader, bool replaces, const struct bridges *bridges,
+                       struct ruleset_extras extras, struct error *error)
+{
+    int code = transactions_begin(loader->transactions, error);
+
+    if (code != ERROR_NONE) {
+        return code;
+    }
+    code = ruleset_load(loader->ruleset, bridges, extras, replaces, error);
+    return transactions_end(loader->transactions, code);
+}
+
+/* Loads the rules, and declares only the `ct timeout` objects that the table lacks. */
+static int run_with_timeouts(struct loader *loader, bool replaces, const struct bridges *bridges,
+                             struct error *error)
+{
+    struct ruleset_extras extras = loader->extras;
+    struct buffer existing = {0};
+    int code =
+        replaces ? ERROR_NONE
+                 : sets_list_names(loader->socket, NFPROTO_INET, OBJECT_TIMEOUT, &existing, error);
+
+    if (code == ERROR_NONE) {
+        extras.timeout_objects = xalloc_string(&existing);
+        code = run_ruleset(loader, replaces, bridges, extras, error);
+    }
+    if (code == ERROR_IO && existing.size > 0 && !sets_have_table(loader->socket, NFPROTO_INET)) {
+        /* Another program has deleted the table. Load again, and declare all timeout objects. */
+        error_clear(error);
+        code = run_ruleset(loader, replaces, bridges, loader->extras, error);
+    }
+    buffer_close(&existing);
+    return code;
+}
+
+/* Loads the rules. If the kernel refuses them, tries again without the flows' idle timeouts. */
+static int try_timeouts(struct loader *loader, bool replaces, const struct bridges *bridges,
+                        struct error *error)
+{
+    struct ruleset_extras extras = loader->extras;
+    int code = run_with_timeouts(loader, replaces, bridges, error);
+
+    if (code == ERROR_IO) {
+        struct error first = *error;
+
+        error_clear(error);
+        extras.timeouts = NULL;
+        code = run_ruleset(loader, replaces, bridges, extras, error);
+        if (code == ERROR_NONE) {
+            loader->left_out.timeouts = first;
+        }
+    }
+    return code;
+}
+
+/* Loads the rules, and after a failure again without those for bridges, which few hosts need. */
+static int try_bridges(struct loader *loader, bool replaces, const struct bridges *bridges,
+                       struct error *error)
+{
+    int code = try_timeouts(loader, replaces, bridges, error);
+
+    if (code == ERROR_IO && bridges->n > 0) {
+        struct error first = *error;
+
+        error_clear(error);
+        code = try_timeouts(loader, replaces, NULL, error);
+        if (code == ERROR_NONE) {
+            loader->left_out.bridges = first;
+        }
+    }
+    return code;
+}
+
+/* Loads the inet table, without the optional rules that the kernel refuses. */
+static int load_inet(struct loader *loader, const struct bridges *bridges, struct error *error)
+{
+    int code;
+
+    loader->left_out.gaps = ruleset_get_gaps(loader->ruleset);
+    error_clear(&loader->left_out.bridges);
+    error_clear(&loader->left_out.timeouts);
+    code = try_bridges(loader, false, bridges, error);
+    if (code == ERROR_IO) {
+        /* Replace the table: it may have sets or chains of the same name and another type. */
+        error_clear(error);
+        code = try_bridges(loader, true, bridges, error);
+    }
+    return code;
+}
+
+/* Floating addresses work without the arp table, so its failure is only noted. */
+static void load_arp(struct loader *loader)
+{
+    struct error *error = &loader->left_out.arp;
+
+    error_clear(error);
+    if (loader->extras.has_mute && transactions_begin(loader->transactions, error) == ERROR_NONE) {
+        (void)transactions_end(loader->transactions, ruleset_load_arp(loader->ruleset, error));
+    }
+}
+
 int loader_rebuild(struct loader *loader, const struct bridges *bridges,
                    struct ruleset_extras extras, struct load_change *changes, size_t n_changes,
                    struct error *error)
 {
-    const struct ruleset_fallback rules = {.socket = loader->socket,
-                                           .ruleset = loader->ruleset,
-                                           .transactions = loader->transactions,
-                                           .extras = extras,
-                                           .errors = &loader->left_out};
     struct elements found = {0};
     struct load load = {.loader = loader, .found = &found};
     int code;
 
     loader->extras = extras;
-    loader->extras.own_forwarding = NULL;
-    loader->extras.timeouts = NULL;
     loader->has_found_table = sets_have_table(loader->socket, NFPROTO_INET);
     transactions_note_rebuild(loader->transactions);
     buffer_close(&loader->postponed);
     loader->n_direct = 0;
     loader->has_direct_rules = false;
-    code = ruleset_fallback_load(&rules, bridges, error);
+    code = load_inet(loader, bridges, error);
     code = code != ERROR_NONE ? code : keep_alive(loader, false, error);
     code = code != ERROR_NONE ? code : renew_port_order(loader, error);
-    ruleset_fallback_load_arp(&rules);
+    load_arp(loader);
+    loader->extras.own_forwarding = NULL;
+    loader->extras.timeouts = NULL;
     code = code != ERROR_NONE ? code : prepare_direct(loader, changes, n_changes, true, error);
     for (enum set_id set = 0; code == ERROR_NONE && !set_is_former(set); set++) {
         code = sets_collect(loader->socket, set, &found, error);
@@ -616,8 +678,8 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
         code = apply(&load, changes, n_changes, error);
     }
     if (code == ERROR_NONE) {
-        code = finish_direct(loader, changes, n_changes, sets_have_direct_table(loader->socket),
-                             error);
+        code = finish_direct(loader, changes, n_changes,
+                             sets_have_table(loader->socket, NFPROTO_NETDEV), error);
     }
     load_close(&load);
     elements_close(&found);
@@ -627,6 +689,27 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
 const struct left_out_rules *loader_get_left_out(const struct loader *loader)
 {
     return &loader->left_out;
+}
+
+void loader_log_left_out(const struct loader *loader, bool has_failed)
+{
+    const struct left_out_rules *left_out = &loader->left_out;
+
+    if (left_out->arp.code != ERROR_NONE && !has_failed) {
+        log_event(LOG_LEVEL_WARNING, "forwarding",
+                  "Can't load the rules for ARP; floating addresses are renewed twice a second",
+                  LOG_TEXT("error", left_out->arp.message));
+    }
+    if (left_out->bridges.code != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "forwarding",
+                  "Can't load the rules for bridges; clients fail if br_netfilter is on",
+                  LOG_TEXT("error", left_out->bridges.message));
+    }
+    if (left_out->timeouts.code != ERROR_NONE) {
+        log_event(LOG_LEVEL_WARNING, "forwarding",
+                  "Can't set the timeouts of flows; `lbtrafficd --check` says what is lost",
+                  LOG_TEXT("error", left_out->timeouts.message));
+    }
 }
 
 bool loader_has_found_table(const struct loader *loader)

@@ -63,7 +63,7 @@ static struct nft_ctx *new_context(void)
     if (fd >= 0) {
         close(fd);
     }
-    context = nft_ctx_new(NFT_CTX_DEFAULT);
+    context = xalloc_check(nft_ctx_new(NFT_CTX_DEFAULT));
     if (fd >= 0 && getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &domain_size) == 0 &&
         domain == AF_NETLINK) {
         (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &size, sizeof(size));
@@ -87,11 +87,13 @@ static int write_deletions(struct mnl_socket *socket, enum table_kind table, enu
     const char *keyword = kind == OBJECT_CHAIN ? "chain" : "set";
     struct buffer names = {0};
     int code = sets_list_names(socket, tables[table].family, kind, &names, error);
-    char *rest = code == ERROR_NONE && buffer_string(&names) != NULL ? names.data : NULL;
+    char *rest;
     const char *name;
 
-    while ((name = strsep(&rest, " ")) != NULL && *name != '\0' && buffer_string(text) != NULL) {
-        if (!declares(text->data, keyword, name) &&
+    xbuffer_append(&names, "", 1);
+    rest = code == ERROR_NONE ? names.data : NULL;
+    while ((name = strsep(&rest, " ")) != NULL && *name != '\0') {
+        if (!declares(xalloc_string(text), keyword, name) &&
             !(kind == OBJECT_SET && declares(text->data, "map", name))) {
             buffer_printf(text, "delete %s %s %s\n", keyword, tables[table].name, name);
         }
@@ -106,10 +108,7 @@ static int run(struct nft_ctx *context, enum table_kind table, struct buffer *te
     int status;
 
     buffer_printf(text, "list set %s %s\n", tables[table].name, tables[table].listed_set);
-    if (buffer_string(text) == NULL) {
-        return error_no_memory(error);
-    }
-    status = nft_run_cmd_from_buffer(context, text->data);
+    status = nft_run_cmd_from_buffer(context, xalloc_string(text));
     (void)nft_ctx_get_output_buffer(context); /* Reading the buffer empties it. */
     return status == 0 ? ERROR_NONE : set_nft_error(nft_ctx_get_error_buffer(context), error);
 }
@@ -207,10 +206,9 @@ int ruleset_open(struct ruleset **ret_ruleset, struct error *error)
                          "libnftables is too old: lbtrafficd needs 1.0.6 or later");
     }
     ruleset->context = new_context();
-    if (ruleset->context == NULL || nft_ctx_buffer_output(ruleset->context) != 0 ||
+    if (nft_ctx_buffer_output(ruleset->context) != 0 ||
         nft_ctx_buffer_error(ruleset->context) != 0) {
-        ruleset_close(ruleset);
-        return error_no_memory(error);
+        xalloc_die();
     }
     *ret_ruleset = ruleset;
     return ERROR_NONE;
@@ -231,8 +229,8 @@ struct kernel_gaps ruleset_get_gaps(const struct ruleset *ruleset)
                                 .lacks_labels = !ruleset->has_labels};
 }
 
-static int load_inet(struct ruleset *ruleset, const char *removal, const struct bridges *bridges,
-                     struct ruleset_extras extras, struct error *error)
+int ruleset_load(struct ruleset *ruleset, const struct bridges *bridges,
+                 struct ruleset_extras extras, bool replaces, struct error *error)
 {
     const struct table_variant variant = {.extras = extras,
                                           .bridges = bridges,
@@ -241,19 +239,7 @@ static int load_inet(struct ruleset *ruleset, const char *removal, const struct 
                                           .has_mangling = ruleset->has_mangling,
                                           .has_option_reset = ruleset->has_option_reset};
 
-    return load(ruleset, TABLE_INET, removal, &variant, error);
-}
-
-int ruleset_load(struct ruleset *ruleset, const struct bridges *bridges,
-                 struct ruleset_extras extras, struct error *error)
-{
-    return load_inet(ruleset, "flush", bridges, extras, error);
-}
-
-int ruleset_replace(struct ruleset *ruleset, const struct bridges *bridges,
-                    struct ruleset_extras extras, struct error *error)
-{
-    return load_inet(ruleset, "delete", bridges, extras, error);
+    return load(ruleset, TABLE_INET, replaces ? "delete" : "flush", &variant, error);
 }
 
 int ruleset_load_direct(struct ruleset *ruleset, const struct entrances *entrances,
@@ -305,7 +291,7 @@ static int check(bool is_direct, const struct timeouts *timeouts, struct error *
         nft_ctx_set_dry_run(ruleset->context, true);
         code = is_direct
                    ? ruleset_load_direct(ruleset, &(struct entrances){0}, extras, false, error)
-                   : ruleset_load(ruleset, NULL, extras, error);
+                   : ruleset_load(ruleset, NULL, extras, false, error);
     }
     ruleset_close(ruleset);
     return code;

@@ -1,7 +1,7 @@
 /* ruleset.h - loads the chains and rules of the .nft files (tables.h) through libnftables.
  *
  * All records share the rules, and only add set elements (element.h) and idle timeouts
- * (timeouts.h). The functions block. Errors: ERROR_IO with nft's message, ERROR_NO_MEMORY. */
+ * (timeouts.h). The functions block. Errors: ERROR_IO with nft's message. */
 #ifndef LBSTATE_TRAFFIC_RULESET_H
 #define LBSTATE_TRAFFIC_RULESET_H
 
@@ -14,7 +14,7 @@ struct ruleset;
 
 /* Call it, and ruleset_check(), while the process has few descriptors: libnftables passes its
  * socket to select(), which aborts above 1,023. ERROR_CONFLICT, also from ruleset_check():
- * libnftables is too old. ERROR_IO: no netlink socket can be opened. ERROR_NO_MEMORY. */
+ * libnftables is too old. ERROR_IO: no netlink socket can be opened. */
 MUST_CHECK int ruleset_open(struct ruleset **ret_ruleset, struct error *error);
 
 /* RULESET may be NULL. */
@@ -29,13 +29,10 @@ struct kernel_gaps {
 struct kernel_gaps ruleset_get_gaps(const struct ruleset *ruleset);
 
 /* Creates the inet table, or replaces its rules in one transaction. Sets and chains that the new
- * rules don't declare are deleted; the other sets keep their elements. BRIDGES may be NULL. */
+ * rules don't declare are deleted; the other sets keep their elements. With REPLACES, the
+ * whole table is new, and has no elements. BRIDGES may be NULL. */
 MUST_CHECK int ruleset_load(struct ruleset *ruleset, const struct bridges *bridges,
-                            struct ruleset_extras extras, struct error *error);
-
-/* Replaces the whole inet table by a new one without elements. */
-MUST_CHECK int ruleset_replace(struct ruleset *ruleset, const struct bridges *bridges,
-                               struct ruleset_extras extras, struct error *error);
+                            struct ruleset_extras extras, bool replaces, struct error *error);
 
 /* Loads the table for direct return. Its maps of flows keep their elements, unless REPLACES. It has
  * both families, and only the flags of EXTRAS matter. */

@@ -34,7 +34,7 @@ struct ruleset_entry *ruleset_queue_get(struct ruleset_queue *queue, const struc
     return entry;
 }
 
-void ruleset_queue_remove(struct ruleset_queue *queue, struct ruleset_entry *entry)
+static void remove_entry(struct ruleset_queue *queue, struct ruleset_entry *entry)
 {
     hash_table_remove(&queue->entries, &entry->in_table);
     queue_remove(&entry->noted_link);
@@ -46,17 +46,29 @@ void ruleset_queue_remove(struct ruleset_queue *queue, struct ruleset_entry *ent
     free(entry);
 }
 
-static void enqueue(struct queue *queue, struct queue *link)
+void ruleset_queue_remove_if_unused(struct ruleset_queue *queue, struct ruleset_entry *entry)
 {
-    if (queue_empty(link)) {
-        queue_push(queue, link);
+    if (entry->committed.plan == NULL && entry->loaded.plan == NULL &&
+        queue_empty(&entry->noted_link) && queue_empty(&entry->committed_link)) {
+        remove_entry(queue, entry);
     }
+}
+
+size_t ruleset_queue_count_committed(const struct ruleset_queue *queue)
+{
+    size_t n = 0;
+
+    for (const struct queue *link = queue->committed.next; link != &queue->committed;
+         link = link->next) {
+        n++;
+    }
+    return n;
 }
 
 void ruleset_queue_note(struct ruleset_queue *queue, struct ruleset_entry *entry)
 {
     entry->notes_weights = false;
-    enqueue(&queue->noted, &entry->noted_link);
+    queue_keep(&queue->noted, &entry->noted_link, true);
 }
 
 void ruleset_queue_note_weights(struct ruleset_queue *queue, const struct plan *plan)
@@ -66,7 +78,7 @@ void ruleset_queue_note_weights(struct ruleset_queue *queue, const struct plan *
     assert(entry != NULL && entry->noted.plan != NULL && !plan->service->is_direct);
     ruleset_queue_assign(&entry->noted, (struct address_state){plan, entry->noted.is_held});
     entry->notes_weights |= queue_empty(&entry->noted_link);
-    enqueue(&queue->noted, &entry->noted_link);
+    queue_keep(&queue->noted, &entry->noted_link, true);
 }
 
 void ruleset_queue_commit(struct ruleset_queue *queue)
@@ -75,7 +87,7 @@ void ruleset_queue_commit(struct ruleset_queue *queue)
         ruleset_queue_assign(&entry->committed, entry->noted);
         entry->commits_weights =
             entry->notes_weights && (entry->commits_weights || queue_empty(&entry->committed_link));
-        enqueue(&queue->committed, &entry->committed_link);
+        queue_keep(&queue->committed, &entry->committed_link, true);
     }
 }
 
@@ -83,7 +95,7 @@ void ruleset_queue_retry_refused(struct ruleset_queue *queue)
 {
     HASH_TABLE_FOR_EACH(struct ruleset_entry, entry, &queue->entries, in_table) {
         if (entry->is_refused) {
-            enqueue(&queue->committed, &entry->committed_link);
+            queue_keep(&queue->committed, &entry->committed_link, true);
         }
     }
 }
@@ -97,7 +109,7 @@ void ruleset_queue_init(struct ruleset_queue *queue)
 void ruleset_queue_close(struct ruleset_queue *queue)
 {
     HASH_TABLE_FOR_EACH_SAFE(struct ruleset_entry, entry, &queue->entries, in_table) {
-        ruleset_queue_remove(queue, entry);
+        remove_entry(queue, entry);
     }
     hash_table_close(&queue->entries);
 }

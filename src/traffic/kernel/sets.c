@@ -1,5 +1,6 @@
 #include "traffic/kernel/sets.h"
 
+#include "base/xalloc.h"
 #include "traffic/kernel/table_names.h"
 
 #include <arpa/inet.h>
@@ -143,11 +144,9 @@ static void batch_put_mark(struct batch *batch, unsigned type)
     char *room;
 
     batch_end_message(batch);
-    room = buffer_reserve(&batch->buffer, NFNETLINK_REQUEST_SIZE);
-    if (room != NULL) {
-        batch->buffer.size +=
-            nfnetlink_begin(room, NFNL_SUBSYS_NONE, type, NFPROTO_UNSPEC, 0)->nlmsg_len;
-    }
+    room = xalloc_check(buffer_reserve(&batch->buffer, NFNETLINK_REQUEST_SIZE));
+    batch->buffer.size +=
+        nfnetlink_begin(room, NFNL_SUBSYS_NONE, type, NFPROTO_UNSPEC, 0)->nlmsg_len;
 }
 
 static void batch_begin_message(struct batch *batch, unsigned type, struct set_name set)
@@ -155,10 +154,7 @@ static void batch_begin_message(struct batch *batch, unsigned type, struct set_n
     char *room;
 
     batch_end_message(batch);
-    room = buffer_reserve(&batch->buffer, MESSAGE_SIZE_MAX);
-    if (room == NULL) {
-        return;
-    }
+    room = xalloc_check(buffer_reserve(&batch->buffer, MESSAGE_SIZE_MAX));
     batch->message = begin_message(room, type, type == NFT_MSG_NEWSETELEM ? NLM_F_CREATE : 0, set);
     batch->list = mnl_attr_nest_start(batch->message, NFTA_SET_ELEM_LIST_ELEMENTS);
 }
@@ -195,9 +191,7 @@ static void batch_put_element(struct batch *batch, unsigned type, struct set_nam
     if (batch->message == NULL || batch->message->nlmsg_len > MESSAGE_SIZE_MAX - ELEMENT_SIZE_MAX) {
         batch_begin_message(batch, type, set);
     }
-    if (batch->message != NULL) {
-        put_element(batch->message, element, type == NFT_MSG_NEWSETELEM);
-    }
+    put_element(batch->message, element, type == NFT_MSG_NEWSETELEM);
 }
 
 static void batch_put_set(struct batch *batch, unsigned type, enum set_id set, int family,
@@ -243,9 +237,7 @@ static int batch_send(struct batch *batch, struct mnl_socket *socket, struct err
     int code;
 
     batch_put_mark(batch, NFNL_MSG_BATCH_END);
-    code = buffer_failed(&batch->buffer)
-               ? error_no_memory(error)
-               : nfnetlink_send_batch(socket, batch->buffer.data, batch->buffer.size, error);
+    code = nfnetlink_send_batch(socket, batch->buffer.data, batch->buffer.size, error);
     buffer_close(&batch->buffer);
     return code;
 }
@@ -265,11 +257,9 @@ int sets_change(struct mnl_socket *socket, const struct elements *deleted,
 static void batch_put_flush(struct batch *batch, struct set_name set)
 {
     batch_begin_message(batch, NFT_MSG_DELSETELEM, set);
-    if (batch->message != NULL) {
-        mnl_attr_nest_cancel(batch->message, batch->list);
-        batch->buffer.size += batch->message->nlmsg_len;
-        batch->message = NULL;
-    }
+    mnl_attr_nest_cancel(batch->message, batch->list);
+    batch->buffer.size += batch->message->nlmsg_len;
+    batch->message = NULL;
 }
 
 static int compare_places(const void *left, const void *right)
@@ -293,20 +283,16 @@ static int replace_former(struct mnl_socket *socket, const struct elements *form
     for (enum set_id set = SET_FORMER_HOSTS; code == ERROR_NONE && set < SET_ID_MAX; set++) {
         code = sets_collect(socket, set, &found, error);
     }
-    if (code == ERROR_NONE && elements_count(&found) > 0) {
-        qsort(elements_at(&found, 0), elements_count(&found), sizeof(struct element),
-              compare_places);
-        for (size_t i = 0; i < elements_count(former); i++) {
-            const struct element *old =
-                bsearch(elements_at(former, i), elements_at(&found, 0), elements_count(&found),
-                        sizeof *old, compare_places);
+    buffer_sort(&found.buffer, sizeof(struct element), compare_places);
+    for (size_t i = 0; i < elements_count(former); i++) {
+        const struct element *old =
+            buffer_search(&found.buffer, elements_at(former, i), sizeof *old, compare_places);
 
-            if (old != NULL) {
-                elements_add(&deleted, old);
-            }
+        if (old != NULL) {
+            elements_add(&deleted, old);
         }
-        elements_sort(&deleted);
     }
+    elements_sort(&deleted);
     code = code != ERROR_NONE ? code : sets_change(socket, &deleted, former, error);
     elements_close(&found);
     elements_close(&deleted);
@@ -409,11 +395,6 @@ bool sets_have_table(struct mnl_socket *socket, uint8_t family)
     return sets_identify_table(socket, family, &handle, &error) == ERROR_NONE;
 }
 
-bool sets_have_direct_table(struct mnl_socket *socket)
-{
-    return sets_have_table(socket, NFPROTO_NETDEV);
-}
-
 /* Collects the name of a dumped object, unless its first attribute names another table. */
 static void add_name(void *data, const struct nlmsghdr *message)
 {
@@ -443,7 +424,8 @@ int sets_list_names(struct mnl_socket *socket, uint8_t family, enum object_kind 
         mnl_attr_put_u32(request, NFTA_OBJ_TYPE, htonl(NFT_OBJECT_CT_TIMEOUT));
     }
     code = sets_allow_missing(nfnetlink_request(socket, request, add_name, out, error), error);
-    return code == ERROR_NONE && buffer_failed(out) ? error_no_memory(error) : code;
+    xalloc_check_buffer(out);
+    return code;
 }
 
 int sets_keep_alive(struct mnl_socket *socket, bool has_direct, struct error *error)
@@ -661,7 +643,5 @@ static void collect(void *data, const struct element *element, uint64_t n_packet
 int sets_collect(struct mnl_socket *socket, enum set_id set, struct elements *out,
                  struct error *error)
 {
-    int code = sets_read(socket, set, collect, out, error);
-
-    return code == ERROR_NONE && elements_failed(out) ? error_no_memory(error) : code;
+    return sets_read(socket, set, collect, out, error);
 }

@@ -1,5 +1,6 @@
 #include "traffic/net/subnet_routes.h"
 
+#include "base/xalloc.h"
 #include "traffic/net/rtnetlink.h"
 
 #include <errno.h>
@@ -38,7 +39,7 @@ static int collect(const struct nlmsghdr *message, void *data)
         }
     }
     if (is_marked) {
-        buffer_append(data, &route, sizeof route);
+        xbuffer_append(data, &route, sizeof route);
     }
     return MNL_CB_OK;
 }
@@ -47,22 +48,12 @@ static int collect(const struct nlmsghdr *message, void *data)
  * so the kernel is asked to send only those with the right protocol. */
 static int dump(uint8_t family, struct buffer *all)
 {
-    struct mnl_socket *socket = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
     union rtnetlink_buffer buffer;
     struct rtmsg *header = rtnetlink_begin(&buffer, RTM_GETROUTE, NLM_F_DUMP, sizeof *header);
-    int is_strict = 1;
-    int errno_value;
 
     header->rtm_family = family;
     header->rtm_protocol = RTPROT_KERNEL;
-    if (socket == NULL ||
-        mnl_socket_setsockopt(socket, NETLINK_GET_STRICT_CHK, &is_strict, sizeof is_strict) != 0) {
-        errno_value = errno;
-    } else {
-        errno_value = rtnetlink_ask(&socket, &buffer, collect, all);
-    }
-    rtnetlink_close(socket);
-    return errno_value;
+    return rtnetlink_ask_filtered(&buffer, collect, all);
 }
 
 int subnet_routes_list(struct buffer *all, struct error *error)
@@ -78,7 +69,7 @@ int subnet_routes_list(struct buffer *all, struct error *error)
         return error_errno(error, errno_value == EINTR ? ERROR_UNAVAILABLE : ERROR_IO, errno_value,
                            "Cannot list the routes");
     }
-    return buffer_failed(all) ? error_no_memory(error) : ERROR_NONE;
+    return ERROR_NONE;
 }
 
 /* The protocol is that of the route for an address with a prefix. So routing daemons and
