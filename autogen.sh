@@ -43,7 +43,7 @@ export LC_ALL
     done
     list schema_files src/schema/checksums src/schema/released/*.sql src/schema/schema.sql \
         src/schema/update-*.sql
-    list nft_files src/traffic/*/*.nft
+    list nft_files src/traffic/dataplane/*/*.nft
     list failover_sources test/simulation/failover/*.[ch]
     list unit_tests $(unnamed $(find test/unit -name 'test_*.c' | sort))
     for test in $(find test/unit/traffic -name 'test_*.c' | sed 's/\.c$//; s,/,_,g' | sort); do

@@ -3,16 +3,16 @@
 #include "base/stop_limit.h"
 #include "lbstate/lbstate.h"
 #include "rules/traffic/traffic_body.h"
-#include "traffic/host/host_commands.h"
-#include "traffic/host/own_forwarding.h"
+#include "traffic/diagnosis/host/host_commands.h"
+#include "traffic/dataplane/host/own_forwarding.h"
 #include "traffic/lock.h"
 #include "traffic/net/sysctl.h"
 #include "traffic/options.h"
 #include "traffic/output/metrics.h"
 #include "traffic/output/program.h"
-#include "traffic/process.h"
+#include "traffic/net/process.h"
 #include "traffic/run.h"
-#include "traffic/session/session.h"
+#include "traffic/control/session/session.h"
 
 #include <malloc.h>
 #include <signal.h>
@@ -110,7 +110,7 @@ static void leave(const char *socket)
 }
 
 /* Undoes --forwarding=own unless a new daemon starts in time. Without a daemon, nothing would
- * restore the filter of host/own_forwarding.h after `nft flush ruleset`. */
+ * restore the filter of own_forwarding.h after `nft flush ruleset`. */
 static int end_forwarding(void)
 {
     struct error error;

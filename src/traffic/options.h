@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
-#include "traffic/host/own_forwarding.h"
+#include "traffic/dataplane/host/own_forwarding.h"
 
 enum traffic_action {
     TRAFFIC_RUN,

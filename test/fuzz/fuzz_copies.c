@@ -1,7 +1,7 @@
 /* Reads the input as another member's question for flows, as the text of its flows, and as the
  * bytes of those flows. Whatever is accepted must mean the same when it is written again. */
-#include "traffic/copies/copy_text.h"
-#include "traffic/copies/exchange.h"
+#include "traffic/control/copies/copy_text.h"
+#include "traffic/control/copies/exchange.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -95,11 +95,11 @@ def test_each_readme_names_what_its_folder_uses(prefix):
 def compile_as_observers(folder, sources):
     """C's const ends at a pointer. So this checks SOURCES with a copy of vips.h in FOLDER, in which
     the members and the results point to constants. Returns the compiler's errors."""
-    header = folder / "traffic/core/vips.h"
+    header = folder / "traffic/control/vip/vips.h"
     header.parent.mkdir(parents=True)
     header.write_text("#pragma GCC system_header\n" + re.sub(
         rf"^(    |static inline )(?=(struct (?!({OBSERVERS_USE}) )\w+|char) \*)", r"\1const ",
-        (TOP / "src/traffic/core/vips.h").read_text(), flags=re.M))
+        (TOP / "src/traffic/control/vip/vips.h").read_text(), flags=re.M))
     names = " ".join(map(str, sources))
     result = subprocess.run(
         ["make", "-s", f"--eval=view: ; $(COMPILE) -iquote {folder} -Werror -fsyntax-only {names}",
@@ -117,7 +117,7 @@ def compile_as_observers(folder, sources):
 ])
 def test_what_an_observer_may_do(tmp_path, statement, is_allowed):
     source = tmp_path / "observer.c"
-    source.write_text('#include "traffic/core/vips.h"\nvoid observe(const struct vip *vip);\n'
+    source.write_text('#include "traffic/control/vip/vips.h"\nvoid observe(const struct vip *vip);\n'
                       f"void observe(const struct vip *vip) {{ {statement}; }}\n")
     errors = compile_as_observers(tmp_path, [source])
     assert errors == "" if is_allowed else re.search("read-only|const", errors), errors

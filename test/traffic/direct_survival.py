@@ -47,7 +47,7 @@ def shared_site(keep):
 
 
 def list_kept(node):
-    """Returns the keys. The kernel may have one twice (direct/maps.c)."""
+    """Returns the keys. The kernel may have one twice (dataplane/sync/maps.c)."""
     def list_elements(name):
         listed = json.loads(node.run("nft", "-j", "list", "map", "netdev", "lbstate", name))
         return listed["nftables"][1]["map"].get("elem", [])

@@ -3,8 +3,8 @@
  * The line "young" sets INCLUDES_YOUNG. The answer has a line for each hint, and then the line
  * "complete" or "incomplete" with the microseconds of processor time that the call has taken. */
 #include "base/clock.h"
-#include "traffic/flows/flow_hints.h"
-#include "traffic/kernel/nat.h"
+#include "traffic/dataplane/flows/flow_hints.h"
+#include "traffic/dataplane/nat/nat.h"
 
 #include <inttypes.h>
 #include <stdio.h>

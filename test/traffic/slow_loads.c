@@ -1,5 +1,5 @@
 /* Linked into slow-lbtrafficd: loads of rules wait while the file $LBSTATE_NO_LOADS exists. */
-#include "traffic/kernel/ruleset_job.h"
+#include "traffic/dataplane/ruleset/ruleset_job.h"
 
 #include <stdlib.h>
 #include <unistd.h>

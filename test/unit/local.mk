@@ -239,9 +239,9 @@ $(test_unit_test_mapper_memory_OBJECTS) $(test_unit_test_store_faults_OBJECTS): 
 traffic_test_libraries = $(traffic_libraries) $(CMOCKA_LIBS)
 EXTRA_DIST += test/unit/traffic/flow_records.h test/unit/traffic/plan_fixture.h
 wire_fixture_sources = test/unit/traffic/wire_fixture.c test/unit/traffic/wire_fixture.h
-test_unit_traffic_catalog_test_switches_SOURCES = test/unit/traffic/catalog/test_switches.c test/upgrade/next_additions.c
-test_unit_traffic_clients_test_judge_SOURCES = test/unit/traffic/clients/test_judge.c \
-	test/unit/traffic/clients/client_model.c test/unit/traffic/clients/client_model.h
+test_unit_traffic_model_test_switches_SOURCES = test/unit/traffic/model/test_switches.c test/upgrade/next_additions.c
+test_unit_traffic_model_test_judge_SOURCES = test/unit/traffic/model/test_judge.c \
+	test/unit/traffic/model/client_model.c test/unit/traffic/model/client_model.h
 test_unit_traffic_link_test_conflicts_SOURCES = test/unit/traffic/link/test_conflicts.c $(wire_fixture_sources)
 test_unit_traffic_link_test_link_SOURCES = test/unit/traffic/link/test_link.c $(wire_fixture_sources)
 prober_fixture_sources = test/unit/traffic/probes/prober_fixture.c test/unit/traffic/probes/prober_fixture.h $(wire_fixture_sources)
@@ -251,46 +251,46 @@ test_unit_traffic_probes_test_prober_silence_SOURCES = test/unit/traffic/probes/
 	$(prober_fixture_sources)
 test_unit_traffic_probes_test_prober_sources_SOURCES = test/unit/traffic/probes/test_prober_sources.c \
 	$(prober_fixture_sources)
-test_unit_traffic_kernel_test_forwarding_SOURCES = test/unit/traffic/kernel/test_forwarding.c \
+test_unit_traffic_dataplane_test_forwarding_SOURCES = test/unit/traffic/dataplane/test_forwarding.c \
 	test/unit/traffic/forwarding_fixture.c test/unit/traffic/forwarding_fixture.h
-test_unit_traffic_kernel_test_ruleset_SOURCES = test/unit/traffic/kernel/test_ruleset.c \
+test_unit_traffic_dataplane_test_ruleset_SOURCES = test/unit/traffic/dataplane/test_ruleset.c \
 	test/unit/traffic/forwarding_fixture.c test/unit/traffic/forwarding_fixture.h
-test_unit_traffic_kernel_test_ruleset_LINK = $(LINK) -Wl,--wrap=nft_run_cmd_from_buffer
-test_unit_traffic_flows_test_flow_reader_SOURCES = test/unit/traffic/flows/test_flow_reader.c \
+test_unit_traffic_dataplane_test_ruleset_LINK = $(LINK) -Wl,--wrap=nft_run_cmd_from_buffer
+test_unit_traffic_dataplane_test_flow_reader_SOURCES = test/unit/traffic/dataplane/test_flow_reader.c \
 	test/unit/traffic/forwarding_fixture.c test/unit/traffic/forwarding_fixture.h
-test_unit_traffic_host_test_firewall_SOURCES = test/unit/traffic/host/test_firewall.c \
+test_unit_traffic_dataplane_test_firewall_SOURCES = test/unit/traffic/dataplane/test_firewall.c \
 	test/unit/traffic/forwarding_fixture.c test/unit/traffic/forwarding_fixture.h
-test_unit_traffic_kernel_test_nfnetlink_SOURCES = test/unit/traffic/kernel/test_nfnetlink.c \
+test_unit_traffic_dataplane_test_nfnetlink_SOURCES = test/unit/traffic/dataplane/test_nfnetlink.c \
 	test/unit/traffic/forwarding_fixture.c test/unit/traffic/forwarding_fixture.h
 test_unit_traffic_probes_test_streams_LINK = $(LINK) -Wl,--wrap=random_bytes,--wrap=uv_now,--wrap=uv_close \
 	-Wl,--wrap=uv_timer_init,--wrap=uv_timer_start,--wrap=route_lookup_find_neighbour \
 	-Wl,--wrap=wire_open,--wrap=wire_close,--wrap=wire_get_port,--wrap=wire_send
-test_unit_traffic_health_test_second_try_LINK = $(LINK) -Wl,--wrap=uv_now,--wrap=waiting_targets_read \
+test_unit_traffic_control_test_second_try_LINK = $(LINK) -Wl,--wrap=uv_now,--wrap=waiting_targets_read \
 	-Wl,--wrap=nfnetlink_open,--wrap=probe_once_start \
 	-Wl,--wrap=probe_once_cancel,--wrap=health_set_verdict,--wrap=health_get_connect_ms
 traffic_watch_sources = test/unit/traffic/traffic_watch.c test/unit/traffic/traffic_watch.h \
 	test/unit/traffic/traffic_world.c test/unit/traffic/traffic_world_bgp.c test/unit/traffic/traffic_world.h
 vips_fixture_sources = test/unit/traffic/vips_fixture.c test/unit/traffic/vips_fixture.h $(traffic_watch_sources)
-test_unit_traffic_core_test_vips_SOURCES = test/unit/traffic/core/test_vips.c $(vips_fixture_sources)
-test_unit_traffic_core_test_vips_health_SOURCES = test/unit/traffic/core/test_vips_health.c \
+test_unit_traffic_control_test_vips_SOURCES = test/unit/traffic/control/test_vips.c $(vips_fixture_sources)
+test_unit_traffic_control_test_vips_health_SOURCES = test/unit/traffic/control/test_vips_health.c \
 	$(vips_fixture_sources)
-test_unit_traffic_core_test_vips_takeover_SOURCES = test/unit/traffic/core/test_vips_takeover.c \
+test_unit_traffic_control_test_vips_takeover_SOURCES = test/unit/traffic/control/test_vips_takeover.c \
 	$(vips_fixture_sources)
-test_unit_traffic_selftest_test_failure_reports_SOURCES = test/unit/traffic/selftest/test_failure_reports.c \
+test_unit_traffic_diagnosis_test_failure_reports_SOURCES = test/unit/traffic/diagnosis/test_failure_reports.c \
 	$(vips_fixture_sources)
-test_unit_traffic_clients_test_answered_ports_SOURCES = test/unit/traffic/clients/test_answered_ports.c \
+test_unit_traffic_diagnosis_test_answered_ports_SOURCES = test/unit/traffic/diagnosis/test_answered_ports.c \
 	test/lib/temp_dir.c
-test_unit_traffic_clients_test_router_reports_SOURCES = test/unit/traffic/clients/test_router_reports.c \
+test_unit_traffic_diagnosis_test_router_reports_SOURCES = test/unit/traffic/diagnosis/test_router_reports.c \
 	$(vips_fixture_sources)
-test_unit_traffic_failover_test_handover_SOURCES = test/unit/traffic/failover/test_handover.c $(vips_fixture_sources)
-test_unit_traffic_failover_test_handover_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us
-test_unit_traffic_floating_test_floats_SOURCES = test/unit/traffic/floating/test_floats.c $(traffic_watch_sources)
-test_unit_traffic_floating_test_floats_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us
-test_unit_traffic_bgp_test_advertisement_SOURCES = test/unit/traffic/bgp/test_advertisement.c $(traffic_watch_sources)
-test_unit_traffic_bgp_test_advertisement_LINK = $(LINK) $(wrap_simulated_clock)
-test_unit_traffic_bgp_test_advertisement_LDADD = $(test_libraries) $(traffic_test_libraries)
-test_unit_traffic_core_test_memory_SOURCES = test/unit/traffic/core/test_memory.c $(traffic_watch_sources)
-test_unit_traffic_core_test_memory_LINK = $(LINK) -Wl,--wrap=malloc,--wrap=calloc,--wrap=strdup \
+test_unit_traffic_control_test_handover_SOURCES = test/unit/traffic/control/test_handover.c $(vips_fixture_sources)
+test_unit_traffic_control_test_handover_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us
+test_unit_traffic_control_test_floats_SOURCES = test/unit/traffic/control/test_floats.c $(traffic_watch_sources)
+test_unit_traffic_control_test_floats_LINK = $(LINK) -Wl,--wrap=clock_monotonic_us
+test_unit_traffic_control_test_advertisement_SOURCES = test/unit/traffic/control/test_advertisement.c $(traffic_watch_sources)
+test_unit_traffic_control_test_advertisement_LINK = $(LINK) $(wrap_simulated_clock)
+test_unit_traffic_control_test_advertisement_LDADD = $(test_libraries) $(traffic_test_libraries)
+test_unit_traffic_control_test_memory_SOURCES = test/unit/traffic/control/test_memory.c $(traffic_watch_sources)
+test_unit_traffic_control_test_memory_LINK = $(LINK) -Wl,--wrap=malloc,--wrap=calloc,--wrap=strdup \
 	-Wl,--wrap=clock_monotonic_us
-test_unit_traffic_health_test_reach_SOURCES = test/unit/traffic/health/test_reach.c test/unit/traffic/traffic_world.c \
+test_unit_traffic_control_test_reach_SOURCES = test/unit/traffic/control/test_reach.c test/unit/traffic/traffic_world.c \
 	test/unit/traffic/traffic_world_bgp.c test/unit/traffic/traffic_world.h

@@ -4,7 +4,7 @@
  * - It is stored only with SCHEMA_WITH_ADDITIONS. An administrator's write has the schema updated for
  *   it, and other writes get 503 (api/relay/relay_schema.c).
  * - An lbtrafficd below LEASE_LEVEL doesn't hold an address whose record it would misread.
- * - A behaviour that the key switches off begins with that schema (traffic/catalog/switches.h).
+ * - A behaviour that the key switches off begins with that schema (traffic/model/catalog/switches.h).
  *
  * Pure functions. */
 #ifndef LBSTATE_RULES_ADDITIONS_H

@@ -58,7 +58,7 @@ struct check_settings {
     bool is_floating;   /* It checks the service of a floating address. */
     uint8_t unused;
     uint64_t
-        tenant; /* In whose quota its probes run (traffic/tenants/usage_counts.h); 0: in none. */
+        tenant; /* In whose quota its probes run (traffic/model/catalog/usage_counts.h); 0: in none. */
     /* Borrowed, and as the keys have them (check_value.h). NULL: the key isn't set. */
     const char *texts[N_CHECK_TEXTS];
 #if UINTPTR_MAX == UINT32_MAX

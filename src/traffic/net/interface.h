@@ -54,7 +54,7 @@ struct interface {
     bool keeps_route; /* It has no carrier, but the kernel prefers it for a shared subnet. */
 };
 
-/* True: lbtrafficd has enabled the forwarding of FAMILY on INTERFACE (host/own_forwarding.h). */
+/* True: lbtrafficd has enabled the forwarding of FAMILY on INTERFACE (own_forwarding.h). */
 static inline bool interface_is_own(const struct interface *interface, int family)
 {
     return interface->tag == INTERFACE_TAG_BOTH ||

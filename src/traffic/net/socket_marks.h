@@ -1,4 +1,4 @@
-/* socket_marks.h - how the rules of kernel/inet.nft recognize the packets of this process. */
+/* socket_marks.h - how the rules of inet.nft recognize the packets of this process. */
 #ifndef LBSTATE_TRAFFIC_SOCKET_MARKS_H
 #define LBSTATE_TRAFFIC_SOCKET_MARKS_H
 
@@ -6,21 +6,21 @@
 #include "rules/ip.h"
 
 /* The values of SO_PRIORITY by which the rules recognize this process's packets. RULESET_PROBE
- * marks a health check, which other tables' NAT must not change. The others are for host/detours.h:
+ * marks a health check, which other tables' NAT must not change. The others are for detours.h:
  * two turn a target's own conntrack zone on and off, and RULESET_QUESTION marks a test for NAT. */
 #define RULESET_PROBE       0xfffc0000U /* Ends in 0: pfifo_fast picks a queue by the low bits. */
 #define RULESET_SET_APART   0xfffc0002U
 #define RULESET_UNSET_APART 0xfffc0003U
 #define RULESET_QUESTION    0xfffd0000U
 
-#define RULESET_PAUSE    0xfffc0004U /* Makes the rules drop SYNs (failover/syn_pause.h). */
+#define RULESET_PAUSE    0xfffc0004U /* Makes the rules drop SYNs (syn_pause.h). */
 #define RULESET_PATIENCE 0xfffc0005U /* Makes them drop packets without a flow (screen.nft). */
-#define RULESET_EXPECT   0xfffc0006U /* The same for one address (copies/expected_flows.h). */
+#define RULESET_EXPECT   0xfffc0006U /* The same for one address (expected_flows.h). */
 #define RULESET_UNEXPECT 0xfffc0007U
 
-#define RULESET_RESET 0xfffc0010U /* Provokes the end of a connection (flows/resets.h). */
+#define RULESET_RESET 0xfffc0010U /* Provokes the end of a connection (resets.h). */
 
-#define RULESET_GATEWAY_PATIENCE 0xfffc0008U /* For TCP to other machines (copies/patience.h). */
+#define RULESET_GATEWAY_PATIENCE 0xfffc0008U /* For TCP to other machines (patience.h). */
 
 /* The netdev table sets this priority on a packet for a direct-return backend on this node. */
 #define RULESET_DIRECT_LOCAL 0xfffb0000U

@@ -1,4 +1,4 @@
-/* trial_mark.h - how a node recognizes another member's test connections (selftest/trials.h), which
+/* trial_mark.h - how a node recognizes another member's test connections (trials.h), which
  * it neither counts nor traces.
  *
  * They have a source port above Linux's ephemeral range. A few real clients have such a port too,

@@ -2,7 +2,7 @@
 
 #include "base/xalloc.h"
 #include "http/prometheus.h"
-#include "traffic/flows/tally.h"
+#include "traffic/output/tally.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

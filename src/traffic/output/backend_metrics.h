@@ -2,8 +2,8 @@
 #ifndef LBSTATE_TRAFFIC_BACKEND_METRICS_H
 #define LBSTATE_TRAFFIC_BACKEND_METRICS_H
 
-#include "traffic/core/vips.h"
-#include "traffic/flows/counters.h"
+#include "traffic/control/vip/vips.h"
+#include "traffic/dataplane/flows/counters.h"
 
 /* The most backends in the metrics. Each takes about 700 bytes, which the loop must write. */
 #define BACKEND_METRICS_MAX 10000

@@ -2,8 +2,8 @@
 
 #include "base/traffic_rpc.h"
 #include "base/xalloc.h"
-#include "traffic/direct/audit.h"
-#include "traffic/direct/direct.h"
+#include "traffic/dataplane/direct/direct.h"
+#include "traffic/dataplane/sync/audit.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

@@ -6,9 +6,9 @@
 
 #include "base/arena.h"
 #include "rules/traffic/connection_row.h"
-#include "traffic/catalog/catalog_record.h"
-#include "traffic/direct/sync_table.h"
-#include "traffic/kernel/nat.h"
+#include "traffic/dataplane/nat/nat.h"
+#include "traffic/dataplane/sync/sync_table.h"
+#include "traffic/model/catalog/catalog_record.h"
 
 /* The rows end at this size, because lbstated takes answers of 1 MiB. */
 #define CONNECTION_LIST_SIZE_MAX (960 * 1024)

@@ -2,9 +2,9 @@
 
 #include "base/xalloc.h"
 #include "entity/rpc_body.mapper.h"
-#include "traffic/bgp/advertisement.h"
-#include "traffic/flows/tally.h"
-#include "traffic/plan/diversion.h"
+#include "traffic/control/bgp/advertisement.h"
+#include "traffic/model/plan/diversion.h"
+#include "traffic/output/tally.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -12,8 +12,8 @@
 #define LBSTATE_TRAFFIC_HOST_COUNTS_H
 
 #include "base/json_writer.h"
-#include "traffic/core/vips.h"
-#include "traffic/flows/counters.h"
+#include "traffic/control/vip/vips.h"
+#include "traffic/dataplane/flows/counters.h"
 
 /* Writes the members of one page into the open object of W. The page begins at the listen address
  * FIRST, and has the records of PROJECT; with "", of all projects. */

@@ -4,11 +4,11 @@
 #include "base/traffic_rpc.h"
 #include "base/xalloc.h"
 #include "entity/rpc_body.mapper.h"
-#include "traffic/bgp/advertisement.h"
-#include "traffic/core/vip_rules.h"
-#include "traffic/direct/maps.h"
-#include "traffic/flows/flow_reader.h"
-#include "traffic/kernel/forwarding.h"
+#include "traffic/control/bgp/advertisement.h"
+#include "traffic/control/vip/vip_rules.h"
+#include "traffic/dataplane/flows/flow_reader.h"
+#include "traffic/dataplane/forwarding/forwarding.h"
+#include "traffic/dataplane/sync/maps.h"
 #include "traffic/output/connection_list.h"
 
 #include <stdlib.h>

@@ -9,8 +9,8 @@
 #define LBSTATE_TRAFFIC_LISTING_H
 
 #include "entity/rpc_body.h"
-#include "traffic/core/vips.h"
-#include "traffic/direct/conn_sync.h"
+#include "traffic/control/direct/conn_sync.h"
+#include "traffic/control/vip/vips.h"
 
 struct listing;
 

@@ -3,8 +3,8 @@
 #define LBSTATE_TRAFFIC_METRICS_H
 
 #include "http/http.h"
-#include "traffic/flows/counters.h"
-#include "traffic/session/session.h"
+#include "traffic/control/session/session.h"
+#include "traffic/dataplane/flows/counters.h"
 
 struct metrics {
     /* Private. */

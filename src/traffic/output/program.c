@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/thread.h"
 #include "rules/ip.h"
-#include "traffic/process.h"
+#include "traffic/net/process.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,16 +5,16 @@
 #include "base/traffic_rpc.h"
 #include "base/xalloc.h"
 #include "entity/rpc_body.mapper.h"
-#include "traffic/bgp/advertisement.h"
-#include "traffic/copies/copies.h"
-#include "traffic/core/vip_rules.h"
-#include "traffic/flows/tally.h"
-#include "traffic/ondemand/ondemand_check.h"
+#include "traffic/control/bgp/advertisement.h"
+#include "traffic/control/copies/copies.h"
+#include "traffic/control/session/reports.h"
+#include "traffic/control/vip/vip_rules.h"
+#include "traffic/diagnosis/ondemand/ondemand_check.h"
 #include "traffic/output/host_counts.h"
 #include "traffic/output/listing.h"
+#include "traffic/output/tally.h"
 #include "traffic/output/target_figures.h"
 #include "traffic/probes/probe_timing.h"
-#include "traffic/session/reports.h"
 
 #include <netinet/in.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
  * of another release. entity/rpc_body.h declares the questions and most answers:
  *
  *     backends     struct rpc_backends, and a struct rpc_backend for each name in "backends"
- *     check, visit ondemand/ondemand_check.h
+ *     check, visit ondemand_check.h
  *     connections  host_counts.h
  *     flows        doc/development/direct-return.md; copies_answer() adds "copies",
  *                  and sync_peers_write_sections() the rest
@@ -15,13 +15,13 @@
 #ifndef LBSTATE_TRAFFIC_RPCS_H
 #define LBSTATE_TRAFFIC_RPCS_H
 
-#include "traffic/copies/sync_peers.h"
-#include "traffic/core/vips.h"
-#include "traffic/flows/counters.h"
-#include "traffic/session/caller.h"
-#include "traffic/selftest/trials.h"
-#include "traffic/selftest/client_evidence.h"
-#include "traffic/direct/conn_sync.h"
+#include "traffic/control/direct/conn_sync.h"
+#include "traffic/control/session/caller.h"
+#include "traffic/control/session/sync_peers.h"
+#include "traffic/control/vip/vips.h"
+#include "traffic/dataplane/flows/counters.h"
+#include "traffic/diagnosis/selftest/client_evidence.h"
+#include "traffic/diagnosis/selftest/trials.h"
 
 /* The modules that provide the answers. */
 struct rpc_sources {

@@ -2,8 +2,8 @@
 
 #include "base/xalloc.h"
 #include "entity/rpc_body.mapper.h"
-#include "traffic/kernel/nat.h"
-#include "traffic/kernel/sets.h"
+#include "traffic/dataplane/nat/nat.h"
+#include "traffic/dataplane/netlink/sets.h"
 
 #include <assert.h>
 #include <netinet/in.h>

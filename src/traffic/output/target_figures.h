@@ -3,7 +3,7 @@
 #define LBSTATE_TRAFFIC_TARGET_FIGURES_H
 
 #include "base/json_writer.h"
-#include "traffic/health/health.h"
+#include "traffic/control/health/health.h"
 
 /* Writes the JSON member "targets" (doc/reference/load-balancers.md), until W has SIZE_LIMIT bytes.
  * HEALTH and PLAN must belong to RECORD. The probes' ages are measured at ASKED_MS (monotonic).

@@ -3,8 +3,8 @@
 #define LBSTATE_TRAFFIC_EXCHANGE_H
 
 #include "base/buffer.h"
+#include "traffic/model/catalog/probe_rules.h"
 #include "traffic/net/probe_target.h"
-#include "traffic/probes/probe_rules.h"
 
 #define EXCHANGE_RESPONSE_MAX 16384 /* Bytes of a response that are read and judged. */
 

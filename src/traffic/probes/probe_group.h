@@ -6,7 +6,7 @@
 #ifndef LBSTATE_TRAFFIC_PROBE_GROUP_H
 #define LBSTATE_TRAFFIC_PROBE_GROUP_H
 
-#include "traffic/probes/probe_rules.h"
+#include "traffic/model/catalog/probe_rules.h"
 
 /* A group's N online probes each have an interval of at least N times this; likewise if offline. */
 #define PROBE_GROUP_GAP_MS 10

@@ -9,7 +9,7 @@
 #include "base/queue.h"
 #include "rules/ip.h"
 #include "rules/keys/check.h"
-#include "traffic/tenants/usage_counts.h"
+#include "traffic/model/catalog/usage_counts.h"
 
 #define PROBE_QUEUES_TENANT_PER_S 2000 /* Probes that one tenant may start in a second. */
 /* A probe with TLS, or by UDP from a listen address, counts this often in a tenant's rate limit. */

@@ -1,7 +1,7 @@
 #include "traffic/probes/probe_source.h"
 
 #include "base/log.h"
-#include "traffic/kernel/nfnetlink.h"
+#include "traffic/dataplane/netlink/nfnetlink.h"
 
 #include <errno.h>
 #include <linux/netfilter/nfnetlink.h>

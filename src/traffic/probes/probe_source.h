@@ -7,8 +7,8 @@
 #ifndef LBSTATE_TRAFFIC_PROBE_SOURCE_H
 #define LBSTATE_TRAFFIC_PROBE_SOURCE_H
 
+#include "traffic/model/catalog/probe_rules.h"
 #include "traffic/net/probe_target.h"
-#include "traffic/probes/probe_rules.h"
 
 /* The netlink socket that creates and deletes the flows. A zeroed struct is ready for use. */
 struct probe_translator {

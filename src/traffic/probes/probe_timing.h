@@ -17,7 +17,7 @@
 #ifndef LBSTATE_TRAFFIC_PROBE_TIMING_H
 #define LBSTATE_TRAFFIC_PROBE_TIMING_H
 
-#include "traffic/probes/probe_rules.h"
+#include "traffic/model/catalog/probe_rules.h"
 
 /* The longest wait of a UDP probe for an ICMP error. The error for failed ARP takes 3 s. */
 #define PROBE_SILENCE_MAX_MS 5000

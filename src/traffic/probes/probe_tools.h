@@ -3,12 +3,12 @@
 #define LBSTATE_TRAFFIC_PROBE_TOOLS_H
 
 #include "base/hash_table.h"
+#include "traffic/dataplane/host/detours.h"
 #include "traffic/probes/probe_connection.h"
 #include "traffic/probes/probe_queues.h"
-#include "traffic/probes/probe_source.h"
 #include "traffic/probes/probe_settings.h"
+#include "traffic/probes/probe_source.h"
 #include "traffic/probes/streams.h"
-#include "traffic/host/detours.h"
 
 #include <uv.h>
 

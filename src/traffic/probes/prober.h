@@ -6,8 +6,8 @@
 #ifndef LBSTATE_TRAFFIC_PROBER_H
 #define LBSTATE_TRAFFIC_PROBER_H
 
+#include "traffic/model/catalog/usage_counts.h"
 #include "traffic/probes/probe_state.h"
-#include "traffic/tenants/usage_counts.h"
 
 #include <uv.h>
 

@@ -16,8 +16,8 @@
 #ifndef LBSTATE_TRAFFIC_QUICK_PROBE_H
 #define LBSTATE_TRAFFIC_QUICK_PROBE_H
 
-#include "traffic/plan/condition.h"
-#include "traffic/probes/probe_rules.h"
+#include "traffic/model/catalog/probe_rules.h"
+#include "traffic/model/plan/condition.h"
 
 #define QUICK_PROBE_REST_MS 500 /* The shortest pause after a verdict or a pass. */
 

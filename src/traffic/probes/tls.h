@@ -10,7 +10,7 @@
 #define LBSTATE_TRAFFIC_TLS_H
 
 #include "base/buffer.h"
-#include "traffic/probes/probe_rules.h"
+#include "traffic/model/catalog/probe_rules.h"
 
 #include <uv.h>
 

@@ -1,10 +1,10 @@
 #include "test/simulation/failover/bgp.h"
 
-#include "test/simulation/failover/watch.h"
 #include "rules/traffic/traffic_body.h"
 #include "test/simulation/failover/exports.h"
+#include "test/simulation/failover/watch.h"
 #include "test/simulation/failover/wire.h"
-#include "traffic/bgp/peerings.h"
+#include "traffic/net/peerings.h"
 
 #include <string.h>
 

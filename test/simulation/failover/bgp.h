@@ -1,5 +1,5 @@
 /* bgp.h - each node's routing daemon, its session with the router of each uplink, and the routes that those
- * learn. It takes the place of bgp/peerings.c. The timers are those of contrib/bgp/bird.conf. */
+ * learn. It takes the place of net/peerings.c. The timers are those of contrib/bgp/bird.conf. */
 #ifndef LBSTATE_TEST_FAILOVER_BGP_H
 #define LBSTATE_TEST_FAILOVER_BGP_H
 

@@ -16,7 +16,7 @@ enum segment {
     SEGMENT_DATA,
     SEGMENT_FIN,
     SEGMENT_RESET,
-    SEGMENT_STRAY, /* The SYN-ACK of traffic/flows/resets.h. */
+    SEGMENT_STRAY, /* The SYN-ACK of traffic/dataplane/flows/resets.h. */
     /* A closed end's answer to that. Its sequence number is wrong, so it ends only a loose flow. */
     SEGMENT_STRAY_RESET,
 };

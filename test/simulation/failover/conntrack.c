@@ -1,12 +1,12 @@
 #include "test/simulation/failover/conntrack.h"
 
 #include "test/simulation/failover/kernel.h"
-#include "traffic/copies/copies.h"
-#include "traffic/failover/syn_pause.h"
-#include "traffic/flows/flow_batch.h"
-#include "traffic/flows/flow_hints.h"
-#include "traffic/flows/resets.h"
-#include "traffic/kernel/ruleset.h"
+#include "traffic/control/copies/copies.h"
+#include "traffic/dataplane/flows/flow_batch.h"
+#include "traffic/dataplane/flows/flow_hints.h"
+#include "traffic/dataplane/flows/resets.h"
+#include "traffic/dataplane/host/syn_pause.h"
+#include "traffic/dataplane/ruleset/ruleset.h"
 
 #include <assert.h>
 #include <linux/netfilter/nf_conntrack_tcp.h>

@@ -5,7 +5,7 @@
 #define LBSTATE_TEST_FAILOVER_CONNTRACK_H
 
 #include "test/simulation/failover/clients.h"
-#include "traffic/flows/flow_reader.h"
+#include "traffic/dataplane/flows/flow_reader.h"
 
 /* The kernel of NODE has no flows and no rules. */
 void conntrack_reset(const struct node *node);

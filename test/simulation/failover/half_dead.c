@@ -12,11 +12,11 @@
 #include "test/simulation/failover/rules.h"
 #include "test/simulation/failover/single.h"
 #include "test/simulation/failover/trials.h"
-#include "traffic/clients/judge.h"
-#include "traffic/core/vips.h"
-#include "traffic/failover/vip_failover.h"
-#include "traffic/health/reaction_rules.h"
-#include "traffic/health/reactions.h"
+#include "traffic/control/failover/vip_failover.h"
+#include "traffic/control/reactions/reactions.h"
+#include "traffic/control/vip/vips.h"
+#include "traffic/model/judge/judge.h"
+#include "traffic/model/judge/reaction_rules.h"
 
 #include <netinet/in.h>
 #include <sys/param.h>

@@ -1,5 +1,5 @@
 /* half_dead.h - samples of the clients for the real judge, which may cause a move or a diversion
- * (health/reactions.h). It takes the place of clients/client_watch.c, and has the rules for both. */
+ * (control/reactions/reactions.h). It takes the place of diagnosis/clients/client_watch.c, and has the rules for both. */
 #ifndef LBSTATE_TEST_FAILOVER_HALF_DEAD_H
 #define LBSTATE_TEST_FAILOVER_HALF_DEAD_H
 

@@ -6,12 +6,12 @@
 #include "test/simulation/failover/single.h"
 #include "test/simulation/failover/staging.h"
 #include "test/simulation/failover/wire.h"
-#include "traffic/floating/mute.h"
-#include "traffic/kernel/forwarding.h"
+#include "traffic/dataplane/forwarding/forwarding.h"
+#include "traffic/dataplane/host/mute.h"
 #include "traffic/link/frame_socket.h"
 #include "traffic/net/addresses.h"
-#include "traffic/net/subnet_routes.h"
 #include "traffic/net/inventory.h"
+#include "traffic/net/subnet_routes.h"
 
 #include <assert.h>
 #include <linux/rtnetlink.h>

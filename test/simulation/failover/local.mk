@@ -42,8 +42,8 @@ nodist_test_simulation_failover_with_empty_server_SOURCES = $(failover_program) 
 	test/simulation/failover/empty-server.c
 test_simulation_failover_with_empty_server_LDADD = $(failover_libraries)
 $(test_simulation_failover_with_empty_server_OBJECTS): $(client_header)
-test/simulation/failover/empty-server.c: src/traffic/core/controller.c test/simulation/failover/put-back.sh
-	$(failover_put_back) empty-server $(srcdir)/src/traffic/core/controller.c >$@.new && mv $@.new $@
+test/simulation/failover/empty-server.c: src/traffic/control/update/controller.c test/simulation/failover/put-back.sh
+	$(failover_put_back) empty-server $(srcdir)/src/traffic/control/update/controller.c >$@.new && mv $@.new $@
 CLEANFILES += test/simulation/failover/empty-server.c
 
 test_tools += test/simulation/failover/with-parting-offers
@@ -51,8 +51,8 @@ nodist_test_simulation_failover_with_parting_offers_SOURCES = $(failover_program
 	test/simulation/failover/parting-offers.c
 test_simulation_failover_with_parting_offers_LDADD = $(failover_libraries)
 $(test_simulation_failover_with_parting_offers_OBJECTS): $(client_header)
-test/simulation/failover/parting-offers.c: src/traffic/bgp/offers.c test/simulation/failover/put-back.sh
-	$(failover_put_back) parting-offers $(srcdir)/src/traffic/bgp/offers.c >$@.new && mv $@.new $@
+test/simulation/failover/parting-offers.c: src/traffic/control/bgp/offers.c test/simulation/failover/put-back.sh
+	$(failover_put_back) parting-offers $(srcdir)/src/traffic/control/bgp/offers.c >$@.new && mv $@.new $@
 CLEANFILES += test/simulation/failover/parting-offers.c
 
 test_tools += test/simulation/failover/with-unread-self-test
@@ -78,8 +78,8 @@ nodist_test_simulation_failover_with_hasty_takeover_SOURCES = $(failover_program
 	test/simulation/failover/hasty-takeover.c
 test_simulation_failover_with_hasty_takeover_LDADD = $(failover_libraries)
 $(test_simulation_failover_with_hasty_takeover_OBJECTS): $(client_header)
-test/simulation/failover/hasty-takeover.c: src/traffic/copies/moves.c test/simulation/failover/put-back.sh
-	$(failover_put_back) hasty-takeover $(srcdir)/src/traffic/copies/moves.c >$@.new && mv $@.new $@
+test/simulation/failover/hasty-takeover.c: src/traffic/control/copies/moves.c test/simulation/failover/put-back.sh
+	$(failover_put_back) hasty-takeover $(srcdir)/src/traffic/control/copies/moves.c >$@.new && mv $@.new $@
 CLEANFILES += test/simulation/failover/hasty-takeover.c
 
 test_tools += test/simulation/failover/with-unread-adoption
@@ -87,8 +87,8 @@ nodist_test_simulation_failover_with_unread_adoption_SOURCES = $(failover_progra
 	test/simulation/failover/unread-adoption.c
 test_simulation_failover_with_unread_adoption_LDADD = $(failover_libraries)
 $(test_simulation_failover_with_unread_adoption_OBJECTS): $(client_header)
-test/simulation/failover/unread-adoption.c: src/traffic/copies/moves.c test/simulation/failover/put-back.sh
-	$(failover_put_back) unread-adoption $(srcdir)/src/traffic/copies/moves.c >$@.new && mv $@.new $@
+test/simulation/failover/unread-adoption.c: src/traffic/control/copies/moves.c test/simulation/failover/put-back.sh
+	$(failover_put_back) unread-adoption $(srcdir)/src/traffic/control/copies/moves.c >$@.new && mv $@.new $@
 CLEANFILES += test/simulation/failover/unread-adoption.c
 
 test_tools += test/simulation/failover/with-unprobed-contest
@@ -96,8 +96,8 @@ nodist_test_simulation_failover_with_unprobed_contest_SOURCES = $(failover_progr
 	test/simulation/failover/unprobed-contest.c
 test_simulation_failover_with_unprobed_contest_LDADD = $(failover_libraries)
 $(test_simulation_failover_with_unprobed_contest_OBJECTS): $(client_header)
-test/simulation/failover/unprobed-contest.c: src/traffic/copies/moves.c test/simulation/failover/put-back.sh
-	$(failover_put_back) unprobed-contest $(srcdir)/src/traffic/copies/moves.c >$@.new && mv $@.new $@
+test/simulation/failover/unprobed-contest.c: src/traffic/control/copies/moves.c test/simulation/failover/put-back.sh
+	$(failover_put_back) unprobed-contest $(srcdir)/src/traffic/control/copies/moves.c >$@.new && mv $@.new $@
 CLEANFILES += test/simulation/failover/unprobed-contest.c
 
 test_tools += test/simulation/failover/with-doubting-stand-in
@@ -105,8 +105,8 @@ nodist_test_simulation_failover_with_doubting_stand_in_SOURCES = $(failover_prog
 	test/simulation/failover/doubting-stand-in.c
 test_simulation_failover_with_doubting_stand_in_LDADD = $(failover_libraries)
 $(test_simulation_failover_with_doubting_stand_in_OBJECTS): $(client_header)
-test/simulation/failover/doubting-stand-in.c: src/traffic/failover/vip_failover.c test/simulation/failover/put-back.sh
-	$(failover_put_back) doubting-stand-in $(srcdir)/src/traffic/failover/vip_failover.c >$@.new && mv $@.new $@
+test/simulation/failover/doubting-stand-in.c: src/traffic/control/failover/vip_failover.c test/simulation/failover/put-back.sh
+	$(failover_put_back) doubting-stand-in $(srcdir)/src/traffic/control/failover/vip_failover.c >$@.new && mv $@.new $@
 CLEANFILES += test/simulation/failover/doubting-stand-in.c
 
 test_tools += test/simulation/failover/with-lasting-diversion
@@ -114,8 +114,8 @@ nodist_test_simulation_failover_with_lasting_diversion_SOURCES = $(failover_prog
 	test/simulation/failover/lasting-diversion.c
 test_simulation_failover_with_lasting_diversion_LDADD = $(failover_libraries)
 $(test_simulation_failover_with_lasting_diversion_OBJECTS): $(client_header)
-test/simulation/failover/lasting-diversion.c: src/traffic/health/reactions.c test/simulation/failover/put-back.sh
-	$(failover_put_back) lasting-diversion $(srcdir)/src/traffic/health/reactions.c >$@.new && mv $@.new $@
+test/simulation/failover/lasting-diversion.c: src/traffic/control/reactions/reactions.c test/simulation/failover/put-back.sh
+	$(failover_put_back) lasting-diversion $(srcdir)/src/traffic/control/reactions/reactions.c >$@.new && mv $@.new $@
 CLEANFILES += test/simulation/failover/lasting-diversion.c
 
 FAILOVER_SEEDS = 10000

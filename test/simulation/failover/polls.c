@@ -3,8 +3,8 @@
 #include "base/clock.h"
 #include "test/simulation/failover/clients.h"
 #include "test/simulation/failover/store.h"
-#include "traffic/copies/copies.h"
-#include "traffic/core/vips.h"
+#include "traffic/control/copies/copies.h"
+#include "traffic/control/vip/vips.h"
 
 #include <sys/param.h>
 

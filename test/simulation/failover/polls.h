@@ -1,5 +1,5 @@
 /* polls.h - the RPC `flows`, by which each lbtrafficd fetches the others' flows. It takes the place of
- * traffic/copies/sync_peers.c, and of the two lbstated that relay a request. */
+ * traffic/control/session/sync_peers.c, and of the two lbstated that relay a request. */
 #ifndef LBSTATE_TEST_FAILOVER_POLLS_H
 #define LBSTATE_TEST_FAILOVER_POLLS_H
 

@@ -1,4 +1,4 @@
-/* reader.h - runs the requests of traffic/flows/flow_reader.h, whose place it takes. A request takes
+/* reader.h - runs the requests of traffic/dataplane/flows/flow_reader.h, whose place it takes. A request takes
  * effect in one moment, and its result may come later. */
 #ifndef LBSTATE_TEST_FAILOVER_READER_H
 #define LBSTATE_TEST_FAILOVER_READER_H

@@ -1,7 +1,7 @@
 #include "test/simulation/failover/relay.h"
 
-#include "traffic/failover/syn_pause.h"
-#include "traffic/failover/syn_relay.h"
+#include "traffic/control/session/syn_relay.h"
+#include "traffic/dataplane/host/syn_pause.h"
 
 #define LINGER_MS 150 /* After the last move. */
 

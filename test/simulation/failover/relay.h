@@ -1,5 +1,5 @@
 /* relay.h - notes which addresses of a node that shuts down have moved. It takes the place of
- * traffic/failover/syn_relay.c, but passes no SYNs on; the clients repeat them. */
+ * traffic/control/session/syn_relay.c, but passes no SYNs on; the clients repeat them. */
 #ifndef LBSTATE_TEST_FAILOVER_RELAY_H
 #define LBSTATE_TEST_FAILOVER_RELAY_H
 

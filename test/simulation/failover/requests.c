@@ -1,10 +1,10 @@
-/* The requests of an lbtrafficd to its lbstated. It takes the place of traffic/session/caller.c. */
+/* The requests of an lbtrafficd to its lbstated. It takes the place of traffic/control/session/caller.c. */
 #include "base/clock.h"
 #include "test/simulation/failover/daemon.h"
 #include "test/simulation/failover/leader.h"
 #include "test/simulation/failover/status.h"
 #include "test/simulation/failover/store.h"
-#include "traffic/session/session.h"
+#include "traffic/control/session/session.h"
 
 #include <assert.h>
 #include <stdlib.h>

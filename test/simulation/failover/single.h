@@ -3,7 +3,7 @@
 #define LBSTATE_TEST_FAILOVER_SINGLE_H
 
 #include "test/simulation/failover/world.h"
-#include "traffic/plan/plan.h"
+#include "traffic/model/plan/plan.h"
 
 #define SINGLE_PORT 82 /* It has both backends. */
 

@@ -6,7 +6,7 @@
 #include "test/simulation/failover/single.h"
 #include "test/simulation/failover/watch.h"
 #include "test/simulation/failover/wire.h"
-#include "traffic/selftest/trials.h"
+#include "traffic/diagnosis/selftest/trials.h"
 
 #include <stdlib.h>
 

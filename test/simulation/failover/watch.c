@@ -6,7 +6,7 @@
 #include "test/simulation/failover/half_dead.h"
 #include "test/simulation/failover/single.h"
 #include "test/simulation/failover/store.h"
-#include "traffic/session/follower.h"
+#include "traffic/control/session/follower.h"
 
 #include <inttypes.h>
 #include <stdio.h>

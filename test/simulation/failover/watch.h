@@ -1,4 +1,4 @@
-/* watch.h - the watches of an lbtrafficd. It takes the place of traffic/session/follower.c, and writes the
+/* watch.h - the watches of an lbtrafficd. It takes the place of traffic/control/session/follower.c, and writes the
  * lines that the real client/collector.c reads. */
 #ifndef LBSTATE_TEST_FAILOVER_WATCH_H
 #define LBSTATE_TEST_FAILOVER_WATCH_H

@@ -2,7 +2,7 @@
 #ifndef LBSTATE_TEST_UNIT_TRAFFIC_FLOW_RECORDS_H
 #define LBSTATE_TEST_UNIT_TRAFFIC_FLOW_RECORDS_H
 
-#include "traffic/flows/flow_table.h"
+#include "traffic/dataplane/flows/flow_table.h"
 
 #include <linux/netfilter/nf_conntrack_tcp.h>
 #include <netinet/in.h>

@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 #include "test/lib/cmocka_all.h"
-#include "traffic/host/host_commands.h"
+#include "traffic/diagnosis/host/host_commands.h"
 
 #include "test/unit/traffic/plan_fixture.h"
 #include <errno.h>

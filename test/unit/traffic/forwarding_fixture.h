@@ -5,7 +5,7 @@
 #ifndef LBSTATE_TEST_UNIT_FORWARDING_FIXTURE_H
 #define LBSTATE_TEST_UNIT_FORWARDING_FIXTURE_H
 
-#include "traffic/kernel/forwarding.h"
+#include "traffic/dataplane/forwarding/forwarding.h"
 
 enum host { NODE, CLIENTS, SERVERS, HOST_MAX };
 

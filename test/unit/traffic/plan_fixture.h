@@ -3,7 +3,7 @@
 #define LBSTATE_TEST_PLAN_FIXTURE_H
 
 #include "base/buffer.h"
-#include "traffic/plan/plan.h"
+#include "traffic/model/plan/plan.h"
 
 #include <assert.h>
 

@@ -2,8 +2,8 @@
 
 #include "client/collector.h"
 #include "test/lib/cmocka_all.h"
-#include "traffic/core/controller.h"
-#include "traffic/session/reports.h"
+#include "traffic/control/session/reports.h"
+#include "traffic/control/update/controller.h"
 
 #include <string.h>
 

@@ -4,9 +4,9 @@
 #define LBSTATE_TEST_TRAFFIC_WATCH_H
 
 #include "test/unit/traffic/traffic_world.h"
-#include "traffic/bgp/advertisement.h"
-#include "traffic/core/vips.h"
-#include "traffic/failover/vip_failover.h"
+#include "traffic/control/bgp/advertisement.h"
+#include "traffic/control/failover/vip_failover.h"
+#include "traffic/control/vip/vips.h"
 
 #define VIP    "192.0.2.80"
 #define MINE   "'member_id':1"

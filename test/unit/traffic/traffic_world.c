@@ -1,7 +1,7 @@
 #include "test/unit/traffic/traffic_world.h"
 
 #include "test/lib/cmocka_all.h"
-#include "traffic/health/second_try.h"
+#include "traffic/control/reactions/second_try.h"
 #include "traffic/net/sockets.h"
 
 #include <inttypes.h>

@@ -3,10 +3,10 @@
 #ifndef LBSTATE_TEST_TRAFFIC_WORLD_H
 #define LBSTATE_TEST_TRAFFIC_WORLD_H
 
-#include "traffic/bgp/offers.h"
-#include "traffic/health/target_routes.h"
-#include "traffic/host/host_readings.h"
-#include "traffic/kernel/forwarding.h"
+#include "traffic/control/bgp/offers.h"
+#include "traffic/control/health/target_routes.h"
+#include "traffic/dataplane/firewall/host_readings.h"
+#include "traffic/dataplane/forwarding/forwarding.h"
 #include "traffic/link/link.h"
 #include "traffic/net/addresses.h"
 #include "traffic/net/subnet_routes.h"

@@ -2,8 +2,8 @@
 #include "test/unit/traffic/traffic_world.h"
 
 #include "test/lib/cmocka_all.h"
-#include "traffic/bgp/uplinks.h"
 #include "traffic/net/protected_addresses.h"
+#include "traffic/net/uplinks.h"
 
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address)
 {

@@ -1,8 +1,8 @@
 #include "test/unit/traffic/vips_fixture.h"
 
-#include "traffic/core/controller.h"
-#include "traffic/core/report_lists.h"
-#include "traffic/session/reports.h"
+#include "traffic/control/session/reports.h"
+#include "traffic/control/update/controller.h"
+#include "traffic/control/vip/report_lists.h"
 
 void start_as(const char *holder, const char *record)
 {

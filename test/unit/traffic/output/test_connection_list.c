@@ -2,8 +2,8 @@
 #include "base/json_read.h"
 #include "base/traffic_rpc.h"
 #include "test/lib/cmocka_all.h"
-#include "traffic/direct/audit.h"
-#include "traffic/direct/direct.h"
+#include "traffic/dataplane/sync/audit.h"
+#include "traffic/dataplane/direct/direct.h"
 #include "traffic/output/connection_list.h"
 
 #include <arpa/inet.h>

@@ -1,0 +1,124 @@
+#include "traffic/dataplane/nat/waiting_targets.h"
+
+#include "traffic/dataplane/nat/nat.h"
+#include "traffic/dataplane/netlink/sets.h"
+
+#include <netinet/in.h>
+#include <string.h>
+
+struct reader {
+    bool is_direct;
+    void (*visit)(void *data, const struct waiting_target *waiting);
+    void *data;
+};
+
+static uint16_t get_port(const uint8_t *bytes)
+{
+    return (uint16_t)(bytes[0] << 8 | bytes[1]);
+}
+
+static void read_element(void *data, const struct raw_element *element)
+{
+    const struct reader *reader = data;
+    struct waiting_target waiting = {.address.family = element->family,
+                                     .target.family = element->family,
+                                     .is_direct = reader->is_direct};
+    size_t size = element->family == 4 ? 4 : 16;
+    const uint8_t *bytes = element->key;
+
+    if (element->key_size != size + 8 + (reader->is_direct ? 0 : size)) {
+        return;
+    }
+    memcpy(waiting.address.bytes, bytes, size);
+    waiting.port = get_port(bytes + size);
+    bytes += size + 4;
+    if (reader->is_direct) {
+        memcpy(&waiting.target_id, bytes, sizeof waiting.target_id);
+    } else {
+        memcpy(waiting.target.bytes, bytes, size);
+        waiting.target_port = get_port(bytes + size);
+    }
+    if (element->left_ms < WAITING_TARGETS_MEMORY_MS) {
+        waiting.waited_ms = (uint32_t)(WAITING_TARGETS_MEMORY_MS - element->left_ms);
+    }
+    reader->visit(reader->data, &waiting);
+}
+
+int waiting_targets_read(struct mnl_socket *socket, bool is_direct,
+                         void (*visit)(void *data, const struct waiting_target *waiting),
+                         void *data, struct error *error)
+{
+    return sets_read_raw(socket, is_direct, "doubted", read_element,
+                         &(struct reader){is_direct, visit, data}, error);
+}
+
+static void add_unanswered(void *data, const struct raw_element *element)
+{
+    const size_t size = element->family == 4 ? 4 : 16;
+    struct flow key = {.protocol = IPPROTO_TCP,
+                       .client.family = element->family,
+                       .address.family = element->family};
+
+    if (element->key_size == 2 * (size + 4)) {
+        memcpy(key.address.bytes, element->key, size);
+        key.port = get_port(element->key + size);
+        memcpy(key.client.bytes, element->key + size + 4, size);
+        key.client_port = get_port(element->key + 2 * size + 4);
+        buffer_append(data, &key, sizeof key);
+    }
+}
+
+int waiting_targets_list_unanswered(struct buffer *out, struct error *error)
+{
+    struct mnl_socket *socket = NULL;
+    int code = nfnetlink_open(&socket, error);
+
+    if (code == ERROR_NONE) {
+        code = sets_read_raw(socket, false, "unanswered", add_unanswered, out, error);
+    }
+    nfnetlink_close(socket);
+    return code == ERROR_NONE && buffer_failed(out) ? error_no_memory(error) : code;
+}
+
+size_t waiting_targets_get_size(enum waiting_set set)
+{
+    return set <= WAITING_SET_DIRECT_TARGETS ? WAITING_TARGETS_MAX : WAITING_TARGETS_SET_MAX;
+}
+
+struct visitor {
+    void (*visit)(void *data, const struct ip *address);
+    void *data;
+};
+
+static void visit_address(void *data, const struct raw_element *element)
+{
+    const struct visitor *visitor = data;
+    struct ip address = {.family = element->family};
+
+    if (element->key_size >= ip_size(&address)) {
+        memcpy(address.bytes, element->key, ip_size(&address));
+        visitor->visit(visitor->data, &address);
+    }
+}
+
+int waiting_targets_visit_set(enum waiting_set set, int family,
+                              void (*visit)(void *data, const struct ip *address), void *data,
+                              struct error *error)
+{
+    static const char *const names[WAITING_SETS] = {[WAITING_SET_TARGETS] = "doubted",
+                                                    [WAITING_SET_DIRECT_TARGETS] = "doubted",
+                                                    [WAITING_SET_UNANSWERED] = "unanswered",
+                                                    [WAITING_SET_HIDDEN] = "hidden",
+                                                    [WAITING_SET_OPEN_PORTS] = "open"};
+    const struct set_name name = {set == WAITING_SET_DIRECT_TARGETS, names[set], family};
+    const bool is_enough = false;
+    struct mnl_socket *socket = NULL;
+    int code = nfnetlink_open(&socket, error);
+
+    if (code == ERROR_NONE) {
+        code = sets_dump(&socket, name, visit_address, &(struct visitor){visit, data}, &is_enough,
+                         error);
+    }
+    nfnetlink_close(socket);
+    return sets_allow_missing(code, error);
+}
