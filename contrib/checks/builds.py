@@ -26,8 +26,9 @@ SANITIZERS = {"gcc": "no", "asan": "address,undefined", "tsan": "thread"}
 # so they aren't optimized. gcc still optimizes all of src/, for its warnings.
 COLD_TESTS = ("test/golden", "test/integration", "test/unit")
 COLD_SOURCES = ("src/api/cluster", "src/client", "src/cluster", "src/ctl", "src/daemon",
-                "src/traffic/bgp", "src/traffic/host", "src/traffic/ondemand",
-                "src/traffic/selftest")
+                "src/traffic/control/bgp", "src/traffic/dataplane/firewall",
+                "src/traffic/diagnosis/host", "src/traffic/diagnosis/ondemand",
+                "src/traffic/diagnosis/selftest")
 # make's patterns of the test tools that no test of CI's core runs.
 LATER_TOOLS = ("bench/%", "test/torture/%", "test/upgrade/%", "test/traffic/%",
                "test/simulation/failover/with-%")

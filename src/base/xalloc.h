@@ -9,8 +9,9 @@
 
 #include <stddef.h>
 
-/* Sets how xalloc_die() ends the process on the main thread. END must not return, and must not use
- * this file. With NULL, as at the start, it prints "Out of memory" and exits with status 1. */
+/* Sets how xalloc_die() ends the process on the main thread. END must not return. If it uses this
+ * file, it may be called again.
+ * With NULL, as at the start, it prints "Out of memory" and exits with status 1. */
 void xalloc_set_end(void (*end)(void *data), void *data);
 
 /* Ends the process. On any thread but the main one, it prints "Out of memory" and calls _exit(1). */

@@ -108,11 +108,11 @@ def test_all_runs_each_test_with_the_sanitizer_and_the_engines_of_the_plan(check
         assert not has_both or "gcc" in names and names & {"asan-dqlite", "gcc-dqlite"}, test
 
 
-def test_each_folder_of_lbtrafficd_has_real_traffic_under_the_sanitizer(checks):
+def test_each_floor_of_lbtrafficd_has_real_traffic_under_the_sanitizer(checks):
     tests = folders.matching([job.test for job in checks.in_build("asan-dqlite")], ["traffic/*"])
     table = folders.read_table()
-    assert [name for name in folders.with_subfolders(table, "traffic")
-            if not folders.matching(tests, table[name])] == []
+    floors = [name for name in folders.with_subfolders(table, "traffic") if name.count("/") == 1]
+    assert floors and [name for name in floors if not folders.matching(tests, table[name])] == []
 
 
 def test_each_case_of_the_kernels_runs(checks):

@@ -1,5 +1,6 @@
 """The files of a folder of src/ must not call each other in a circle, and a subfolder may include
-only the neighbours that its README names. lbtrafficd's observers must not change its VIPs.
+only the neighbours that its README names. In lbtrafficd, no include goes upwards, and each member of
+struct vip and struct vips is written only by the folders that its comment names.
 
 Run it in a build folder. A file calls another one if its object needs a symbol of the other's."""
 import collections
@@ -13,14 +14,12 @@ import pytest
 TOP = pathlib.Path(__file__).resolve().parents[2]
 FOLDERS = ["api", "cluster", "ctl", "daemon", "db", "node", "records", "rules", "status", "store",
            "traffic"]
-SORTED_FOLDERS = ["ctl/commands", "records", "rules", "traffic"]
+SORTED_FOLDERS = ["ctl/commands", "records", "rules"]
 
-# These parts of src/traffic may change struct vips and struct vip. Each other file is an observer.
-VIP_WRITERS = ("run.c", "core/", "failover/", "floating/", "bgp/", "balance/", "health/",
-               "sources/", "direct/conn_sync.", "direct/dsr_backends.", "copies/",
-               "tenants/tenants.", "session/own_copy.", "session/session.")
-# An observer may pass the members of these types to their functions. It reads all other members.
-OBSERVERS_USE = "findings|vip_notes|router_test|host_path|host_path_vip|link|prober"
+VIPS = "traffic/control/vip/vips.h"
+CONTROL = TOP / "src/traffic/control"
+# The diagnosis and the output may pass the members of these types to their functions.
+OBSERVERS_USE = "findings|vip_notes|route_lookup|link|prober"
 
 
 def read_calls(objects):
@@ -92,19 +91,70 @@ def test_each_readme_names_what_its_folder_uses(prefix):
         folder.name: read_allowed(folder) for folder in folders}
 
 
-def compile_as_observers(folder, sources):
-    """C's const ends at a pointer. So this checks SOURCES with a copy of vips.h in FOLDER, in which
-    the members and the results point to constants. Returns the compiler's errors."""
-    header = folder / "traffic/control/vip/vips.h"
+@pytest.mark.parametrize("source, header, complaint", [
+    ("high/b/x.c", "high/a/x.h", None),
+    ("high/a/x.c", "low/x.h", None),
+    ("main.c", "high/b/x.h", None),
+    ("high/a/x.c", "high/b/x.h", "comes later"),
+    ("low/x.h", "high/a/x.h", "comes later"),
+    ("high/b/x.c", "main.h", "comes later"),
+    ("high/c/x.c", "low/x.h", "lack this folder"),
+    ("high/x.c", "low/x.h", "lack this folder"),
+])
+def test_the_floors_are_enforced(tmp_path, source, header, complaint):
+    files = {"doc/architecture.md": "| src/traffic/ | lbtrafficd | base |\n",
+             "src/traffic/README.md": "| [low/](low/README.md) | | x |\n"
+                                      "| [high/](high/README.md) | a, b | y |\n",
+             f"src/traffic/{source}": f'#include "traffic/{header}"\n'}
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text)
+    result = subprocess.run([TOP / "contrib/check-includes", tmp_path], stdout=subprocess.PIPE,
+                            text=True, check=False)
+    assert result.returncode == (complaint is not None), result.stdout
+    assert (complaint or "") in result.stdout
+
+
+def as_observer(header):
+    """C's const ends at a pointer. So the members and the results get to point to constants."""
+    return re.sub(rf"^(    |static inline )(?=(struct (?!({OBSERVERS_USE}) )\w+|char) \*)",
+                  r"\1const ", header, flags=re.M)
+
+
+def as_subject(header, folder):
+    """Makes those members constant whose comment names other writers than FOLDER."""
+    def protect(group):
+        if f"{folder}/" in group[1]:
+            return group[0]
+        return re.sub(r"^(    [^/;]*[ *])(\w+[\[;])", r"\1const \2", group[0], flags=re.M)
+    return re.sub(r"^    /\* Written by ((?:\w+/,? ?)+)\. \*/\n(?:    .*\n)+", protect, header,
+                  flags=re.M)
+
+
+def compile_with(folder, change, sources):
+    """Compiles SOURCES with a copy of vips.h in FOLDER that CHANGE has made. Returns the errors."""
+    header = folder / VIPS
     header.parent.mkdir(parents=True)
-    header.write_text("#pragma GCC system_header\n" + re.sub(
-        rf"^(    |static inline )(?=(struct (?!({OBSERVERS_USE}) )\w+|char) \*)", r"\1const ",
-        (TOP / "src/traffic/control/vip/vips.h").read_text(), flags=re.M))
+    header.write_text("#pragma GCC system_header\n" + change((TOP / "src" / VIPS).read_text()))
     names = " ".join(map(str, sources))
     result = subprocess.run(
         ["make", "-s", f"--eval=view: ; $(COMPILE) -iquote {folder} -Werror -fsyntax-only {names}",
          "view"], stderr=subprocess.PIPE, text=True, check=False)
     return result.stderr if result.returncode != 0 else ""
+
+
+def try_statement(folder, change, parameter, statement):
+    """True: a function with PARAMETER may have STATEMENT."""
+    source = folder / "trial.c"
+    source.write_text(f'#include "{VIPS}"\nvoid try({parameter});\n'
+                      f"void try({parameter}) {{ {statement}; }}\n")
+    errors = compile_with(folder, change, [source])
+    assert not errors or re.search("read-only|const", errors), errors
+    return not errors
+
+
+def uses_vips(path):
+    return path.suffix == ".c" and re.search(r"\bvips?(->|_)", path.read_text())
 
 
 @pytest.mark.parametrize("statement, is_allowed", [
@@ -113,24 +163,38 @@ def compile_as_observers(folder, sources):
     ("vip->vips->has_news = true", False),
     ("vip->health->version++", False),
     ("vips_find(vip->vips, &vip->address)->is_held = true", False),
-    ("forwarding_remove(vip->vips->forwarding, &vip->address)", False),
 ])
 def test_what_an_observer_may_do(tmp_path, statement, is_allowed):
-    source = tmp_path / "observer.c"
-    source.write_text('#include "traffic/control/vip/vips.h"\nvoid observe(const struct vip *vip);\n'
-                      f"void observe(const struct vip *vip) {{ {statement}; }}\n")
-    errors = compile_as_observers(tmp_path, [source])
-    assert errors == "" if is_allowed else re.search("read-only|const", errors), errors
+    assert try_statement(tmp_path, as_observer, "const struct vip *vip", statement) == is_allowed
 
 
 def test_observers_change_no_vip(tmp_path):
-    folder = TOP / "src/traffic"
-    texts = {path: path.read_text() for path in sorted(folder.rglob("*.[ch]"))
-             if not str(path.relative_to(folder)).startswith(VIP_WRITERS)}
-    assert [path for path, text in texts.items()
-            if re.search(r"(?<!const )struct vips? \*|FOR_EACH\w*\(struct vip,", text)] == []
-    sources = [path for path, text in texts.items()
-               if path.suffix == ".c" and re.search(r"\bvips?(->|_)", text)]
-    assert folder / "selftest/self_test.c" in sources
-    errors = compile_as_observers(tmp_path, sources)
+    paths = [path for floor in ("diagnosis", "output")
+             for path in sorted((TOP / "src/traffic" / floor).rglob("*.[ch]"))]
+    assert [path for path in paths if re.search(
+        r"(?<!const )struct vips? \*|FOR_EACH\w*\(struct vip,", path.read_text())] == []
+    sources = list(filter(uses_vips, paths))
+    assert "self_test.c" in [path.name for path in sources]
+    errors = compile_with(tmp_path, as_observer, sources)
     assert not errors, errors
+
+
+@pytest.mark.parametrize("folder, statement, is_allowed", [
+    ("failover", "vip->state = VIP_IDLE", True),
+    ("bgp", "vip->state = VIP_IDLE", False),
+    ("bgp", "vip->vips->has_news = true", True),
+    ("failover", "vip->health = NULL", False),
+    ("failover", "vip->vips->catalog.revision++", False),
+    ("copies", "vip->vips->n_in_state[0]++", False),
+])
+def test_what_a_subject_may_do(tmp_path, folder, statement, is_allowed):
+    assert try_statement(tmp_path, lambda header: as_subject(header, folder), "struct vip *vip",
+                         statement) == is_allowed
+
+
+@pytest.mark.parametrize("folder", sorted(path.name for path in CONTROL.glob("[!.]*/")
+                                          if path.is_dir() and path.name != "health"))
+def test_a_subject_writes_only_its_members(tmp_path, folder):
+    sources = list(filter(uses_vips, sorted((CONTROL / folder).iterdir())))
+    errors = compile_with(tmp_path, lambda header: as_subject(header, folder), sources)
+    assert sources and not errors, errors

@@ -84,7 +84,7 @@ struct gateways {
     bool (*has_served)(void *data, const struct gateway *gateway, unsigned age_ms);
 
     struct gateway *all; /* A linked list, or NULL. Read-only. */
-    bool has_changed;    /* The findings about gateways need an update. core/vips.c clears it. */
+    bool has_changed;    /* The findings about gateways need an update. The owner clears it. */
 
     /* Private. */
     unsigned n_turns;

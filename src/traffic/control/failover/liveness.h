@@ -11,7 +11,7 @@
 struct liveness {
     struct liveness_group *groups; /* A linked list, or NULL. Read-only. */
 
-    /* How much longer than FAILOVER_SILENT_MS the leader waits for a holder. Set by core/. */
+    /* How much longer than FAILOVER_SILENT_MS the leader waits for a holder. Set by update/. */
     unsigned extra_failover_ms;
 
     bool has_changed; /* Private. */

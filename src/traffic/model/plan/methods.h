@@ -1,5 +1,5 @@
 /* methods.h - the balancing methods, which are the values of traffic.balance. A method is a struct
- * of pure functions. Only balance/ names a method; other folders use that struct or the plan. */
+ * of pure functions. Only methods.c names a method; other files use that struct or the plan. */
 #ifndef LBSTATE_TRAFFIC_METHODS_H
 #define LBSTATE_TRAFFIC_METHODS_H
 
