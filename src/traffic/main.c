@@ -2,7 +2,6 @@
 #include "base/log_queue.h"
 #include "base/stop_limit.h"
 #include "lbstate/lbstate.h"
-#include "rules/traffic/traffic_body.h"
 #include "traffic/diagnosis/host/host_commands.h"
 #include "traffic/dataplane/host/own_forwarding.h"
 #include "traffic/lock.h"

@@ -1,6 +1,5 @@
 #include "traffic/link/link.h"
 
-#include "base/clock.h"
 #include "base/xalloc.h"
 #include "traffic/link/link_internal.h"
 

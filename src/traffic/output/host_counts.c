@@ -1,6 +1,5 @@
 #include "traffic/output/host_counts.h"
 
-#include "base/xalloc.h"
 #include "entity/rpc_body.mapper.h"
 #include "traffic/control/bgp/advertisement.h"
 #include "traffic/model/plan/diversion.h"

@@ -3,14 +3,12 @@
 #include "base/log.h"
 #include "base/traffic_rpc.h"
 #include "base/xalloc.h"
-#include "traffic/control/bgp/advertisement.h"
 #include "traffic/control/tenants/tenants.h"
 #include "traffic/control/vip/flow_sync.h"
 #include "traffic/control/vip/vip_rules.h"
 #include "traffic/dataplane/direct/direct.h"
 #include "traffic/dataplane/forwarding/forwarding.h"
 #include "traffic/dataplane/nat/nat.h"
-#include "traffic/dataplane/sync/removed_targets.h"
 #include "traffic/dataplane/sync/round.h"
 
 #include <assert.h>

@@ -2,7 +2,6 @@
 
 #include "traffic/control/failover/vip_failover.h"
 #include "traffic/control/sources/source_pools.h"
-#include "traffic/control/vip/vip_rules.h"
 
 #include <string.h>
 

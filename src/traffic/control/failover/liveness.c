@@ -2,7 +2,6 @@
 
 #include "base/xalloc.h"
 #include "rules/traffic/failover.h"
-#include "rules/traffic/traffic_body.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,6 @@
 #include "traffic/control/failover/vip_failover.h"
 #include "traffic/control/floating/floats.h"
 #include "traffic/control/health/health_report.h"
-#include "traffic/control/vip/report_lists.h"
 #include "traffic/control/vip/vip_rules.h"
 
 static void write_refusal(struct json_writer *w, const struct vip *vip, enum refusal_code code,

@@ -6,7 +6,6 @@
 #include "traffic/control/failover/vip_failover.h"
 #include "traffic/control/session/reports.h"
 #include "traffic/control/update/controller.h"
-#include "traffic/control/vip/report_lists.h"
 #include "traffic/control/vip/vip_rules.h"
 
 #include <sys/param.h>

@@ -7,7 +7,6 @@
 #include "traffic/control/copies/copies.h"
 #include "traffic/control/direct/mtu_relay.h"
 #include "traffic/control/vip/flow_sync.h"
-#include "traffic/control/vip/vip_rules.h"
 #include "traffic/dataplane/direct/note.h"
 #include "traffic/dataplane/forwarding/forwarding.h"
 #include "traffic/dataplane/netlink/nfnetlink.h"

@@ -2,7 +2,6 @@
 
 #include "rules/keys/mode.h"
 #include "traffic/control/failover/vip_failover.h"
-#include "traffic/control/vip/vip_rules.h"
 #include "traffic/model/plan/methods.h"
 
 /* As vip_facts_find_owner(), without the addresses of this node. */

@@ -2,7 +2,6 @@
 
 #include "base/random.h"
 #include "base/xalloc.h"
-#include "traffic/dataplane/nat/port_reuse.h"
 
 #include <assert.h>
 #include <linux/netfilter/nf_conntrack_tcp.h>

@@ -7,7 +7,6 @@
 #include "traffic/dataplane/direct/too_big.h"
 #include "traffic/dataplane/nat/port_reuse.h"
 #include "traffic/dataplane/netlink/sets.h"
-#include "traffic/dataplane/ruleset/ruleset.h"
 #include "traffic/dataplane/ruleset/service_elements.h"
 #include "traffic/model/plan/diversion.h"
 

@@ -8,7 +8,6 @@
 #include "traffic/dataplane/netlink/nfnetlink.h"
 #include "traffic/dataplane/samples/attempts.h"
 #include "traffic/diagnosis/host/host_path.h"
-#include "traffic/diagnosis/host/obstacles.h"
 #include "traffic/diagnosis/ports/router_reports.h"
 #include "traffic/net/route_lookup.h"
 

@@ -3,7 +3,6 @@
 
 #include "base/xalloc.h"
 #include "traffic/control/floating/floats.h"
-#include "traffic/diagnosis/host/obstacles.h"
 
 #include <netinet/in.h>
 #include <stdlib.h>

@@ -2,7 +2,6 @@
 
 #include "base/clock.h"
 #include "base/free_on_close.h"
-#include "base/xalloc.h"
 #include "entity/rpc_body.mapper.h"
 #include "traffic/control/bgp/advertisement.h"
 #include "traffic/control/failover/vip_failover.h"

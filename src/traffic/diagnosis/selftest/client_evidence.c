@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "traffic/control/failover/vip_failover.h"
-#include "traffic/control/vip/vip_rules.h"
 #include "traffic/dataplane/netlink/nfnetlink.h"
 #include "traffic/diagnosis/host/host_path.h"
 #include "traffic/diagnosis/selftest/trial_plan.h"
