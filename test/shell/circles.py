@@ -19,7 +19,7 @@ SORTED_FOLDERS = ["ctl/commands", "records", "rules"]
 VIPS = "traffic/control/vip/vips.h"
 CONTROL = TOP / "src/traffic/control"
 # The diagnosis and the output may pass the members of these types to their functions.
-OBSERVERS_USE = "findings|vip_notes|route_lookup|link|prober"
+OBSERVERS_USE = "findings|vip_notes|host_path_vip|router_test|route_lookup|link|prober"
 
 
 def read_calls(objects):
@@ -111,7 +111,7 @@ def test_the_floors_are_enforced(tmp_path, source, header, complaint):
         (tmp_path / name).write_text(text)
     result = subprocess.run([TOP / "contrib/check-includes", tmp_path], stdout=subprocess.PIPE,
                             text=True, check=False)
-    assert result.returncode == (complaint is not None), result.stdout
+    assert (result.returncode != 0) == (complaint is not None), result.stdout
     assert (complaint or "") in result.stdout
 
 

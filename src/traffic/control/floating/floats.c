@@ -230,6 +230,11 @@ bool floats_is_ready(const struct vip *vip)
            floating->suffices || floating->grace_end_us != 0;
 }
 
+void floats_hurry(const struct vip *vip)
+{
+    own_service_hurry(&vip->floating->service);
+}
+
 bool floats_passes(const struct vip *vip)
 {
     return vip->floating->passes;

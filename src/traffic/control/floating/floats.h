@@ -57,10 +57,7 @@ static inline bool vip_is_floating(const struct vip *vip)
 }
 
 /* Sends the next probe of a floating VIP's health check at once. The diagnosis may call this. */
-static inline void vip_hurry_service(const struct vip *vip)
-{
-    own_service_hurry(&vip->floating->service);
-}
+void floats_hurry(const struct vip *vip);
 
 /* Adopts the floating addresses that an earlier run has left on the interfaces. ADOPT returns the
  * VIP of each address. The errors are those of addresses_list(). */

@@ -22,6 +22,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 static void note_bgp(void *data, const struct route *route)
 {
@@ -236,7 +237,9 @@ int controller_open(struct vips *vips, uv_loop_t *loop, const struct host_view *
 {
     int rv;
 
-    *vips = (struct vips){.loop = loop, .host = *host};
+    memset(vips, 0, sizeof *vips);
+    vips->loop = loop;
+    vips->host = *host;
     queue_init(&vips->marked);
     vips->rules = node_rules_new();
     vips->reports = report_lists_new();

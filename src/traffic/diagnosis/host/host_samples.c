@@ -106,7 +106,7 @@ static void add_port(struct reading *reading, size_t port_index, unsigned stages
         stages &= ~(1U << TRACE_REFUSED);
     }
     if (has_streak && vip_is_floating(entry->vip)) {
-        vip_hurry_service(entry->vip);
+        floats_hurry(entry->vip);
     }
     if (entry->losses == NULL) {
         entry->losses = xcalloc(service->n_ports + 1, sizeof(*entry->losses));
