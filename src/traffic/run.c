@@ -36,6 +36,8 @@
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
+#define CHECKS_PAUSE_MS 1000
+
 static const int stop_signals[] = {SIGTERM, SIGINT, SIGUSR1};
 #define N_SIGNALS (sizeof stop_signals / sizeof stop_signals[0])
 
@@ -43,6 +45,7 @@ struct run {
     uv_loop_t loop;
     uv_prepare_t prepare;
     uv_timer_t watchdog;
+    uv_timer_t checks;
     uv_signal_t signals[N_SIGNALS];
     size_t n_signals; /* How many of SIGNALS are initialised. */
     bool is_ending;
@@ -123,6 +126,15 @@ static void on_watchdog(uv_timer_t *timer)
 {
     (void)timer;
     sd_notify(0, "WATCHDOG=1");
+}
+
+static void on_checks(uv_timer_t *timer)
+{
+    struct run *run = timer->data;
+
+    transit_check_run(&run->transit_check, &run->vips);
+    filter_check_run(&run->filter_check, &run->vips);
+    client_watch_run(&run->client_watch);
 }
 
 static void on_signal(uv_signal_t *signal, int number)
@@ -302,10 +314,11 @@ static void serve(struct run *run)
         uv_timer_start(&run->watchdog, on_watchdog, 0, limit_us / 4000 + 1);
     }
     near_targets_start(&run->near_targets, &run->loop, &run->vips);
-    transit_check_start(&run->transit_check, &run->loop, &run->vips);
-    filter_check_start(&run->filter_check, &run->loop, &run->vips);
+    filter_check_init(&run->filter_check);
     client_watch_start(&run->client_watch, &run->loop, &run->vips, &run->answered_ports, on_verdict,
                        &run->vips);
+    run->checks.data = run;
+    uv_timer_start(&run->checks, on_checks, CHECKS_PAUSE_MS, CHECKS_PAUSE_MS);
     host_path_use_answered_ports(run->host_path, &run->answered_ports);
     sync_peers_add_section(&run->peers,
                            &(struct sync_section){&run->answered_ports, tell_ports, hear_ports,
@@ -334,8 +347,9 @@ static void finish(struct run *run)
     stop_limit_begin();
     shutdown_finish_drain(&run->shutdown);
     near_targets_stop(&run->near_targets);
-    transit_check_stop(&run->transit_check);
-    filter_check_stop(&run->filter_check);
+    uv_close((uv_handle_t *)&run->checks, NULL);
+    transit_check_close(&run->transit_check);
+    filter_check_close(&run->filter_check);
     client_watch_stop(&run->client_watch);
     single_target_file_stop(&run->single_target_file);
     boot_check_stop(&run->boot_check);
@@ -404,6 +418,7 @@ int traffic_run(const struct traffic_options *options, int metrics_fd,
     run.trials = trials_open(&run.loop);
     uv_prepare_init(&run.loop, &run.prepare);
     uv_timer_init(&run.loop, &run.watchdog);
+    uv_timer_init(&run.loop, &run.checks);
     xalloc_set_end(on_no_memory, &run);
     run.result = start(&run, options, metrics_fd, error);
     if (run.result == ERROR_NONE) {

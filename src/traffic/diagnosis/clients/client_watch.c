@@ -16,8 +16,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#define PAUSE_MS 1000
-
 #define SAVE_PAUSE_US UINT64_C(10000000)
 
 /* The kernel tells ages in ticks, so readings overlap by this time. */
@@ -434,9 +432,8 @@ static void save_ports(struct client_watch *watch)
     watch->saved_us = watch->now_us;
 }
 
-static void on_timer(uv_timer_t *timer)
+void client_watch_run(struct client_watch *watch)
 {
-    struct client_watch *watch = timer->data;
     const uint64_t last_us = watch->now_us;
 
     watch->now_us = clock_monotonic_us();
@@ -484,9 +481,6 @@ void client_watch_start(struct client_watch *watch, uv_loop_t *loop, const struc
                                    .data = data,
                                    .now_us = clock_monotonic_us()};
     transfer_watch_start(&watch->transfers, loop, vips);
-    uv_timer_init(loop, &watch->timer);
-    watch->timer.data = watch;
-    uv_timer_start(&watch->timer, on_timer, PAUSE_MS, PAUSE_MS);
 }
 
 void client_watch_stop(struct client_watch *watch)
@@ -499,7 +493,6 @@ void client_watch_stop(struct client_watch *watch)
         save_ports(watch);
     }
     watch->vips = NULL;
-    uv_close((uv_handle_t *)&watch->timer, NULL);
     transfer_watch_stop(&watch->transfers);
     nfnetlink_close(watch->socket);
 }

@@ -23,7 +23,6 @@ struct client_watch {
     struct answered_ports *ports;
     client_watch_cb *on_verdict;
     void *data;
-    uv_timer_t timer;
     struct transfer_watch transfers;
     struct mnl_socket *socket;
     bool has_failed;    /* The last reading has failed. */
@@ -37,6 +36,9 @@ struct client_watch {
  * warning, and only handshakes and UDP are judged. */
 void client_watch_start(struct client_watch *watch, uv_loop_t *loop, const struct vips *vips,
                         struct answered_ports *ports, client_watch_cb *on_verdict, void *data);
+
+/* Reads the new outcomes, and judges each port. Call it once a second. */
+void client_watch_run(struct client_watch *watch);
 
 /* WATCH may be zeroed, and must live until the loop has ended. */
 void client_watch_stop(struct client_watch *watch);

@@ -11,7 +11,6 @@
 
 #include <string.h>
 
-#define PAUSE_MS  1000
 #define MEMORY_US UINT64_C(10000000) /* How long a sign of dropped clients stays valid. */
 
 /* Drops are reported after this time. If they hit all clients, host_path.c reports them first. */
@@ -155,7 +154,7 @@ static bool is_named_for_an_address(const struct vips *vips)
 
 /* Sets the finding: an error if FAILS, else a warning. It causes no failover, because the other
  * nodes probably have the same rp_filter. */
-static void report(struct filter_check *check, const struct reading *reading, bool fails)
+static void report(const struct vips *vips, const struct reading *reading, bool fails)
 {
     struct finding_text text;
 
@@ -163,13 +162,11 @@ static void report(struct filter_check *check, const struct reading *reading, bo
                                                         : CODE_RP_FILTER_DROPS_SOME,
                      FIELDS(.interface = reading->dropping.interface.name), &text);
     text.severity = fails ? text.severity : FINDING_WARNING;
-    findings_put(check->vips->findings, OWNER_FILTER_CHECK, &text);
+    findings_put(vips->findings, OWNER_FILTER_CHECK, &text);
 }
 
-static void on_timer(uv_timer_t *timer)
+void filter_check_run(struct filter_check *check, const struct vips *vips)
 {
-    struct filter_check *check = timer->data;
-    const struct vips *vips = check->vips;
     struct reading reading = {.uplinks = vips->routes.uplinks};
     bool has_failed = (reading.uplinks != NULL || vips_attract(vips)) &&
                       read_asymmetric(check, &reading) != ERROR_NONE;
@@ -193,25 +190,18 @@ static void on_timer(uv_timer_t *timer)
     if (is_confirmed(check, reading.evidence != EVIDENCE_NONE) &&
         (reading.evidence == EVIDENCE_UPLINKS ||
          (now_us - check->quiet_us >= SETTLING_US && !is_named_for_an_address(vips)))) {
-        report(check, &reading, reading.evidence >= EVIDENCE_KNOWN);
+        report(vips, &reading, reading.evidence >= EVIDENCE_KNOWN);
     } else {
         findings_clear(vips->findings, OWNER_FILTER_CHECK);
     }
 }
 
-void filter_check_start(struct filter_check *check, uv_loop_t *loop, const struct vips *vips)
+void filter_check_init(struct filter_check *check)
 {
-    *check = (struct filter_check){.vips = vips, .n_dropped = -1, .quiet_us = clock_monotonic_us()};
-    uv_timer_init(loop, &check->timer);
-    check->timer.data = check;
-    uv_timer_start(&check->timer, on_timer, PAUSE_MS, PAUSE_MS);
+    *check = (struct filter_check){.n_dropped = -1, .quiet_us = clock_monotonic_us()};
 }
 
-void filter_check_stop(struct filter_check *check)
+void filter_check_close(struct filter_check *check)
 {
-    if (check->vips != NULL) {
-        check->vips = NULL;
-        uv_close((uv_handle_t *)&check->timer, NULL);
-        nfnetlink_close(check->socket);
-    }
+    nfnetlink_close(check->socket);
 }

@@ -7,8 +7,6 @@
 
 /* All members are private. */
 struct filter_check {
-    const struct vips *vips; /* NULL unless started. */
-    uv_timer_t timer;
     struct mnl_socket *socket;
     bool has_failed;
     int64_t n_dropped; /* The kernel's rp_filter drop counter at the last reading, or -1. */
@@ -17,11 +15,13 @@ struct filter_check {
     uint64_t quiet_us;      /* When a reading last suggested no drops; SETTLING_US starts then. */
 };
 
-/* Checks once a second for clients that arrive on another interface than their route back, but only
- * while this node answers for some VIP, or a network has BGP. VIPS is borrowed. */
-void filter_check_start(struct filter_check *check, uv_loop_t *loop, const struct vips *vips);
+void filter_check_init(struct filter_check *check);
 
-/* CHECK may be zeroed, and must live until the loop has ended. */
-void filter_check_stop(struct filter_check *check);
+/* Checks for clients that arrive on another interface than their route back, but only while this
+ * node answers for some VIP, or a network has BGP. Call it once a second. */
+void filter_check_run(struct filter_check *check, const struct vips *vips);
+
+/* CHECK may be zeroed. */
+void filter_check_close(struct filter_check *check);
 
 #endif

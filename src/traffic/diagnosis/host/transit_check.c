@@ -11,8 +11,6 @@
 
 #include <sys/param.h>
 
-#define PAUSE_MS 1000
-
 /* A listen address with lost replies. CAUSE was first seen at SINCE_US, and is reported only if a
  * later reply is lost too. Backends repeat SYN-ACKs, so a lasting fault is always reported. */
 struct dropped {
@@ -22,7 +20,8 @@ struct dropped {
 };
 
 struct reading {
-    const struct transit_check *check;
+    const struct vips *vips;
+    const struct buffer *before; /* The losses of the previous reading. */
     struct route_lookup *routes; /* Opened when the first lost reply needs it. */
     uint64_t now_us;
     struct buffer losses;
@@ -66,7 +65,7 @@ static enum finding_code find_cause(const struct reading *reading, const struct 
     struct hop back;
 
     if (address->family == 6) {
-        return routes_ipv6(link_get_interfaces(reading->check->vips->link), interface)
+        return routes_ipv6(link_get_interfaces(reading->vips->link), interface)
                    ? CODE_DSR_GATEWAY_DROPS
                    : CODE_DSR_GATEWAY_FORWARDING_OFF;
     }
@@ -88,10 +87,9 @@ static enum finding_code find_cause(const struct reading *reading, const struct 
 static void take_answer(struct reading *reading, const struct ip *address, uint32_t index,
                         uint64_t age_ms)
 {
-    const struct vips *vips = reading->check->vips;
-    const struct vip *vip = vips_find(vips, address);
-    const struct interface *interface = link_get_interface(vips->link, (int)index);
-    const struct dropped *before = find_loss(&reading->check->losses, address);
+    const struct vip *vip = vips_find(reading->vips, address);
+    const struct interface *interface = link_get_interface(reading->vips->link, (int)index);
+    const struct dropped *before = find_loss(reading->before, address);
     struct dropped loss = {.address = *address, .since_us = reading->now_us};
 
     if (vip == NULL || !vip->is_direct || vip->health == NULL || interface == NULL ||
@@ -106,7 +104,7 @@ static void take_answer(struct reading *reading, const struct ip *address, uint3
     if (before != NULL && before->cause == loss.cause) {
         loss.since_us = before->since_us;
     }
-    buffer_append(&reading->losses, &loss, sizeof loss);
+    xbuffer_append(&reading->losses, &loss, sizeof loss);
     /* Set the finding only if another reply was lost after the cause was first seen, so that a
      * passing fault isn't reported. The 50 ms allow for the kernel's coarse clock. */
     if (reading->now_us - loss.since_us > (age_ms + 50) * 1000) {
@@ -131,14 +129,14 @@ static void read_element(void *data, const struct raw_element *element)
     }
 }
 
-static void end_findings(const struct transit_check *check, const struct buffer *staying)
+static void end_findings(const struct reading *reading)
 {
-    const struct dropped *all = (const void *)check->losses.data;
+    const struct dropped *all = (const void *)reading->before->data;
 
-    for (size_t i = 0; i < check->losses.size / sizeof *all; i++) {
-        const struct vip *vip = vips_find(check->vips, &all[i].address);
+    for (size_t i = 0; i < reading->before->size / sizeof *all; i++) {
+        const struct vip *vip = vips_find(reading->vips, &all[i].address);
 
-        if (vip != NULL && find_loss(staying, &all[i].address) == NULL) {
+        if (vip != NULL && find_loss(&reading->losses, &all[i].address) == NULL) {
             findings_clear(vip->findings, OWNER_TRANSIT_CHECK);
         }
     }
@@ -159,12 +157,12 @@ static int read_losses(struct transit_check *check, struct reading *reading)
     return (int)reading->error.code;
 }
 
-static void on_timer(uv_timer_t *timer)
+void transit_check_run(struct transit_check *check, const struct vips *vips)
 {
-    struct transit_check *check = timer->data;
-    struct reading reading = {.check = check, .now_us = clock_monotonic_us()};
-    bool has_failed = check->vips->rules->n_of_kind[KIND_DIRECT] > 0 &&
-                      read_losses(check, &reading) != ERROR_NONE;
+    struct reading reading = {
+        .vips = vips, .before = &check->losses, .now_us = clock_monotonic_us()};
+    bool has_failed =
+        vips->rules->n_of_kind[KIND_DIRECT] > 0 && read_losses(check, &reading) != ERROR_NONE;
 
     if (has_failed && !check->has_failed) {
         log_event(LOG_LEVEL_WARNING, "traffic",
@@ -172,26 +170,13 @@ static void on_timer(uv_timer_t *timer)
                   LOG_TEXT("error", reading.error.message));
     }
     check->has_failed = has_failed;
-    xalloc_check_buffer(&reading.losses);
-    end_findings(check, &reading.losses);
+    end_findings(&reading);
     buffer_close(&check->losses);
     check->losses = reading.losses;
 }
 
-void transit_check_start(struct transit_check *check, uv_loop_t *loop, const struct vips *vips)
+void transit_check_close(struct transit_check *check)
 {
-    *check = (struct transit_check){.vips = vips};
-    uv_timer_init(loop, &check->timer);
-    check->timer.data = check;
-    uv_timer_start(&check->timer, on_timer, PAUSE_MS, PAUSE_MS);
-}
-
-void transit_check_stop(struct transit_check *check)
-{
-    if (check->vips != NULL) {
-        check->vips = NULL;
-        uv_close((uv_handle_t *)&check->timer, NULL);
-        nfnetlink_close(check->socket);
-        buffer_close(&check->losses);
-    }
+    nfnetlink_close(check->socket);
+    buffer_close(&check->losses);
 }

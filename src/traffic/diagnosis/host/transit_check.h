@@ -5,19 +5,16 @@
 
 #include "traffic/control/vip/vips.h"
 
-/* All members are private. */
+/* Begins zeroed. All members are private. */
 struct transit_check {
-    const struct vips *vips; /* NULL: the check is stopped. */
-    uv_timer_t timer;
     struct mnl_socket *socket;
     struct buffer losses; /* Of struct dropped: the result of the last reading. */
     bool has_failed;
 };
 
-/* Reads the lost replies once a second while a record has direct return. VIPS is borrowed. */
-void transit_check_start(struct transit_check *check, uv_loop_t *loop, const struct vips *vips);
+/* Reads the lost replies if a record has direct return. Call it once a second. */
+void transit_check_run(struct transit_check *check, const struct vips *vips);
 
-/* CHECK may be zeroed, and must stay allocated until the loop has ended. */
-void transit_check_stop(struct transit_check *check);
+void transit_check_close(struct transit_check *check);
 
 #endif
