@@ -204,25 +204,15 @@ static int answer_questions(struct run *run, const char *socket, struct error *e
     return rpcs_open(&run->rpcs, &run->loop, socket, &sources, error);
 }
 
-static void on_updated(void *data, const struct vip *vip, const char *parent)
-{
-    if (parent != NULL) {
-        host_path_follow(data, vip, parent);
-    } else {
-        host_path_forget(vip);
-    }
-}
-
 static int open_vips(struct run *run, struct error *error)
 {
+    struct host_view view;
+
     if (host_path_open(&run->loop, &run->vips, &run->host_path, error) != ERROR_NONE) {
         return (int)error->code;
     }
-    return controller_open(&run->vips, &run->loop,
-                           &(struct host_view){host_path_get_routes(run->host_path),
-                                               host_path_get_readings(run->host_path), on_updated,
-                                               run->host_path},
-                           error);
+    view = host_path_get_view(run->host_path);
+    return controller_open(&run->vips, &run->loop, &view, error);
 }
 
 static int start(struct run *run, const struct traffic_options *options, int metrics_fd,

@@ -570,7 +570,8 @@ static struct host_path_vip *add_vip(struct host_path *host_path, const struct v
     return entry;
 }
 
-void host_path_follow(struct host_path *host_path, const struct vip *vip, const char *parent)
+/* Starts or renews the diagnosis of VIP, which has rules or is a floating address. */
+static void follow_vip(struct host_path *host_path, const struct vip *vip, const char *parent)
 {
     struct host_path_vip *entry =
         vip->notes->host_path != NULL ? vip->notes->host_path : add_vip(host_path, vip);
@@ -600,7 +601,7 @@ void host_path_follow(struct host_path *host_path, const struct vip *vip, const 
     }
 }
 
-void host_path_forget(const struct vip *vip)
+static void forget_vip(const struct vip *vip)
 {
     struct host_path_vip *entry = vip->notes->host_path;
 
@@ -614,6 +615,20 @@ void host_path_forget(const struct vip *vip)
         free(entry);
         vip->notes->host_path = NULL;
     }
+}
+
+static void on_updated(void *data, const struct vip *vip, const char *parent)
+{
+    if (parent != NULL) {
+        follow_vip(data, vip, parent);
+    } else {
+        forget_vip(vip);
+    }
+}
+
+struct host_view host_path_get_view(struct host_path *host_path)
+{
+    return (struct host_view){host_path->route_lookup, host_path->readings, on_updated, host_path};
 }
 
 const struct finding *host_path_get_finding(const struct vip *vip)
@@ -705,14 +720,4 @@ bool host_path_catch_up(const struct vip *vip, uint64_t since_us)
     }
     host_readings_hurry(host_path->readings);
     return false;
-}
-
-const struct host_readings *host_path_get_readings(const struct host_path *host_path)
-{
-    return host_path->readings;
-}
-
-struct route_lookup *host_path_get_routes(const struct host_path *host_path)
-{
-    return host_path->route_lookup;
 }

@@ -15,9 +15,8 @@
 
 struct answered_ports;
 struct host_path;
-struct host_readings;
+struct host_view;
 struct interface;
-struct route_lookup;
 struct vip;
 struct vips;
 
@@ -25,19 +24,16 @@ struct vips;
 MUST_CHECK int host_path_open(uv_loop_t *loop, const struct vips *vips,
                               struct host_path **ret_host_path, struct error *error);
 
-/* Call it before the first host_path_follow(). HOST_PATH notes the open ports and the streaks in
+/* Call it before the first VIP is diagnosed. HOST_PATH notes the open ports and the streaks in
  * PORTS, which is borrowed. */
 void host_path_use_answered_ports(struct host_path *host_path, struct answered_ports *ports);
 
-/* Call host_path_forget() for each VIP first. The loop must run afterwards, to free the memory. */
+/* Close the controller first. The loop must run afterwards, to free the memory. */
 void host_path_close(struct host_path *host_path);
 
-/* Starts or renews the diagnosis of VIP. Call after each change of VIP, which must have rules or be
- * a floating address. PARENT is the parent interface of VIP's route. */
-void host_path_follow(struct host_path *host_path, const struct vip *vip, const char *parent);
-
-/* Drops the state of VIP, and clears its finding. Harmless without a prior host_path_follow(). */
-void host_path_forget(const struct vip *vip);
+/* Returns the view for controller_open(), through which HOST_PATH learns of each VIP's changes.
+ * HOST_PATH owns the routes and the readings in it. */
+struct host_view host_path_get_view(struct host_path *host_path);
 
 /* Returns what stops the packets of VIP on this host, holder or not, or NULL if nothing is known.
  * The finding is about a second old, and valid until control returns to the loop. A finding that
@@ -63,11 +59,5 @@ bool host_path_is_port_unused(const struct vip *vip);
 /* True if VIP's finding rests on a reading from SINCE_US or later. Without such a reading, this
  * starts one early. A firewall that has just begun to block takes up to 3 s to get its finding. */
 bool host_path_catch_up(const struct vip *vip, uint64_t since_us);
-
-/* Returns the last reading of other programs' rules, about a second old. HOST_PATH owns it. */
-const struct host_readings *host_path_get_readings(const struct host_path *host_path);
-
-/* Returns the cache of routes, which is about a second old. HOST_PATH owns it. */
-struct route_lookup *host_path_get_routes(const struct host_path *host_path);
 
 #endif
