@@ -280,8 +280,7 @@ static enum finding_code choose_code(const struct vip *vip, enum finding_owner o
         return owner == OWNER_CLIENT_REPLIES ? CODE_FEW_CLIENTS_FAIL
                                              : CODE_CONNECTIONS_WITHOUT_ANSWER;
     }
-    if (vip_is_floating(vip) &&
-        (verdict->kind == OUTCOME_NOT_ACCEPTED || verdict->kind == OUTCOME_NO_DATAGRAM)) {
+    if (vip_is_floating(vip) && is_unanswered(verdict->kind)) {
         return CODE_SERVICE_ANSWERS_ENDED;
     }
     return verdict->backend.family != 0 ? codes[verdict->kind].of_backend

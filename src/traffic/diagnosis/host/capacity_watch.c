@@ -286,7 +286,6 @@ static void judge_table(struct capacity_watch *watch, long size, long n_flows, u
 {
     const struct capacity_sample sample = {
         .limit = (uint64_t)MAX(size, 0), .n_used = (uint64_t)MAX(n_flows, 0), .rate = watch->rate};
-    struct findings *findings = watch->vips->findings;
 
     /* Changing nf_conntrack_max is the remedy, so a new size ends the warning at once. */
     if (size != watch->table_size) {
@@ -297,13 +296,10 @@ static void judge_table(struct capacity_watch *watch, long size, long n_flows, u
     if (watch->has_rate || watch->table.warns) {
         capacity_add_sample(&watch->table, &sample, now_ms);
     }
-    if (!watch->table.warns) {
-        findings_clear(findings, OWNER_CONNTRACK_CAPACITY);
-    } else {
-        findings_set(findings, OWNER_CONNTRACK_CAPACITY, CODE_CONNTRACK_FILLING_UP,
-                     FIELDS(.count = (int64_t)watch->table.n_used, .limit = size,
-                            .rate = (int64_t)watch->table.rate));
-    }
+    findings_set(watch->vips->findings, OWNER_CONNTRACK_CAPACITY,
+                 watch->table.warns ? CODE_CONNTRACK_FILLING_UP : CODE_NONE,
+                 FIELDS(.count = (int64_t)watch->table.n_used, .limit = size,
+                        .rate = (int64_t)watch->table.rate));
 }
 
 static void measure(struct capacity_watch *watch)

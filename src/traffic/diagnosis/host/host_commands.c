@@ -294,18 +294,10 @@ int host_clean_up(struct error *error)
     export_interface_close(&exports);
     /* Before the rules go, or the node's own services would get the clients of balanced ports. */
     code = code != ERROR_NONE ? code : remove_floating_addresses(error);
-    if (code == ERROR_NONE) {
-        code = own_forwarding_restore(NULL, error);
-    }
-    if (code == ERROR_NONE) {
-        code = nfnetlink_open(&socket, error);
-    }
-    if (code == ERROR_NONE) {
-        code = sets_collect(socket, SET_CONNECTIONS, &services, error);
-    }
-    if (code == ERROR_NONE) {
-        code = ruleset_delete(socket, error);
-    }
+    code = code != ERROR_NONE ? code : own_forwarding_restore(NULL, error);
+    code = code != ERROR_NONE ? code : nfnetlink_open(&socket, error);
+    code = code != ERROR_NONE ? code : sets_collect(socket, SET_CONNECTIONS, &services, error);
+    code = code != ERROR_NONE ? code : ruleset_delete(socket, error);
     if (code == ERROR_NONE && elements_count(&services) > 0) {
         elements_sort(&services);
         code = flows_dump(&(struct flows_scope){.has_all = true},

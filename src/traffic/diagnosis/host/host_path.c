@@ -1,12 +1,11 @@
-#include "traffic/control/bgp/advertisement.h"
-#include "traffic/control/vip/vip_rules.h"
-#include "traffic/control/floating/floats.h"
-#include "traffic/diagnosis/host/host_warnings.h"
 #include "traffic/diagnosis/host/host_path.h"
 
 #include "base/clock.h"
 #include "base/free_on_close.h"
 #include "base/xalloc.h"
+#include "traffic/control/bgp/advertisement.h"
+#include "traffic/control/floating/floats.h"
+#include "traffic/control/vip/vip_rules.h"
 #include "traffic/dataplane/firewall/host_readings.h"
 #include "traffic/dataplane/forwarding/forwarding.h"
 #include "traffic/dataplane/netlink/transactions.h"
@@ -54,16 +53,9 @@ struct host_path {
 
 static void on_slice(uv_timer_t *timer);
 
-static void enqueue(struct queue *queue, struct queue *link)
-{
-    if (queue_empty(link)) {
-        queue_push(queue, link);
-    }
-}
-
 static void mark(struct host_path *host_path, struct host_path_vip *entry)
 {
-    enqueue(&host_path->stale, &entry->in_stale);
+    queue_keep(&host_path->stale, &entry->in_stale, true);
     if (host_path->readings->firewall_epoch != 0 &&
         !uv_is_active((uv_handle_t *)&host_path->slice_timer)) {
         uv_timer_start(&host_path->slice_timer, on_slice, 0, SLICE_PAUSE_MS);
@@ -474,9 +466,10 @@ static void follow_default_route(struct host_path *host_path, int family)
 
     host_path->has_default_route[family == 6] = has;
     host_path->has_lost_default_route[family == 6] |= had && !has;
-    for (struct queue *i = host_path->all.next; has && !had && i != &host_path->all; i = i->next) {
-        struct host_path_vip *entry = queue_object(i, struct host_path_vip, in_all);
-
+    if (had || !has) {
+        return;
+    }
+    QUEUE_FOR_EACH(struct host_path_vip, entry, &host_path->all, in_all) {
         entry->unrouted = (struct unrouted_clients){0};
         for (size_t k = 0; entry->losses != NULL && k <= get_service(entry)->n_ports; k++) {
             if (entry->losses[k].kind == LOSS_UNROUTED && entry->vip->address.family == family) {
@@ -490,8 +483,6 @@ static void take_reading(void *data, const struct host_reading *reading)
 {
     struct host_path *host_path = data;
     unsigned route_changes = route_lookup_refresh(host_path->route_lookup);
-    bool has_changed = reading->has_new_firewall;
-    struct queue *link;
 
     host_path->routes_epoch += (route_changes & ROUTE_LOOKUP_CHANGED_IPV4) != 0;
     host_path->n_at_once = 0;
@@ -503,9 +494,10 @@ static void take_reading(void *data, const struct host_reading *reading)
         follow_default_route(host_path, 4);
         follow_default_route(host_path, 6);
     }
-    for (link = host_path->all.next; (has_changed || route_changes != 0) && link != &host_path->all;
-         link = link->next) {
-        mark(host_path, queue_object(link, struct host_path_vip, in_all));
+    if (reading->has_new_firewall || route_changes != 0) {
+        QUEUE_FOR_EACH(struct host_path_vip, entry, &host_path->all, in_all) {
+            mark(host_path, entry);
+        }
     }
     QUEUE_FOR_EACH_POP(struct host_path_vip, entry, &host_path->waiting, in_waiting) {
         mark(host_path, entry);

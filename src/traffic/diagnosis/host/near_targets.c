@@ -237,15 +237,13 @@ static void check_reloads(const struct round *round)
     const struct vips *vips = near->vips;
     const bool *has_nat = vips->host.readings->firewall.has_nat;
     const bool *needs_nat = round->has_node_source;
+    const bool lacks_nat = (needs_nat[0] && !has_nat[0]) || (needs_nat[1] && !has_nat[1]);
 
     near->was_flushed |= near->n_flushes != forwarding_count_flushes(vips->forwarding);
     near->n_flushes = forwarding_count_flushes(vips->forwarding);
     near->was_flushed &= needs_nat[0] || needs_nat[1];
-    if (near->was_flushed && ((needs_nat[0] && !has_nat[0]) || (needs_nat[1] && !has_nat[1]))) {
-        findings_set(vips->findings, OWNER_RELOADS, CODE_RELOAD_RESETS_CONNECTIONS, NULL);
-    } else {
-        findings_clear(vips->findings, OWNER_RELOADS);
-    }
+    findings_set(vips->findings, OWNER_RELOADS,
+                 near->was_flushed && lacks_nat ? CODE_RELOAD_RESETS_CONNECTIONS : CODE_NONE, NULL);
 }
 
 static void on_timer(uv_timer_t *timer)

@@ -166,11 +166,7 @@ void answered_ports_follow(struct answered_ports *ports, const struct service *s
             owner->open[i]->served_s = age_if_before_edit(owner, owner->open[i]->served_s);
         }
     }
-    if (!needs_open_ports(service)) {
-        queue_remove(&owner->in_shared);
-    } else if (queue_empty(&owner->in_shared)) {
-        queue_push(&ports->shared, &owner->in_shared);
-    }
+    queue_keep(&ports->shared, &owner->in_shared, needs_open_ports(service));
     release_address(ports, owner);
 }
 
@@ -343,14 +339,14 @@ static uint32_t get_id(const struct target *target, uint16_t listen_port)
 static struct service_port find_port(const struct service *service, uint8_t protocol,
                                      uint16_t number, struct target *default_target)
 {
+    const struct service_port *listed;
+
     if (service == NULL) {
         return (struct service_port){0};
     }
-    for (const struct service_port *i = service->ports; i < service->ports + service->n_ports;
-         i++) {
-        if (i->protocol == protocol && i->first <= number && number <= i->last) {
-            return *i;
-        }
+    listed = service_find_port(service, protocol, number);
+    if (listed != NULL) {
+        return *listed;
     }
     *default_target = (struct target){.address = service->default_target};
     return (struct service_port){.targets = default_target, .n_targets = service->has_default};
@@ -442,8 +438,7 @@ static void write_port(const struct answered_port *port, const struct port_summa
                        uint64_t now_us, struct json_writer *w)
 {
     json_write_object_begin(w);
-    json_write_key(w, "address");
-    json_write_string(w, IP_TEXT(&port->key.address));
+    json_write_member(w, "address", IP_TEXT(&port->key.address));
     json_write_integer_member(w, "port", port->key.number);
     json_write_integer_member(w, "expected_ms", get_left_ms(summary->expected_until_us, now_us));
     json_write_integer_member(w, "waits_ms", get_left_ms(summary->waits_until_us, now_us));

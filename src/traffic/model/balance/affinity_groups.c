@@ -1,5 +1,6 @@
 #include "traffic/model/balance/affinity_groups.h"
 
+#include "base/compare.h"
 #include "base/fnv.h"
 #include "base/xalloc.h"
 #include "traffic/model/plan/diversion.h"
@@ -36,10 +37,7 @@ static size_t count_translations(const struct service_port *port)
 
 static int compare_hashes(const void *left, const void *right)
 {
-    const uint64_t *a = left;
-    const uint64_t *b = right;
-
-    return (*a > *b) - (*a < *b);
+    return COMPARE_NUMBERS(*(const uint64_t *)left, *(const uint64_t *)right);
 }
 
 /* Gives each target of PORT, the first port of GROUP, an id: its hash, or the next free number.

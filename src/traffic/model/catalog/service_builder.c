@@ -344,9 +344,7 @@ static int finish(struct builder *b, const struct service **ret_service, struct 
             return (int)error->code;
         }
     }
-    if (service->n_ports > 1) {
-        qsort(ports, service->n_ports, sizeof *service->ports, compare_ports);
-    }
+    buffer_sort(&b->ports, sizeof *ports, compare_ports);
     for (size_t i = 1; i < service->n_ports; i++) {
         const struct service_port *port = &service->ports[i];
 
