@@ -86,25 +86,22 @@ static void begin_connection(struct transfer_watch *watch, const struct followed
                    sizeof connection->key);
 }
 
-static void take_segment(struct transfer_watch *watch, const struct followed_segment *followed)
-{
-    struct connection *connection = hash_table_object(
-        hash_table_find(&watch->connections, &followed->key, sizeof followed->key),
-        struct connection, entry);
-
-    if (connection == NULL && followed->is_first) {
-        begin_connection(watch, followed);
-    } else if (connection != NULL) {
-        transfer_progress_add(&connection->transfer, &followed->segment, watch->now_us);
-    }
-}
-
 static void take_message(void *data, const struct nlmsghdr *message)
 {
+    struct transfer_watch *watch = data;
     struct followed_segment followed;
+    struct connection *connection;
 
-    if (transfers_parse(message, &followed)) {
-        take_segment(data, &followed);
+    if (!transfers_parse(message, &followed)) {
+        return;
+    }
+    connection =
+        hash_table_object(hash_table_find(&watch->connections, &followed.key, sizeof followed.key),
+                          struct connection, entry);
+    if (connection != NULL) {
+        transfer_progress_add(&connection->transfer, &followed.segment, watch->now_us);
+    } else if (followed.is_first) {
+        begin_connection(watch, &followed);
     }
 }
 

@@ -24,15 +24,14 @@ static void check_ipv6(struct host_warnings *warnings, const struct vips *vips,
     }
     if (has_new_firewall || readings->started_us >= warnings->judged_us + JUDGE_AGAIN_US) {
         warnings->judged_us = readings->started_us;
-        warnings->has_open_way =
-            host_routing_find_open_ipv6(interfaces, &readings->firewall, &warnings->open_way);
+        if (!host_routing_find_open_ipv6(interfaces, &readings->firewall, &warnings->open_way)) {
+            warnings->open_way.code = CODE_NONE;
+        }
     }
     if (host_routing_find_lost_router(interfaces, &lost_router)) {
         findings_put(vips->findings, OWNER_HOST_IPV6, &lost_router);
-    } else if (warnings->has_open_way) {
-        findings_put(vips->findings, OWNER_HOST_IPV6, &warnings->open_way);
     } else {
-        findings_clear(vips->findings, OWNER_HOST_IPV6);
+        findings_put(vips->findings, OWNER_HOST_IPV6, &warnings->open_way);
     }
 }
 

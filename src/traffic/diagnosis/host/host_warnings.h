@@ -14,8 +14,7 @@ struct host_warnings {
 
     /* The result of host_routing_find_open_ipv6(), which is slow with a large firewall. */
     uint64_t judged_us;
-    bool has_open_way;
-    struct finding_text open_way;
+    struct finding_text open_way; /* CODE_NONE: it has found none. */
 };
 
 /* Call it with each READING, which is the newest of READINGS. */

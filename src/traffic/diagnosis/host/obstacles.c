@@ -639,12 +639,11 @@ void obstacles_name_unrouted_clients(int family, bool had_route, struct obstacle
 bool obstacles_explain(const struct obstacle_scene *scene, size_t port_index,
                        const struct loss *loss, struct obstacle *ret_obstacle)
 {
-    struct path path;
+    /* All targets of the port fail alike, so examine at most four of them, to save time. */
+    struct path path = begin_paths(scene, find_front(scene), port_index, 4);
     bool is_found = false;
 
     assert(loss->n_samples >= LOSS_SAMPLES);
-    /* All targets of the port fail alike, so examine at most four of them, to save time. */
-    path = begin_paths(scene, find_front(scene), port_index, 4);
     if (loss->kind == LOSS_UNROUTED) {
         return name_unrouted(&path, loss, ret_obstacle);
     }

@@ -10,6 +10,7 @@
 #include "traffic/diagnosis/ondemand/steps.h"
 #include "traffic/probes/probe_once.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 /* The time limit of a probe. The kernel needs 3 s to give up on a host that doesn't answer ARP. */
@@ -75,15 +76,6 @@ static void write_steps(const struct ondemand_check *e)
     }
 }
 
-static bool fails_self_test(const struct ondemand_check *e)
-{
-    const struct vip *vip = vips_find(e->options.vips, &e->options.address);
-    const struct finding *finding =
-        vip == NULL ? NULL : findings_get(vip->findings, FINDING_SELF_TEST);
-
-    return finding != NULL && finding->severity != FINDING_WARNING;
-}
-
 /* Returns whether the holder says on the link that its clients fail. It is unset if this node
  * doesn't hear that, as behind BGP. A holder without records can't tell that they don't. */
 static struct opt_bool hear_holder(const struct ondemand_check *e)
@@ -103,13 +95,14 @@ static void write_answer(const struct ondemand_check *e)
 {
     const struct uplinks *uplinks = e->options.vips->routes.uplinks;
     struct json_writer *w = e->options.writer;
-    struct rpc_check_state state = {.is_check = e->options.kind == ONDEMAND_CHECK_CHECK,
-                                    .revision = e->revision,
-                                    .ready = e->was_ready,
-                                    .staged = e->is_held_back,
-                                    .by_notify = e->is_notify,
-                                    .judges_excuses = true,
-                                    .self_test_fails = fails_self_test(e)};
+    struct rpc_check_state state = {
+        .is_check = e->options.kind == ONDEMAND_CHECK_CHECK,
+        .revision = e->revision,
+        .ready = e->was_ready,
+        .staged = e->is_held_back,
+        .by_notify = e->is_notify,
+        .judges_excuses = true,
+        .self_test_fails = steps_have_self_test_error(e->options.vips, &e->options.address)};
 
     if (!state.is_check) {
         state.reached = (struct opt_bool){true, visit_has_reached(&e->visit)};
@@ -203,10 +196,15 @@ static void on_tick(uv_timer_t *timer)
 static void on_probed(void *data, enum probe_outcome outcome, struct probe_reason reason)
 {
     struct attempt *attempt = data;
+    struct ondemand_probe *probe = attempt->probe;
 
     attempt->once = NULL;
-    ondemand_probe_note(attempt->probe, outcome, reason,
-                        (clock_monotonic_us() - attempt->ondemand_check->started_us) / 1000);
+    probe->duration_ms = (clock_monotonic_us() - attempt->ondemand_check->started_us) / 1000;
+    probe->outcome = outcome;
+    if (reason.text[0] != '\0') {
+        snprintf(probe->reason, sizeof probe->reason, "%s", reason.text);
+        probe->cause = reason.cause;
+    }
     release(attempt->ondemand_check);
 }
 

@@ -121,14 +121,3 @@ void ondemand_probes_prepare_floating(struct ondemand_probes *probes,
     probes->all[probes->n++] = (struct ondemand_probe){
         .address = *own, .protocol = check->protocol, .port = check->first, .is_probed = true};
 }
-
-void ondemand_probe_note(struct ondemand_probe *probe, enum probe_outcome outcome,
-                         struct probe_reason reason, uint64_t duration_ms)
-{
-    probe->duration_ms = duration_ms;
-    probe->outcome = outcome;
-    if (reason.text[0] != '\0') {
-        snprintf(probe->reason, sizeof probe->reason, "%s", reason.text);
-        probe->cause = reason.cause;
-    }
-}

@@ -66,7 +66,4 @@ void ondemand_probes_prepare_targets(struct ondemand_probes *probes, const struc
 void ondemand_probes_prepare_floating(struct ondemand_probes *probes,
                                       const struct service_check *check, const struct ip *own);
 
-void ondemand_probe_note(struct ondemand_probe *probe, enum probe_outcome outcome,
-                         struct probe_reason reason, uint64_t duration_ms);
-
 #endif

@@ -483,23 +483,28 @@ void steps_write_targets(struct json_writer *w, const struct ondemand_probes *pr
 
 /* -- A visit --------------------------------------------------------------- */
 
+bool steps_have_self_test_error(const struct vips *vips, const struct ip *address)
+{
+    const struct vip *vip = vips_find(vips, address);
+    const struct finding *finding =
+        vip == NULL ? NULL : findings_get(vip->findings, FINDING_SELF_TEST);
+
+    return finding != NULL && finding->severity != FINDING_WARNING;
+}
+
 /* Returns why real clients may work although the test connections failed. It finds no excuse if the
  * regular self-test of ADDRESS reports an error, too. TALLY is NULL for the step `link`. */
 static enum trial_excuse find_excuse(const struct vips *vips, const struct ip *address,
                                      const struct real_clients *real,
                                      const struct trial_tally *tally)
 {
-    const struct vip *vip = vips_find(vips, address);
-    const struct finding *finding =
-        vip == NULL ? NULL : findings_get(vip->findings, FINDING_SELF_TEST);
-
     return trial_excuse_find(&(struct trial_evidence){
         .clients = real->clients,
         .is_guarded = real->question.is_guarded,
         .is_unused = real->question.is_unused,
         .has_wrong_source = tally != NULL && tally->result.outcome == TRIAL_WRONG_SOURCE,
         .has_other_way = tally != NULL && trial_tally_has_other_way(tally),
-        .hits_clients = finding != NULL && finding->severity != FINDING_WARNING});
+        .hits_clients = steps_have_self_test_error(vips, address)});
 }
 
 static const char *advise(enum trial_excuse excuse, const char *usual)

@@ -37,4 +37,7 @@ void steps_write_floating_standby(struct json_writer *w, const struct vips *vips
 void steps_write_failure_report(struct json_writer *w, const struct vips *vips,
                                 const struct ip *address);
 
+/* True if the regular self-test reports an error for ADDRESS, and not just a warning. */
+bool steps_have_self_test_error(const struct vips *vips, const struct ip *address);
+
 #endif

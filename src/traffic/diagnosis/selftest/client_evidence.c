@@ -256,6 +256,7 @@ bool client_evidence_has_bgp_client(const struct client_evidence *client_evidenc
 void client_evidence_write(const struct client_evidence *client_evidence, const struct ip *address,
                            struct json_writer *w)
 {
+    const struct vip *vip = vips_find(client_evidence->vips, address);
     const struct served_ports served = read_served(client_evidence, address);
     const struct hop way_out =
         route_lookup_find_default(client_evidence->vips->host.routes, address->family);
@@ -278,15 +279,13 @@ void client_evidence_write(const struct client_evidence *client_evidence, const 
         }
         json_write_array_end(w);
     }
-    if (served.plan.n_ports > 0 &&
-        host_path_is_port_unused(vips_find(client_evidence->vips, address))) {
+    if (served.plan.n_ports > 0 && host_path_is_port_unused(vip)) {
         json_write_bool_member(w, UNUSED_KEY, true);
     }
     json_write_key(w, GUARDED_KEY);
     json_write_array_begin(w);
     for (size_t i = 0; i < served.plan.n_ports; i++) {
-        if (host_path_shuts_members_out(vips_find(client_evidence->vips, address),
-                                        served.plan.ports[i].protocol,
+        if (host_path_shuts_members_out(vip, served.plan.ports[i].protocol,
                                         served.plan.ports[i].number)) {
             json_write_string(w, served.texts[i]);
         }

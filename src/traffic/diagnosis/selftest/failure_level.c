@@ -71,8 +71,7 @@ const char *failure_level_advise(const struct trial_tally *tally, const struct s
 
     if (tally->gateway.family != 0) {
         return "Clients on this link fail, too. If there are any, let the router pass answers "
-               "whose "
-               "request it hasn't seen, or route the answers around it";
+               "whose request it hasn't seen, or route the answers around it";
     }
     if (tally->lost_source.family != 0) {
         return "See the cable and the switch port that connect the holder to that link. Its route "
@@ -91,13 +90,11 @@ const char *failure_level_advise(const struct trial_tally *tally, const struct s
     if (service->is_bgp &&
         (result->outcome == TRIAL_SILENT || result->outcome == TRIAL_UNREACHABLE)) {
         return "See the router's route to the address, the filters of the router and of BIRD or "
-               "FRR, "
-               "and the way to each of its next hops; doc/how-to/bgp.md has the commands";
+               "FRR, and the way to each of its next hops; doc/how-to/bgp.md has the commands";
     }
     if (service->is_direct) {
         return "See the switch, the backends' rp_filter, firewalls and routes to the members, and "
-               "a "
-               "stateful firewall on those routes; the script of `lbctl lb setup` warns of some "
+               "a stateful firewall on those routes; the script of `lbctl lb setup` warns of some "
                "faults";
     }
     return service->source == SOURCE_CLIENT

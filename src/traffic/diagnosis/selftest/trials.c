@@ -258,11 +258,9 @@ struct trials *trials_open(uv_loop_t *loop)
 
 void trials_close(struct trials *trials)
 {
-    if (trials != NULL) {
-        assert(queue_empty(&trials->open));
-        close_socket(&trials->timer);
-        uv_close((uv_handle_t *)&trials->timer, free_on_close);
-    }
+    assert(queue_empty(&trials->open));
+    close_socket(&trials->timer);
+    uv_close((uv_handle_t *)&trials->timer, free_on_close);
 }
 
 /* Returns a source port for a trial, or 0 if all are in use for its destination. Prefers a port
@@ -286,7 +284,7 @@ static uint32_t choose_port(const struct trials *trials, const struct trial_opti
     for (unsigned i = 0; i < TRIAL_PORTS; i++) {
         uint32_t index = (options->turn + i) % TRIAL_PORTS;
 
-        if (!is_taken[index] && !is_shared[index]) {
+        if (!is_shared[index]) {
             return TRIAL_PORT_FIRST + index;
         }
         if (!is_taken[index] && shared == 0) {

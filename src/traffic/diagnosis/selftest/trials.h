@@ -50,7 +50,7 @@ struct trial;
 
 struct trials *trials_open(uv_loop_t *loop);
 
-/* All trials must have ended. TRIALS may be NULL. The loop must run afterwards, to free it. */
+/* All trials must have ended. The loop must run afterwards, to free it. */
 void trials_close(struct trials *trials);
 
 /* Starts a trial. ERROR_UNAVAILABLE: all source ports are in use for that destination.

@@ -534,14 +534,6 @@ static struct entry *add_entry(struct catalog *catalog, struct network *network,
     return entry;
 }
 
-static void read_withdrawal(struct entry *entry, const struct lbstate_load_balancer *lb)
-{
-    const char *value = service_config_get(lb->config, lb->n_config, WITHDRAW_KEY);
-
-    entry->inherits_withdrawal = value[0] == '\0';
-    entry->record.withdraws = config_is_true(value);
-}
-
 /* Reads the keys that load balancers, forwards and floating addresses have in common. */
 static void read_keys(struct entry *entry, const struct lbstate_pair *config, size_t n_config)
 {
@@ -575,29 +567,30 @@ static void read_record(struct catalog *catalog, struct entry *entry,
     record->version = ++catalog->last_version;
     record->is_floating = change->kind == LBSTATE_KIND_ADDRESS;
     if (record->is_floating) {
-        record->revision = change->record.address->revision;
-        read_keys(entry, change->record.address->config, change->record.address->n_config);
-        catalog_record_read_client_ports(record, change->record.address);
-        rv = catalog_record_read_own_check(record, change->record.address, &error);
-        rv = rv != ERROR_NONE
-                 ? rv
-                 : catalog_record_read_local_checks(record, change->record.address->config,
-                                                    change->record.address->n_config, &error);
+        const struct lbstate_address *address = change->record.address;
+
+        record->revision = address->revision;
+        read_keys(entry, address->config, address->n_config);
+        catalog_record_read_client_ports(record, address);
+        rv = catalog_record_read_own_check(record, address, &error);
+        rv = rv != ERROR_NONE ? rv
+                              : catalog_record_read_local_checks(record, address->config,
+                                                                 address->n_config, &error);
     } else if (change->kind == LBSTATE_KIND_FORWARD) {
         record->revision = change->record.forward->revision;
         read_keys(entry, change->record.forward->config, change->record.forward->n_config);
         rv = service_from_forward(change->record.forward, &record->service, &error);
     } else {
-        record->revision = change->record.load_balancer->revision;
-        read_keys(entry, change->record.load_balancer->config,
-                  change->record.load_balancer->n_config);
-        catalog_record_read_backends(record, change->record.load_balancer);
-        read_withdrawal(entry, change->record.load_balancer);
-        rv = catalog_record_read_local_checks(record, change->record.load_balancer->config,
-                                              change->record.load_balancer->n_config, &error);
-        rv = rv != ERROR_NONE ? rv
-                              : service_from_load_balancer(change->record.load_balancer,
-                                                           &record->service, &error);
+        const struct lbstate_load_balancer *lb = change->record.load_balancer;
+        const char *withdraw = service_config_get(lb->config, lb->n_config, WITHDRAW_KEY);
+
+        record->revision = lb->revision;
+        read_keys(entry, lb->config, lb->n_config);
+        catalog_record_read_backends(record, lb);
+        entry->inherits_withdrawal = withdraw[0] == '\0';
+        record->withdraws = config_is_true(withdraw);
+        rv = catalog_record_read_local_checks(record, lb->config, lb->n_config, &error);
+        rv = rv != ERROR_NONE ? rv : service_from_load_balancer(lb, &record->service, &error);
     }
     if (rv == ERROR_NONE) {
         follow_network(catalog, entry);

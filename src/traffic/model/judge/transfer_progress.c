@@ -4,9 +4,9 @@
 
 #include <netinet/tcp.h>
 
-/* A side that ends the connection within this time hasn't waited for the other side. */
 #define HEADER_MIN 20
 
+/* A side that ends the connection within this time hasn't waited for the other side. */
 #define PAUSE_US UINT64_C(500000)
 
 /* An open connection counts as served only at this age. Before, it may have got a small greeting,

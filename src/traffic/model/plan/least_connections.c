@@ -172,7 +172,7 @@ static struct target_share *find_outlier(const struct port_shares *state)
 
 /* Gives more share to targets with too few connections. A failing target that keeps none open would
  * thereby attract all clients, so it gets only as much per weight as the best other target. */
-static void correct_shares(struct port_shares *state)
+bool least_connections_correct(struct port_shares *state)
 {
     struct target_share *const end = state->targets + state->n_targets;
     struct target_share *const outlier = find_outlier(state);
@@ -184,6 +184,9 @@ static void correct_shares(struct port_shares *state)
     double sum = 0;
     double horizon;
 
+    if (!state->load.is_corrected) {
+        return false;
+    }
     for (const struct target_share *target = state->targets; target < end; target++) {
         if (target->fair > 0 && target != outlier) {
             n_targets++;
@@ -211,12 +214,5 @@ static void correct_shares(struct port_shares *state)
     for (struct target_share *target = state->targets; target < end && sum > 0; target++) {
         target->share /= sum;
     }
-}
-
-bool least_connections_correct(struct port_shares *state)
-{
-    if (state->load.is_corrected) {
-        correct_shares(state);
-    }
-    return state->load.is_corrected;
+    return true;
 }

@@ -230,7 +230,6 @@ static bool divide_by_weight(struct shares *shares, const struct plan *plan, siz
                              uint64_t now_ms)
 {
     const struct service_port *port = &shares->service->ports[index];
-
     struct target_share *targets = shares->ports[index].targets;
     bool is_lowered = false;
     double sum = 0;
