@@ -26,7 +26,7 @@ COSTS = {
     "rules that the first connection meets": 221,
     "rules that a later connection meets": 107,
     "threads": 12,
-    "timers in the source": 33,
+    "timers in the source": 31,
 }
 
 QUIET_S = 5  # An update takes a ruleset for complete when it has stayed the same for this time.
