@@ -4,17 +4,14 @@
 #include "traffic/net/rtnetlink.h"
 
 #include <errno.h>
-#include <string.h>
 
 /* The metric that marks a floating address: "lb" in ASCII. Without a route it has no effect. */
 #define MARK 27746
 
-#define LIST_ATTEMPTS 5 /* Other programs change addresses, too, which interrupts a dump. */
-
 static bool parse(const struct nlmsghdr *message, struct placed_address *ret_address)
 {
     const struct ifaddrmsg *header = mnl_nlmsg_get_payload(message);
-    bool is_marked = false;
+    uint32_t metric = 0;
     struct ip ip;
 
     if ((message->nlmsg_type != RTM_NEWADDR && message->nlmsg_type != RTM_DELADDR) ||
@@ -22,17 +19,10 @@ static bool parse(const struct nlmsghdr *message, struct placed_address *ret_add
         return false;
     }
     ip = (struct ip){.family = header->ifa_family == AF_INET ? 4 : 6};
-    RTNETLINK_FOR_EACH_ATTRIBUTE(at, message, sizeof *header) {
-        size_t size = mnl_attr_get_payload_len(at);
-
-        if (mnl_attr_get_type(at) == IFA_ADDRESS && size == ip_size(&ip)) {
-            memcpy(ip.bytes, mnl_attr_get_payload(at), size);
-        } else if (mnl_attr_get_type(at) == IFA_RT_PRIORITY && size == sizeof(uint32_t)) {
-            is_marked = mnl_attr_get_u32(at) == MARK;
-        }
-    }
+    rtnetlink_read(message, sizeof *header, IFA_ADDRESS, ip.bytes, ip_size(&ip));
+    rtnetlink_read(message, sizeof *header, IFA_RT_PRIORITY, &metric, sizeof metric);
     *ret_address = (struct placed_address){ip, (int)header->ifa_index};
-    return is_marked && header->ifa_prefixlen == 8 * ip_size(&ip) &&
+    return metric == MARK && header->ifa_prefixlen == 8 * ip_size(&ip) &&
            (header->ifa_flags & IFA_F_PERMANENT) == 0;
 }
 
@@ -58,7 +48,7 @@ int addresses_list(struct buffer *all, struct error *error)
     union rtnetlink_buffer buffer;
     int errno_value = EINTR;
 
-    for (unsigned n = 0; n < LIST_ATTEMPTS && errno_value == EINTR; n++) {
+    for (unsigned n = 0; n < RTNETLINK_DUMP_ATTEMPTS && errno_value == EINTR; n++) {
         buffer_reset(all);
         rtnetlink_begin(&buffer, RTM_GETADDR, NLM_F_DUMP, sizeof(struct ifaddrmsg));
         errno_value = rtnetlink_ask(NULL, &buffer, collect, all);

@@ -10,8 +10,6 @@
 
 #define MARK 27747 /* The metric that marks an address as offered for BGP. Floating ones: 27746. */
 
-#define LIST_ATTEMPTS 5 /* Other programs change addresses, too, which interrupts a dump. */
-
 static const char *const names[] = {[OFFER_STANDBY] = "lbstate1", [OFFER_PREFERRED] = "lbstate0"};
 
 struct bridge {
@@ -25,26 +23,6 @@ void export_interface_close(struct export_interface *exports)
 {
     rtnetlink_close(exports->socket);
     exports->socket = NULL;
-}
-
-/* Returns the payload of the attribute with TYPE and SIZE between FIRST and END, or NULL. The SIZE
- * 0 matches any size. */
-static const void *find_between(const void *first, const char *end, uint16_t type, size_t size)
-{
-    for (const struct nlattr *at = first; mnl_attr_ok(at, (int)(end - (const char *)at));
-         at = mnl_attr_next(at)) {
-        if (mnl_attr_get_type(at) == type && (size == 0 || mnl_attr_get_payload_len(at) == size)) {
-            return mnl_attr_get_payload(at);
-        }
-    }
-    return NULL;
-}
-
-static const void *find(const struct nlmsghdr *message, size_t header_size, uint16_t type,
-                        size_t size)
-{
-    return find_between(mnl_nlmsg_get_payload_offset(message, header_size),
-                        mnl_nlmsg_get_payload_tail(message), type, size);
 }
 
 /* -- Bridges --------------------------------------------------------------- */
@@ -61,19 +39,16 @@ static struct ifinfomsg *begin_link(union rtnetlink_buffer *buffer, uint16_t typ
 static int read_bridge(const struct nlmsghdr *message, void *data)
 {
     const struct ifinfomsg *header = mnl_nlmsg_get_payload(message);
-    const void *mac = find(message, sizeof *header, IFLA_ADDRESS, ETH_ALEN);
-    const char *info = find(message, sizeof *header, IFLA_LINKINFO, 0);
-    const char *kind = info == NULL ? NULL
-                                    : find_between(info, mnl_nlmsg_get_payload_tail(message),
-                                                   IFLA_INFO_KIND, sizeof "bridge");
+    const struct nlattr *info = rtnetlink_find(message, sizeof *header, IFLA_LINKINFO);
     struct bridge *bridge = data;
+    char kind[sizeof "bridge"];
 
     bridge->index = (uint32_t)header->ifi_index;
-    bridge->is_bridge = mac != NULL && kind != NULL && memcmp(kind, "bridge", sizeof "bridge") == 0;
+    bridge->is_bridge =
+        rtnetlink_read(message, sizeof *header, IFLA_ADDRESS, bridge->mac, ETH_ALEN) &&
+        rtnetlink_get(rtnetlink_find_nested(info, IFLA_INFO_KIND), kind, sizeof kind) &&
+        memcmp(kind, "bridge", sizeof kind) == 0;
     bridge->works = (header->ifi_flags & IFF_LOWER_UP) != 0;
-    if (mac != NULL) {
-        memcpy(bridge->mac, mac, ETH_ALEN);
-    }
     return MNL_CB_OK;
 }
 
@@ -168,12 +143,12 @@ int export_interface_remove(struct export_interface *exports, struct error *erro
 
 bool export_interface_has(const struct nlmsghdr *message)
 {
-    const uint32_t *metric =
-        message->nlmsg_type == RTM_NEWADDR || message->nlmsg_type == RTM_DELADDR
-            ? find(message, sizeof(struct ifaddrmsg), IFA_RT_PRIORITY, sizeof *metric)
-            : NULL;
+    uint32_t metric;
 
-    return metric != NULL && *metric == MARK;
+    return (message->nlmsg_type == RTM_NEWADDR || message->nlmsg_type == RTM_DELADDR) &&
+           rtnetlink_read(message, sizeof(struct ifaddrmsg), IFA_RT_PRIORITY, &metric,
+                          sizeof metric) &&
+           metric == MARK;
 }
 
 struct listing {
@@ -188,12 +163,11 @@ static int collect(const struct nlmsghdr *message, void *data)
     struct exported_address shown = {
         .subnet = {{.family = header->ifa_family == AF_INET ? 4 : 6}, header->ifa_prefixlen}};
     struct ip *address = &shown.subnet.address;
-    const void *bytes = find(message, sizeof *header, IFA_ADDRESS, ip_size(address));
 
     for (enum offer_rank rank = OFFER_STANDBY; rank <= OFFER_PREFERRED; rank++) {
         if (header->ifa_index == listing->exports->indexes[rank] && export_interface_has(message) &&
-            bytes != NULL) {
-            memcpy(address->bytes, bytes, ip_size(address));
+            rtnetlink_read(message, sizeof *header, IFA_ADDRESS, address->bytes,
+                           ip_size(address))) {
             shown.rank = rank;
             buffer_append(listing->all, &shown, sizeof shown);
         }
@@ -216,7 +190,7 @@ int export_interface_adopt(struct export_interface *exports, struct buffer *all)
         }
         exports->indexes[rank] = bridge.index;
     }
-    for (unsigned n = 0; n == 0 || (n < LIST_ATTEMPTS && errno_value == EINTR); n++) {
+    for (unsigned n = 0; n == 0 || (n < RTNETLINK_DUMP_ATTEMPTS && errno_value == EINTR); n++) {
         rtnetlink_begin(&buffer, RTM_GETADDR, NLM_F_DUMP, sizeof(struct ifaddrmsg));
         errno_value = rtnetlink_ask(&exports->socket, &buffer, collect, &listing);
     }

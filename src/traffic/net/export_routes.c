@@ -4,7 +4,6 @@
 #include "traffic/net/rtnetlink.h"
 
 #include <errno.h>
-#include <string.h>
 
 /* The added routes' metric. A backend's local route overrides them; the offer's route doesn't. */
 #define METRIC 27746
@@ -20,26 +19,9 @@ struct request {
     union rtnetlink_buffer buffer;
 };
 
-static unsigned count_bits(const struct ip *ip)
-{
-    return ip->family == 4 ? 32 : 128;
-}
-
-static struct ip get_end(const struct ip_subnet *subnet, bool is_last)
-{
-    struct ip end = subnet->address;
-
-    for (unsigned i = (unsigned)subnet->prefix; i < count_bits(&end); i++) {
-        unsigned bit = 0x80U >> i % 8;
-
-        end.bytes[i / 8] = (uint8_t)(is_last ? end.bytes[i / 8] | bit : end.bytes[i / 8] & ~bit);
-    }
-    return end;
-}
-
 static void put_address(struct request *request, uint16_t type, const struct ip *ip)
 {
-    mnl_attr_put(&request->buffer.header, type, count_bits(ip) / 8, ip->bytes);
+    mnl_attr_put(&request->buffer.header, type, ip_size(ip), ip->bytes);
 }
 
 /* Begins a request to add or delete the route to TO in the table `local`. With NLM_F_APPEND, adding
@@ -48,7 +30,7 @@ static struct rtmsg *begin(struct request *request, uint16_t type, const struct 
 {
     uint16_t flags = type == RTM_NEWROUTE ? NLM_F_CREATE | NLM_F_APPEND : 0;
     struct rtmsg *route = rtnetlink_begin(&request->buffer, type, NLM_F_ACK | flags, sizeof *route);
-    const struct ip first = get_end(to, false);
+    const struct ip first = ip_subnet_first(to);
 
     route->rtm_family = first.family == 4 ? AF_INET : AF_INET6;
     route->rtm_dst_len = (uint8_t)to->prefix;
@@ -69,7 +51,7 @@ static bool finish(struct request *request)
 
 static bool delete_kernel_route(struct request *request, struct ip address)
 {
-    const struct ip_subnet host = {address, count_bits(&address)};
+    const struct ip_subnet host = ip_host_subnet(&address);
     struct rtmsg *route = begin(request, RTM_DELROUTE, &host);
 
     route->rtm_protocol = RTPROT_KERNEL;
@@ -90,15 +72,15 @@ static bool add_source(struct request *request)
     return finish(request);
 }
 
-/* Begins a request to add the route to OFFERED that gives this node's own clients the source
- * address SOURCE, or for NULL to delete it. Without it, the kernel would choose the offered address
- * as their source. For IPv6 a host route suffices. It expires unless renewed.
+/* Adds the route to OFFERED that gives this node's own clients the source address SOURCE, or for
+ * NULL deletes it. Without it, the kernel would choose the offered address as their source. For
+ * IPv6 a host route suffices. It expires unless renewed.
  *
  * The IPv4 route covers all of OFFERED, and lasts until the bridge has no IPv4 address. In the
  * table `local` it would override narrower routes once any `ip rule` exists, so it is in `main`.
  * Routing daemons mistake it for the kernel's own route of OFFERED, and don't import it. */
-static void begin_own_route(struct request *request, const struct ip_subnet *offered,
-                            const struct ip *source)
+static bool set_own_route(struct request *request, const struct ip_subnet *offered,
+                          const struct ip *source)
 {
     const struct ip_subnet host = {offered->address, 128};
     bool is_ipv4 = offered->address.family == 4;
@@ -118,19 +100,7 @@ static void begin_own_route(struct request *request, const struct ip_subnet *off
     if (source != NULL && !is_ipv4) {
         mnl_attr_put_u32(&request->buffer.header, RTA_EXPIRES, LIFETIME_S);
     }
-}
-
-static bool add_own_route(struct request *request, const struct ip_subnet *offered,
-                          const struct ip *source)
-{
-    begin_own_route(request, offered, source);
     return finish(request);
-}
-
-static void delete_own_route(struct request *request, const struct ip_subnet *offered)
-{
-    begin_own_route(request, offered, NULL);
-    (void)finish(request);
 }
 
 /* The result of a route lookup for a packet that the node itself sends. */
@@ -143,15 +113,10 @@ static int read_way(const struct nlmsghdr *message, void *data)
 {
     const struct rtmsg *route = mnl_nlmsg_get_payload(message);
     struct way *way = data;
-    struct ip *source = &way->source;
 
     way->is_local = route->rtm_type == RTN_LOCAL;
-    RTNETLINK_FOR_EACH_ATTRIBUTE(at, message, sizeof(struct rtmsg)) {
-        if (mnl_attr_get_type(at) == RTA_PREFSRC &&
-            mnl_attr_get_payload_len(at) == sizeof source->bytes) {
-            source->family = 6;
-            memcpy(source->bytes, mnl_attr_get_payload(at), sizeof source->bytes);
-        }
+    if (rtnetlink_read(message, sizeof *route, RTA_PREFSRC, way->source.bytes, 16)) {
+        way->source.family = 6;
     }
     return MNL_CB_OK;
 }
@@ -193,14 +158,14 @@ static bool disown_ipv6(struct request *request, const struct ip_subnet *offered
     struct way found;
     bool was_local;
 
-    if (wanted.family == 0 || !add_own_route(request, offered, &wanted)) {
+    if (wanted.family == 0 || !set_own_route(request, offered, &wanted)) {
         return false;
     }
     was_local = delete_kernel_route(request, offered->address);
     found = find_way(request, &offered->address);
     if (!found.is_local && ip_compare(&found.source, &wanted) != 0) {
-        delete_own_route(request, offered);
-        (void)add_own_route(request, offered, &wanted);
+        (void)set_own_route(request, offered, NULL);
+        (void)set_own_route(request, offered, &wanted);
     }
     return was_local;
 }
@@ -225,13 +190,13 @@ bool export_routes_disown(struct mnl_socket **socket, uint32_t index,
         was_local = disown_ipv6(&request, offered);
     } else {
         was_local = add_source(&request) &&
-                    add_own_route(&request, offered, &export_routes_source) &&
+                    set_own_route(&request, offered, &export_routes_source) &&
                     delete_kernel_route(&request, offered->address);
     }
     /* The kernel also adds anycast and broadcast routes for a subnet's first and last address. */
-    if (offered->prefix < count_bits(&offered->address)) {
-        (void)delete_kernel_route(&request, get_end(offered, false));
-        (void)delete_kernel_route(&request, get_end(offered, true));
+    if (offered->prefix < 8 * ip_size(&offered->address)) {
+        (void)delete_kernel_route(&request, ip_subnet_first(offered));
+        (void)delete_kernel_route(&request, ip_subnet_last(offered));
     }
     return was_local;
 }
@@ -244,6 +209,6 @@ void export_routes_forget(struct mnl_socket **socket, uint32_t index,
     request.socket = socket;
     request.index = index;
     if (!is_peer(offered)) {
-        delete_own_route(&request, offered);
+        (void)set_own_route(&request, offered, NULL);
     }
 }

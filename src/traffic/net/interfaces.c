@@ -47,7 +47,7 @@ int interfaces_reload(struct interfaces *interfaces, bool *ret_has_changed, stru
         const struct interface *former = inventory_find(&interfaces->now, interface->index);
         bool continues = former != NULL && !former->was_down &&
                          former->n_carrier_changes == interface->n_carrier_changes &&
-                         memcmp(&former->mac, &interface->mac, MAC_SIZE) == 0;
+                         mac_equal(&former->mac, &interface->mac);
 
         interface->epoch = continues ? former->epoch : ++interfaces->last_epoch;
     }
@@ -65,9 +65,8 @@ int interfaces_open(struct interfaces **ret_interfaces, struct error *error)
 {
     struct interfaces *interfaces = xcalloc(1, sizeof *interfaces);
     bool has_changed;
-    int code;
+    int code = inventory_watch_open(&interfaces->watch, error);
 
-    code = inventory_watch_open(&interfaces->watch, error);
     code = code != ERROR_NONE ? code : interfaces_reload(interfaces, &has_changed, error);
     /* An interrupted dump is no failure: the change's notification will cause a reload. */
     if (code != ERROR_NONE && code != ERROR_UNAVAILABLE) {
@@ -398,7 +397,7 @@ bool interfaces_have_other_around(const struct interfaces *interfaces, const str
 bool interfaces_have_mac(const struct interfaces *interfaces, const struct mac *mac)
 {
     for (size_t i = 0; !mac_is_vrrp(mac) && i < interfaces->now.n_interfaces; i++) {
-        if (memcmp(&interfaces->now.interfaces[i].mac, mac, MAC_SIZE) == 0) {
+        if (mac_equal(&interfaces->now.interfaces[i].mac, mac)) {
             return true;
         }
     }

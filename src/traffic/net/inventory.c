@@ -39,42 +39,6 @@ static void *extend(void *array, size_t n, size_t size)
     return extended;
 }
 
-static const struct nlattr *find_attribute(const char *first, size_t size, uint16_t type)
-{
-    for (const struct nlattr *at = (const void *)first;
-         mnl_attr_ok(at, (int)(first + size - (const char *)at)); at = mnl_attr_next(at)) {
-        if (mnl_attr_get_type(at) == type) {
-            return at;
-        }
-    }
-    return NULL;
-}
-
-static const struct nlattr *attribute_of(const struct nlmsghdr *message, size_t header_size,
-                                         uint16_t type)
-{
-    const char *first = mnl_nlmsg_get_payload_offset(message, header_size);
-    const char *end = mnl_nlmsg_get_payload_tail(message);
-
-    return find_attribute(first, (size_t)(end - first), type);
-}
-
-static const struct nlattr *find_nested(const struct nlattr *nest, uint16_t type)
-{
-    return nest == NULL
-               ? NULL
-               : find_attribute(mnl_attr_get_payload(nest), mnl_attr_get_payload_len(nest), type);
-}
-
-static bool get_value(const struct nlattr *attribute, void *out, size_t size)
-{
-    if (attribute == NULL || mnl_attr_get_payload_len(attribute) != size) {
-        return false;
-    }
-    memcpy(out, mnl_attr_get_payload(attribute), size);
-    return true;
-}
-
 static const char *get_text(const struct nlattr *attribute)
 {
     return attribute == NULL || mnl_attr_validate(attribute, MNL_TYPE_NUL_STRING) != 0
@@ -82,23 +46,11 @@ static const char *get_text(const struct nlattr *attribute)
                : mnl_attr_get_str(attribute);
 }
 
-/* Returns the kind, such as "bridge", of the interface or (IFLA_INFO_SLAVE_KIND) of its master. */
-static const char *get_kind(const struct nlattr *link_info, uint16_t type)
-{
-    return get_text(find_nested(link_info, type));
-}
-
-static bool is_port(const struct nlattr *link_info)
-{
-    const char *kind = get_kind(link_info, IFLA_INFO_SLAVE_KIND);
-
-    return strcmp(kind, "bridge") == 0 || strcmp(kind, "bond") == 0;
-}
-
 /* Returns net.ipv4.conf.NAME.tag from IFLA_INET_CONF, an array by IPV4_DEVCONF_* minus 1. */
 static uint32_t get_tag(const struct nlattr *families)
 {
-    const struct nlattr *settings = find_nested(find_nested(families, AF_INET), IFLA_INET_CONF);
+    const struct nlattr *settings =
+        rtnetlink_find_nested(rtnetlink_find_nested(families, AF_INET), IFLA_INET_CONF);
     uint32_t values[IPV4_DEVCONF_TAG] = {0};
 
     if (settings != NULL && mnl_attr_get_payload_len(settings) >= sizeof values) {
@@ -109,15 +61,15 @@ static uint32_t get_tag(const struct nlattr *families)
 
 static void read_ipv6(const struct nlattr *families, struct interface *interface)
 {
-    const struct nlattr *ipv6 = find_nested(families, AF_INET6);
-    const struct nlattr *settings = find_nested(ipv6, IFLA_INET6_CONF);
+    const struct nlattr *ipv6 = rtnetlink_find_nested(families, AF_INET6);
+    const struct nlattr *settings = rtnetlink_find_nested(ipv6, IFLA_INET6_CONF);
     int32_t values[DEVCONF_INDEX_OF_FORCE_FORWARDING + 1] = {0};
     uint32_t flags = 0;
 
     if (settings != NULL && mnl_attr_get_payload_len(settings) >= sizeof values) {
         memcpy(values, mnl_attr_get_payload(settings), sizeof values);
     }
-    get_value(find_nested(ipv6, IFLA_INET6_FLAGS), &flags, sizeof flags);
+    rtnetlink_get(rtnetlink_find_nested(ipv6, IFLA_INET6_FLAGS), &flags, sizeof flags);
     interface->forces_ipv6 = values[DEVCONF_INDEX_OF_FORCE_FORWARDING] != 0;
     interface->forwards_ipv6 = interface->forces_ipv6;
     interface->has_heard_router = (flags & INET6_FLAG_RA_RECEIVED) != 0;
@@ -127,8 +79,10 @@ static int add_interface(const struct nlmsghdr *message, void *data)
 {
     struct inventory *inventory = data;
     const struct ifinfomsg *header = mnl_nlmsg_get_payload(message);
-    const char *kind =
-        get_kind(attribute_of(message, sizeof *header, IFLA_LINKINFO), IFLA_INFO_KIND);
+    const struct nlattr *info = rtnetlink_find(message, sizeof *header, IFLA_LINKINFO);
+    const struct nlattr *families = rtnetlink_find(message, sizeof *header, IFLA_AF_SPEC);
+    const char *kind = get_text(rtnetlink_find_nested(info, IFLA_INFO_KIND));
+    const char *master_kind = get_text(rtnetlink_find_nested(info, IFLA_INFO_SLAVE_KIND));
     struct interface *interface =
         extend(inventory->interfaces, inventory->n_interfaces, sizeof *interface);
 
@@ -136,29 +90,28 @@ static int add_interface(const struct nlmsghdr *message, void *data)
     interface += inventory->n_interfaces++;
     interface->index = header->ifi_index;
     snprintf(interface->name, sizeof interface->name, "%s",
-             get_text(attribute_of(message, sizeof *header, IFLA_IFNAME)));
+             get_text(rtnetlink_find(message, sizeof *header, IFLA_IFNAME)));
     interface->is_ethernet =
         header->ifi_type == ARPHRD_ETHER && (header->ifi_flags & IFF_NOARP) == 0 &&
-        get_value(attribute_of(message, sizeof *header, IFLA_ADDRESS), &interface->mac, MAC_SIZE);
+        rtnetlink_read(message, sizeof *header, IFLA_ADDRESS, &interface->mac, MAC_SIZE);
     interface->is_bridge = strcmp(kind, "bridge") == 0;
     interface->is_bond = strcmp(kind, "bond") == 0;
-    get_value(attribute_of(message, sizeof *header, IFLA_MASTER), &interface->master,
-              sizeof interface->master);
+    rtnetlink_read(message, sizeof *header, IFLA_MASTER, &interface->master,
+                   sizeof interface->master);
     if (strcmp(kind, "vlan") == 0 &&
-        attribute_of(message, sizeof *header, IFLA_LINK_NETNSID) == NULL) {
-        get_value(attribute_of(message, sizeof *header, IFLA_LINK), &interface->vlan_base,
-                  sizeof interface->vlan_base);
+        rtnetlink_find(message, sizeof *header, IFLA_LINK_NETNSID) == NULL) {
+        rtnetlink_read(message, sizeof *header, IFLA_LINK, &interface->vlan_base,
+                       sizeof interface->vlan_base);
     }
-    interface->is_port = is_port(attribute_of(message, sizeof *header, IFLA_LINKINFO));
-    interface->tag = get_tag(attribute_of(message, sizeof *header, IFLA_AF_SPEC));
-    read_ipv6(attribute_of(message, sizeof *header, IFLA_AF_SPEC), interface);
+    interface->is_port = strcmp(master_kind, "bridge") == 0 || strcmp(master_kind, "bond") == 0;
+    interface->tag = get_tag(families);
+    read_ipv6(families, interface);
     interface->is_loopback = (header->ifi_flags & IFF_LOOPBACK) != 0;
     interface->is_up = (header->ifi_flags & IFF_UP) != 0;
     interface->has_carrier = (header->ifi_flags & CARRIER_FLAGS) == CARRIER_FLAGS;
-    get_value(attribute_of(message, sizeof *header, IFLA_MTU), &interface->mtu,
-              sizeof interface->mtu);
-    get_value(attribute_of(message, sizeof *header, IFLA_CARRIER_CHANGES),
-              &interface->n_carrier_changes, sizeof interface->n_carrier_changes);
+    rtnetlink_read(message, sizeof *header, IFLA_MTU, &interface->mtu, sizeof interface->mtu);
+    rtnetlink_read(message, sizeof *header, IFLA_CARRIER_CHANGES, &interface->n_carrier_changes,
+                   sizeof interface->n_carrier_changes);
     return MNL_CB_OK;
 }
 
@@ -173,7 +126,7 @@ static int add_address(const struct nlmsghdr *message, void *data)
 
     if ((header->ifa_family != AF_INET && header->ifa_family != AF_INET6) || interface == NULL ||
         addresses_is_floating(message) || export_interface_has(message) ||
-        !get_value(attribute_of(message, sizeof *header, IFA_ADDRESS), ip.bytes, size)) {
+        !rtnetlink_read(message, sizeof *header, IFA_ADDRESS, ip.bytes, size)) {
         return MNL_CB_OK;
     }
     address = extend(inventory->addresses, inventory->n_addresses, sizeof *address);
@@ -184,7 +137,7 @@ static int add_address(const struct nlmsghdr *message, void *data)
     address->is_secondary = (header->ifa_flags & IFA_F_SECONDARY) != 0;
     address->subnet = (struct ip_subnet){.address = ip, .prefix = header->ifa_prefixlen};
     address->own = ip;
-    get_value(attribute_of(message, sizeof *header, IFA_LOCAL), address->own.bytes, size);
+    rtnetlink_read(message, sizeof *header, IFA_LOCAL, address->own.bytes, size);
     if (ip.family == 4 && interface->ipv4.family == 0) {
         interface->ipv4 = address->own;
     }
@@ -203,9 +156,8 @@ static int add_forwarding(const struct nlmsghdr *message, void *data)
     int32_t forwards = 0;
     int32_t index = 0;
 
-    get_value(attribute_of(message, sizeof *header, NETCONFA_IFINDEX), &index, sizeof index);
-    get_value(attribute_of(message, sizeof *header, NETCONFA_FORWARDING), &forwards,
-              sizeof forwards);
+    rtnetlink_read(message, sizeof *header, NETCONFA_IFINDEX, &index, sizeof index);
+    rtnetlink_read(message, sizeof *header, NETCONFA_FORWARDING, &forwards, sizeof forwards);
     interface = inventory_find(inventory, index);
     if (header->ncm_family == AF_INET && interface != NULL) {
         interface->forwards_ipv4 = forwards != 0;

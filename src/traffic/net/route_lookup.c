@@ -5,17 +5,13 @@
 #include "traffic/net/sysctl.h"
 
 #include <errno.h>
-#include <libmnl/libmnl.h>
 #include <linux/fib_rules.h>
-#include <linux/rtnetlink.h>
-#include <stdalign.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 
-#define N_CACHED    64
-#define BUFFER_SIZE 8192
-#define N_FAR       4
+#define N_CACHED 64
+#define N_FAR    4
 
 struct route_lookup {
     struct mnl_socket *requests;
@@ -177,6 +173,17 @@ static struct hop read_route(struct route_lookup *route_lookup, const struct nlm
     return hop;
 }
 
+/* Sends the request in BUFFER. Returns the answer in BUFFER, which may be an error, or NULL. */
+static const struct nlmsghdr *send_request(struct route_lookup *route_lookup,
+                                           union rtnetlink_buffer *buffer)
+{
+    if (mnl_socket_sendto(route_lookup->requests, buffer, buffer->header.nlmsg_len) < 0 ||
+        mnl_socket_recvfrom(route_lookup->requests, buffer, sizeof *buffer) < 0) {
+        return NULL;
+    }
+    return &buffer->header;
+}
+
 /* What selects a packet's route, beside its destination. */
 struct packet {
     const struct ip *source; /* It may be NULL for this host's own packets. */
@@ -185,17 +192,14 @@ struct packet {
     uint32_t mark;           /* The firewall's mark. */
 };
 
-/* Asks for the route of PACKET to ADDRESS, with the RTM_F_ FLAGS. Returns the answer in BUFFER,
- * which may be an error, or NULL. */
-static const struct nlmsghdr *ask_of_route(struct route_lookup *route_lookup, void *buffer,
-                                           const struct ip *address, struct packet packet,
-                                           unsigned flags)
+/* Asks for the route of PACKET to ADDRESS, with the RTM_F_ FLAGS, by send_request(). */
+static const struct nlmsghdr *ask_of_route(struct route_lookup *route_lookup,
+                                           union rtnetlink_buffer *buffer, const struct ip *address,
+                                           struct packet packet, unsigned flags)
 {
-    struct nlmsghdr *message = mnl_nlmsg_put_header(buffer);
-    struct rtmsg *route = mnl_nlmsg_put_extra_header(message, sizeof(*route));
+    struct rtmsg *route = rtnetlink_begin(buffer, RTM_GETROUTE, 0, sizeof(*route));
+    struct nlmsghdr *message = &buffer->header;
 
-    message->nlmsg_type = RTM_GETROUTE;
-    message->nlmsg_flags = NLM_F_REQUEST;
     route->rtm_family = address->family == 4 ? AF_INET : AF_INET6;
     route->rtm_dst_len = address->family == 4 ? 32 : 128;
     route->rtm_flags = flags;
@@ -211,18 +215,14 @@ static const struct nlmsghdr *ask_of_route(struct route_lookup *route_lookup, vo
     if (packet.mark != 0) {
         mnl_attr_put_u32(message, RTA_MARK, packet.mark);
     }
-    if (mnl_socket_sendto(route_lookup->requests, message, message->nlmsg_len) < 0 ||
-        mnl_socket_recvfrom(route_lookup->requests, buffer, BUFFER_SIZE) < 0) {
-        return NULL;
-    }
-    return message;
+    return send_request(route_lookup, buffer);
 }
 
 static struct hop ask(struct route_lookup *route_lookup, const struct ip *address,
                       struct packet packet)
 {
-    alignas(struct nlmsghdr) char buffer[BUFFER_SIZE];
-    const struct nlmsghdr *message = ask_of_route(route_lookup, buffer, address, packet, 0);
+    union rtnetlink_buffer buffer;
+    const struct nlmsghdr *message = ask_of_route(route_lookup, &buffer, address, packet, 0);
     int failure;
 
     if (message == NULL) {
@@ -274,10 +274,10 @@ static struct hop ask_default(struct route_lookup *route_lookup, int family, str
     const unsigned prefix_max = family == 4 ? 2 : 4;
 
     for (size_t i = 0; i < N_FAR; i++) {
-        alignas(struct nlmsghdr) char buffer[BUFFER_SIZE];
+        union rtnetlink_buffer buffer;
         const struct ip *address = &far[family == 6][i];
         const struct nlmsghdr *entry =
-            ask_of_route(route_lookup, buffer, address, packet, RTM_F_FIB_MATCH);
+            ask_of_route(route_lookup, &buffer, address, packet, RTM_F_FIB_MATCH);
 
         if (entry == NULL) {
             return (struct hop){.kind = HOP_UNKNOWN};
@@ -337,10 +337,10 @@ static void try_mark(struct answer *answer, uint32_t mark)
 
 static int try_rule(const struct nlmsghdr *message, void *data)
 {
-    RTNETLINK_FOR_EACH_ATTRIBUTE(attribute, message, sizeof(struct fib_rule_hdr)) {
-        if (mnl_attr_get_type(attribute) == FRA_FWMARK) {
-            try_mark(data, mnl_attr_get_u32(attribute));
-        }
+    uint32_t mark;
+
+    if (rtnetlink_read(message, sizeof(struct fib_rule_hdr), FRA_FWMARK, &mark, sizeof mark)) {
+        try_mark(data, mark);
     }
     return MNL_CB_OK;
 }
@@ -374,64 +374,48 @@ struct hop route_lookup_find_interface(struct route_lookup *route_lookup, const 
 enum request { NEIGHBOUR_GET, NEIGHBOUR_PROBE, NEIGHBOUR_USE };
 
 /* Reads, re-probes or resolves the neighbour entry of ADDRESS. Returns the answer, or NULL. */
-static const struct nlmsghdr *ask_of_neighbour(struct route_lookup *route_lookup, void *buffer,
-                                               enum request request, const struct ip *address,
-                                               uint32_t index)
+static const struct nlmsghdr *ask_of_neighbour(struct route_lookup *route_lookup,
+                                               union rtnetlink_buffer *buffer, enum request request,
+                                               const struct ip *address, uint32_t index)
 {
-    struct nlmsghdr *message = mnl_nlmsg_put_header(buffer);
-    struct ndmsg *neighbour = mnl_nlmsg_put_extra_header(message, sizeof(*neighbour));
+    static const uint16_t flags[] = {
+        [NEIGHBOUR_PROBE] = NLM_F_ACK, [NEIGHBOUR_USE] = NLM_F_ACK | NLM_F_CREATE};
+    struct ndmsg *neighbour =
+        rtnetlink_begin(buffer, request == NEIGHBOUR_GET ? RTM_GETNEIGH : RTM_NEWNEIGH,
+                        flags[request], sizeof(*neighbour));
 
-    message->nlmsg_type = request == NEIGHBOUR_GET ? RTM_GETNEIGH : RTM_NEWNEIGH;
-    message->nlmsg_flags = NLM_F_REQUEST | (request == NEIGHBOUR_GET ? 0 : NLM_F_ACK) |
-                           (request == NEIGHBOUR_USE ? NLM_F_CREATE : 0);
     neighbour->ndm_family = address->family == 4 ? AF_INET : AF_INET6;
     neighbour->ndm_ifindex = (int)index;
     neighbour->ndm_state = request == NEIGHBOUR_PROBE ? NUD_PROBE : 0;
     neighbour->ndm_flags = request == NEIGHBOUR_USE ? NTF_USE : 0;
-    mnl_attr_put(message, NDA_DST, ip_size(address), address->bytes);
-    if (mnl_socket_sendto(route_lookup->requests, message, message->nlmsg_len) < 0 ||
-        mnl_socket_recvfrom(route_lookup->requests, buffer, BUFFER_SIZE) < 0) {
-        return NULL;
-    }
-    return message;
-}
-
-static bool read_mac(const struct nlmsghdr *message, uint8_t ret_mac[ETH_ALEN])
-{
-    RTNETLINK_FOR_EACH_ATTRIBUTE(attribute, message, sizeof(struct ndmsg)) {
-        if (mnl_attr_get_type(attribute) == NDA_LLADDR &&
-            mnl_attr_get_payload_len(attribute) == ETH_ALEN) {
-            memcpy(ret_mac, mnl_attr_get_payload(attribute), ETH_ALEN);
-            return true;
-        }
-    }
-    return false;
+    mnl_attr_put(&buffer->header, NDA_DST, ip_size(address), address->bytes);
+    return send_request(route_lookup, buffer);
 }
 
 bool route_lookup_find_neighbour(struct route_lookup *route_lookup, uint32_t index,
                                  const struct ip *address, uint8_t ret_mac[ETH_ALEN])
 {
-    alignas(struct nlmsghdr) char buffer[BUFFER_SIZE];
+    union rtnetlink_buffer buffer;
     const struct nlmsghdr *answer =
-        ask_of_neighbour(route_lookup, buffer, NEIGHBOUR_GET, address, index);
+        ask_of_neighbour(route_lookup, &buffer, NEIGHBOUR_GET, address, index);
     struct ndmsg entry = {0};
     bool is_known = false;
 
     if (answer != NULL && answer->nlmsg_type == RTM_NEWNEIGH) {
         memcpy(&entry, mnl_nlmsg_get_payload(answer), sizeof(entry));
-        is_known = read_mac(answer, ret_mac);
+        is_known = rtnetlink_read(answer, sizeof(entry), NDA_LLADDR, ret_mac, ETH_ALEN);
     }
     /* Resolve the address, unless the entry is valid, permanent or managed by another program. */
     if (answer != NULL && (entry.ndm_state & ~(NUD_STALE | NUD_FAILED)) == 0 &&
         (entry.ndm_flags & ~NTF_ROUTER) == 0) {
-        ask_of_neighbour(route_lookup, buffer, NEIGHBOUR_USE, address, index);
+        ask_of_neighbour(route_lookup, &buffer, NEIGHBOUR_USE, address, index);
     }
     return is_known;
 }
 
 bool route_lookup_recheck_neighbour(struct route_lookup *route_lookup, const struct ip *address)
 {
-    alignas(struct nlmsghdr) char buffer[BUFFER_SIZE];
+    union rtnetlink_buffer buffer;
     struct hop hop = route_lookup_find(route_lookup, address);
     const struct nlmsghdr *answer;
     const struct ndmsg *neighbour;
@@ -439,7 +423,7 @@ bool route_lookup_recheck_neighbour(struct route_lookup *route_lookup, const str
     if (hop.kind != HOP_INTERFACE || hop.gateway.family != 0) {
         return true;
     }
-    answer = ask_of_neighbour(route_lookup, buffer, NEIGHBOUR_GET, address, hop.interface.index);
+    answer = ask_of_neighbour(route_lookup, &buffer, NEIGHBOUR_GET, address, hop.interface.index);
     if (answer == NULL) {
         return false;
     }
@@ -450,27 +434,23 @@ bool route_lookup_recheck_neighbour(struct route_lookup *route_lookup, const str
         (neighbour->ndm_flags & ~NTF_ROUTER) != 0) {
         return true;
     }
-    answer = ask_of_neighbour(route_lookup, buffer, NEIGHBOUR_PROBE, address, hop.interface.index);
+    answer = ask_of_neighbour(route_lookup, &buffer, NEIGHBOUR_PROBE, address, hop.interface.index);
     return answer != NULL && ((const struct nlmsgerr *)mnl_nlmsg_get_payload(answer))->error == 0;
 }
 
 static bool has_neighbour_state(struct route_lookup *route_lookup, const struct ip *address,
                                 unsigned states)
 {
-    alignas(struct nlmsghdr) char buffer[BUFFER_SIZE];
+    union rtnetlink_buffer buffer;
     struct hop hop = route_lookup_find(route_lookup, address);
     const struct nlmsghdr *answer;
-    const struct ndmsg *neighbour;
 
     if (hop.kind != HOP_INTERFACE || hop.gateway.family != 0) {
         return false;
     }
-    answer = ask_of_neighbour(route_lookup, buffer, NEIGHBOUR_GET, address, hop.interface.index);
-    if (answer == NULL || answer->nlmsg_type != RTM_NEWNEIGH) {
-        return false;
-    }
-    neighbour = mnl_nlmsg_get_payload(answer);
-    return (neighbour->ndm_state & states) != 0;
+    answer = ask_of_neighbour(route_lookup, &buffer, NEIGHBOUR_GET, address, hop.interface.index);
+    return answer != NULL && answer->nlmsg_type == RTM_NEWNEIGH &&
+           (((const struct ndmsg *)mnl_nlmsg_get_payload(answer))->ndm_state & states) != 0;
 }
 
 bool route_lookup_lacks_neighbour(struct route_lookup *route_lookup, const struct ip *address)

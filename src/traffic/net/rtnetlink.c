@@ -1,6 +1,7 @@
 #include "traffic/net/rtnetlink.h"
 
 #include <errno.h>
+#include <string.h>
 
 void *rtnetlink_begin(union rtnetlink_buffer *buffer, uint16_t type, uint16_t flags,
                       size_t header_size)
@@ -76,4 +77,44 @@ void rtnetlink_close(struct mnl_socket *socket)
     if (socket != NULL) {
         mnl_socket_close(socket);
     }
+}
+
+static const struct nlattr *find_between(const void *first, const char *end, uint16_t type)
+{
+    for (const struct nlattr *at = first; mnl_attr_ok(at, (int)(end - (const char *)at));
+         at = mnl_attr_next(at)) {
+        if (mnl_attr_get_type(at) == type) {
+            return at;
+        }
+    }
+    return NULL;
+}
+
+const struct nlattr *rtnetlink_find(const struct nlmsghdr *message, size_t header_size,
+                                    uint16_t type)
+{
+    return find_between(mnl_nlmsg_get_payload_offset(message, header_size),
+                        mnl_nlmsg_get_payload_tail(message), type);
+}
+
+const struct nlattr *rtnetlink_find_nested(const struct nlattr *nest, uint16_t type)
+{
+    return nest == NULL ? NULL
+                        : find_between(mnl_attr_get_payload(nest),
+                                       (const char *)nest + mnl_attr_get_len(nest), type);
+}
+
+bool rtnetlink_get(const struct nlattr *attribute, void *out, size_t size)
+{
+    if (attribute == NULL || mnl_attr_get_payload_len(attribute) != size) {
+        return false;
+    }
+    memcpy(out, mnl_attr_get_payload(attribute), size);
+    return true;
+}
+
+bool rtnetlink_read(const struct nlmsghdr *message, size_t header_size, uint16_t type, void *out,
+                    size_t size)
+{
+    return rtnetlink_get(rtnetlink_find(message, header_size, type), out, size);
 }

@@ -6,6 +6,9 @@
 #include <libmnl/libmnl.h>
 #include <linux/rtnetlink.h>
 
+/* How often to try a dump. Other programs change addresses and routes, too, which interrupts it. */
+#define RTNETLINK_DUMP_ATTEMPTS 5
+
 union rtnetlink_buffer {
     struct nlmsghdr header;
     uint64_t alignment; /* Some requests have 64-bit members. */
@@ -33,6 +36,19 @@ struct mnl_socket *rtnetlink_open(const int *groups, size_t n_groups);
 
 /* Closes a netlink socket of any family. SOCKET may be NULL. */
 void rtnetlink_close(struct mnl_socket *socket);
+
+/* These return the attribute with TYPE, or NULL. MESSAGE's own header has HEADER_SIZE bytes. NEST
+ * may be NULL. */
+const struct nlattr *rtnetlink_find(const struct nlmsghdr *message, size_t header_size,
+                                    uint16_t type);
+const struct nlattr *rtnetlink_find_nested(const struct nlattr *nest, uint16_t type);
+
+/* Copies the payload of ATTRIBUTE to OUT. False: ATTRIBUTE is NULL, or doesn't have SIZE bytes. */
+bool rtnetlink_get(const struct nlattr *attribute, void *out, size_t size);
+
+/* As rtnetlink_get(), for the result of rtnetlink_find(). */
+bool rtnetlink_read(const struct nlmsghdr *message, size_t header_size, uint16_t type, void *out,
+                    size_t size);
 
 /* Runs a block for each attribute of MESSAGE, whose own header has HEADER_SIZE bytes. EACH names a
  * new pointer. */

@@ -1,11 +1,11 @@
 #include "traffic/net/sockets.h"
 
+#include "traffic/net/rtnetlink.h"
+
 #include <errno.h>
-#include <libmnl/libmnl.h>
 #include <linux/inet_diag.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/sock_diag.h>
-#include <stdalign.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -15,16 +15,15 @@
 int sockets_find_server(uint8_t protocol, const struct probe_target *target, bool *ret_is_found,
                         struct error *error)
 {
-    alignas(struct nlmsghdr) char buffer[1024] = {0};
-    struct nlmsghdr *message = mnl_nlmsg_put_header(buffer);
-    struct inet_diag_req_v2 *request = mnl_nlmsg_put_extra_header(message, sizeof *request);
+    union rtnetlink_buffer buffer;
+    struct inet_diag_req_v2 *request =
+        rtnetlink_begin(&buffer, SOCK_DIAG_BY_FAMILY, 0, sizeof *request);
+    const struct nlmsghdr *message = &buffer.header;
     const struct nlmsgerr *failure = mnl_nlmsg_get_payload(message);
     int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
     bool is_tcp = protocol == IPPROTO_TCP;
     int errno_value = 0;
 
-    message->nlmsg_type = SOCK_DIAG_BY_FAMILY;
-    message->nlmsg_flags = NLM_F_REQUEST;
     *request = (struct inet_diag_req_v2){
         .sdiag_family = target->address.family == 4 ? AF_INET : AF_INET6,
         .sdiag_protocol = protocol,
@@ -35,7 +34,7 @@ int sockets_find_server(uint8_t protocol, const struct probe_target *target, boo
            ip_size(&target->address));
     *(is_tcp ? &request->id.idiag_sport : &request->id.idiag_dport) = htons((uint16_t)target->port);
     if (fd < 0 || send(fd, message, message->nlmsg_len, 0) < 0 ||
-        recv(fd, buffer, sizeof buffer, MSG_DONTWAIT) < 0) {
+        recv(fd, &buffer, sizeof buffer, MSG_DONTWAIT) < 0) {
         errno_value = errno;
     } else if (message->nlmsg_type == NLMSG_ERROR) {
         errno_value = -failure->error;

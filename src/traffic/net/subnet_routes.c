@@ -4,12 +4,9 @@
 #include "traffic/net/rtnetlink.h"
 
 #include <errno.h>
-#include <string.h>
 
 #define METRIC     4000027746U /* 27746 is "lb" in ASCII. */
 #define LIFETIME_S 7
-
-#define LIST_ATTEMPTS 5 /* Other programs change routes, too, which interrupts a dump. */
 
 static int collect(const struct nlmsghdr *message, void *data)
 {
@@ -17,28 +14,19 @@ static int collect(const struct nlmsghdr *message, void *data)
     const int family = header->rtm_family == AF_INET ? 4 : 6;
     struct subnet_route route = {.subnet = {{.family = family}, header->rtm_dst_len}};
     const size_t ip_bytes = ip_size(&route.subnet.address);
-    bool is_marked = false;
+    uint32_t metric = 0;
 
     if ((header->rtm_family != AF_INET && header->rtm_family != AF_INET6) ||
         header->rtm_table != RT_TABLE_MAIN || header->rtm_protocol != RTPROT_KERNEL) {
         return MNL_CB_OK;
     }
-    RTNETLINK_FOR_EACH_ATTRIBUTE(at, message, sizeof *header) {
-        const size_t size = mnl_attr_get_payload_len(at);
-        const uint16_t type = mnl_attr_get_type(at);
-
-        if (type == RTA_DST && size == ip_bytes) {
-            memcpy(route.subnet.address.bytes, mnl_attr_get_payload(at), size);
-        } else if (type == RTA_PREFSRC && size == ip_bytes) {
-            route.source.family = family;
-            memcpy(route.source.bytes, mnl_attr_get_payload(at), size);
-        } else if (type == RTA_OIF && size == sizeof(uint32_t)) {
-            route.interface = (int)mnl_attr_get_u32(at);
-        } else if (type == RTA_PRIORITY && size == sizeof(uint32_t)) {
-            is_marked = mnl_attr_get_u32(at) == METRIC;
-        }
+    rtnetlink_read(message, sizeof *header, RTA_DST, route.subnet.address.bytes, ip_bytes);
+    rtnetlink_read(message, sizeof *header, RTA_OIF, &route.interface, sizeof route.interface);
+    rtnetlink_read(message, sizeof *header, RTA_PRIORITY, &metric, sizeof metric);
+    if (rtnetlink_read(message, sizeof *header, RTA_PREFSRC, route.source.bytes, ip_bytes)) {
+        route.source.family = family;
     }
-    if (is_marked) {
+    if (metric == METRIC) {
         xbuffer_append(data, &route, sizeof route);
     }
     return MNL_CB_OK;
@@ -60,7 +48,7 @@ int subnet_routes_list(struct buffer *all, struct error *error)
 {
     int errno_value = EINTR;
 
-    for (unsigned n = 0; n < LIST_ATTEMPTS && errno_value == EINTR; n++) {
+    for (unsigned n = 0; n < RTNETLINK_DUMP_ATTEMPTS && errno_value == EINTR; n++) {
         buffer_reset(all);
         errno_value = dump(AF_INET, all);
         errno_value = errno_value != 0 ? errno_value : dump(AF_INET6, all);
