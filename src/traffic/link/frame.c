@@ -1,5 +1,7 @@
 #include "traffic/link/frame.h"
 
+#include "traffic/net/checksum.h"
+#include "traffic/net/icmp_echo.h"
 #include "traffic/net/ip_packet.h"
 
 #include <assert.h>
@@ -90,10 +92,7 @@ enum {
 #define ND_OPTION_NONCE 14
 #define ND_OPTION_UNIT  8
 
-/* <netinet/ip_icmp.h> has these constants, but its struct ip clashes with ours. */
-#define IP_DF          0x4000
-#define ICMP_ECHOREPLY 0
-#define ICMP_ECHO      8
+#define IP_DF 0x4000 /* As in <netinet/ip.h>, whose struct ip clashes with ours. */
 
 #define ECHO_SIZE 12
 
@@ -174,22 +173,11 @@ static enum frame_kind kind_of_request(const uint8_t *mark)
     return FRAME_REQUEST;
 }
 
-/* Returns the Internet checksum (RFC 1071) of DATA, added to the partial SUM. SIZE is even. */
-static unsigned checksum(size_t sum, const uint8_t *data, size_t size)
-{
-    for (size_t at = 0; at < size; at += 2) {
-        sum += ip_packet_get_16(data + at);
-    }
-    while (sum > 0xffff) {
-        sum = (sum & 0xffff) + (sum >> 16);
-    }
-    return (unsigned)~sum & 0xffff;
-}
-
 /* Returns the ICMPv6 checksum, or 0 if the frame has the right one already. SIZE is even. */
 static unsigned nd_checksum(const uint8_t *data, size_t size)
 {
-    return checksum(size - AT_ND_TYPE + IPPROTO_ICMPV6, data + AT_IP_SOURCE, size - AT_IP_SOURCE);
+    return checksum_fold(checksum_add((uint32_t)size - AT_ND_TYPE + IPPROTO_ICMPV6,
+                                      data + AT_IP_SOURCE, size - AT_IP_SOURCE));
 }
 
 static bool parse_arp(const uint8_t *data, size_t size, struct frame *frame)
@@ -475,7 +463,7 @@ static size_t write_echo(const struct frame *frame, uint8_t *out)
         finish_icmpv6(out, size, &frame->asker, &frame->address, 1);
         return size;
     }
-    ip_packet_put_16(out + at + 2, checksum(0, out + at, ECHO_SIZE));
+    checksum_put(checksum_add(0, out + at, ECHO_SIZE), out + at + 2);
     ip_packet_put_16(out + AT_TYPE, ETHERTYPE_IP);
     out[AT_PAYLOAD] = 4 << 4 | (AT_IPV4_END - AT_PAYLOAD) / 4;
     ip_packet_put_16(out + AT_IPV4_LENGTH, size - AT_PAYLOAD);
@@ -484,8 +472,8 @@ static size_t write_echo(const struct frame *frame, uint8_t *out)
     out[AT_IPV4_PROTOCOL] = IPPROTO_ICMP;
     memcpy(out + AT_IPV4_SOURCE, frame->asker.bytes, 4);
     memcpy(out + AT_IPV4_DESTINATION, frame->address.bytes, 4);
-    ip_packet_put_16(out + AT_IPV4_CHECKSUM,
-                     checksum(0, out + AT_PAYLOAD, AT_IPV4_END - AT_PAYLOAD));
+    checksum_put(checksum_add(0, out + AT_PAYLOAD, AT_IPV4_END - AT_PAYLOAD),
+                 out + AT_IPV4_CHECKSUM);
     return ETH_ZLEN;
 }
 

@@ -1,5 +1,8 @@
 #include "traffic/link/frame_socket.h"
 
+#include "traffic/net/icmp_echo.h"
+#include "traffic/net/probe_target.h"
+
 #include <errno.h>
 #include <linux/filter.h>
 #include <linux/if_ether.h>
@@ -23,18 +26,14 @@
 
 #define VLAN_ID_MASK 0xfff
 
-#define RAW_ICMP_FILTER 1 /* ICMP_FILTER of linux/icmp.h, which clashes with the C library. */
-
 /* SOCKET_ND uses ETH_P_ALL, which gets a packet before the IPv6 stack does. An ETH_P_IPV6 socket
  * would get it afterwards on newer kernels, which must then copy each packet that they forward. */
 static const uint16_t protocols[N_PACKET_SOCKETS] = {
     [SOCKET_ARP] = ETH_P_ARP, [SOCKET_ND] = ETH_P_ALL, [SOCKET_PRIVATE] = FRAME_PRIVATE_TYPE};
 
 union source {
-    struct sockaddr any;
     struct sockaddr_ll link;
-    struct sockaddr_in ipv4;
-    struct sockaddr_in6 ipv6;
+    union socket_address ip;
 };
 
 /* Attaches a BPF filter that drops frames for other hosts, and for VLANs without an interface here.
@@ -105,19 +104,6 @@ static int open_packet_socket(enum socket_kind kind, int *ret_fd, struct error *
     return ERROR_NONE;
 }
 
-static int pass_only_echo_replies(int fd, bool is_ipv4)
-{
-    uint32_t blocked = ~UINT32_C(1); /* A bit for each ICMP type; an echo reply has the type 0. */
-    struct icmp6_filter filter;
-
-    if (is_ipv4) {
-        return setsockopt(fd, SOL_RAW, RAW_ICMP_FILTER, &blocked, sizeof blocked);
-    }
-    ICMP6_FILTER_SETBLOCKALL(&filter);
-    ICMP6_FILTER_SETPASS(ICMP6_ECHO_REPLY, &filter);
-    return setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &filter, sizeof filter);
-}
-
 static int open_echo_socket(bool is_ipv4, int *ret_fd, struct error *error)
 {
     int fd = socket(is_ipv4 ? AF_INET : AF_INET6, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC,
@@ -127,7 +113,7 @@ static int open_echo_socket(bool is_ipv4, int *ret_fd, struct error *error)
         return error_errno(error, errno == EPERM ? ERROR_FORBIDDEN : ERROR_IO, errno,
                            "Cannot open a socket for ICMP");
     }
-    if (fd >= 0 && (pass_only_echo_replies(fd, is_ipv4) != 0 || enlarge_queue(fd) != 0)) {
+    if (fd >= 0 && (!icmp_echo_filter(fd, !is_ipv4) || enlarge_queue(fd) != 0)) {
         int code = error_errno(error, ERROR_IO, errno, "Cannot set up a socket for ICMP");
 
         close(fd);
@@ -146,16 +132,11 @@ int frame_socket_open(enum socket_kind kind, int *ret_fd, struct error *error)
 static bool parse(const uint8_t *data, size_t size, const union source *source,
                   struct received_frame *ret_received)
 {
-    struct ip ip = {.family = source->any.sa_family == AF_INET ? 4 : 6};
+    const struct ip ip = probe_target_from_socket(&source->ip).address;
 
-    if (source->any.sa_family == AF_PACKET) {
+    if (source->link.sll_family == AF_PACKET) {
         ret_received->interface = source->link.sll_ifindex;
         return frame_parse(data, size, &ret_received->frame);
-    }
-    if (ip.family == 4) {
-        memcpy(ip.bytes, &source->ipv4.sin_addr, 4);
-    } else {
-        memcpy(ip.bytes, &source->ipv6.sin6_addr, 16);
     }
     ret_received->interface = 0;
     return frame_parse_echo(data, size, &ip, &ret_received->frame);

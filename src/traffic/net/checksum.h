@@ -14,14 +14,20 @@ static inline uint32_t checksum_add(uint32_t sum, const uint8_t *data, size_t si
     return sum;
 }
 
-/* Folds SUM, a result of checksum_add(), and writes the checksum in network order. */
-static inline void checksum_put(uint32_t sum, uint8_t out[2])
+/* Returns the checksum for SUM, a result of checksum_add(); 0 if the data has the right one. */
+static inline uint16_t checksum_fold(uint32_t sum)
 {
     while (sum > UINT16_MAX) {
         sum = (sum & UINT16_MAX) + (sum >> 16);
     }
-    out[0] = (uint8_t)(~sum >> 8);
-    out[1] = (uint8_t)~sum;
+    return (uint16_t)~sum;
+}
+
+/* Writes the checksum for SUM in network order. */
+static inline void checksum_put(uint32_t sum, uint8_t out[2])
+{
+    out[0] = (uint8_t)(checksum_fold(sum) >> 8);
+    out[1] = (uint8_t)checksum_fold(sum);
 }
 
 #endif

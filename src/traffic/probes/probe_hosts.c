@@ -5,20 +5,15 @@
 #include "base/log.h"
 #include "base/xalloc.h"
 #include "traffic/net/checksum.h"
+#include "traffic/net/icmp_echo.h"
 #include "traffic/net/route_lookup.h"
 
 #include <assert.h>
 #include <errno.h>
-#include <netinet/icmp6.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #define READS_MAX 4096 /* Replies that are read in one callback. */
-
-/* netinet/ip_icmp.h can't be included, because it has another struct ip. */
-#define ICMP_ECHOREPLY 0
-#define ICMP_ECHO      8
-#define ICMP_FILTER    1
 
 struct echo_socket {
     uv_poll_t poll;
@@ -85,28 +80,14 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     read_replies(poll->data);
 }
 
-static bool filter_replies(int fd, bool is_ipv6)
-{
-    const uint32_t blocked = ~(UINT32_C(1) << ICMP_ECHOREPLY);
-    struct icmp6_filter filter;
-
-    if (!is_ipv6) {
-        return setsockopt(fd, SOL_RAW, ICMP_FILTER, &blocked, sizeof blocked) == 0;
-    }
-    ICMP6_FILTER_SETBLOCKALL(&filter);
-    ICMP6_FILTER_SETPASS(ICMP6_ECHO_REPLY, &filter);
-    return setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &filter, sizeof filter) == 0;
-}
-
 static int open_socket(struct probe_hosts *hosts, bool is_ipv6)
 {
     struct echo_socket *opened = xmalloc(sizeof *opened);
+    int fd = socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC,
+                    is_ipv6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP);
     int errno_value;
-    int fd;
 
-    fd = socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC,
-                is_ipv6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP);
-    errno_value = fd >= 0 && filter_replies(fd, is_ipv6) && probe_socket_enlarge(fd)
+    errno_value = fd >= 0 && icmp_echo_filter(fd, is_ipv6) && probe_socket_enlarge(fd)
                       ? -uv_poll_init(hosts->loop, &opened->poll, fd)
                       : errno;
     if (errno_value != 0) {
