@@ -5,6 +5,7 @@
 
 #include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define MS     UINT64_C(1000)
 #define SECOND (1000 * MS)
@@ -47,11 +48,6 @@ static const struct {
     [CLAIM_TRUST] = {FAILOVER_CHALLENGE_WAIT_MS * MS, CLAIM_REST},
     [CLAIM_REST] = {30 * SECOND, CLAIM_REST},
 };
-
-static uint64_t later(uint64_t a_us, uint64_t b_us)
-{
-    return a_us > b_us ? a_us : b_us;
-}
 
 static bool is_confirmed(const struct claims *claims, uint64_t now_us)
 {
@@ -174,7 +170,6 @@ void claims_refresh(struct claims *claims)
 void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us)
 {
     bool was_confirmed = is_confirmed(claims, now_us);
-    struct claim *claim;
     struct queue all;
 
     claims->confirmed_until_us = until_us;
@@ -183,9 +178,8 @@ void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us)
     }
     /* Addresses that have just moved here are announced first, because clients wait for them. */
     take_all(claims, &all);
-    while ((claim = first_of(&all)) != NULL) {
+    QUEUE_FOR_EACH_POP(struct claim, claim, &all, link) {
         if (claim->is_stand_in) {
-            queue_remove(&claim->link);
             queue_push(&claims->steps[claim->step], &claim->link);
         } else {
             schedule(claims, claim, first_announcement(claim), now_us);
@@ -195,14 +189,13 @@ void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us)
 
 void claims_verify_again(struct claims *claims, uint64_t now_us)
 {
-    struct claim *claim;
     struct queue all;
 
     if (is_confirmed(claims, now_us)) {
         return;
     }
     take_all(claims, &all);
-    while ((claim = first_of(&all)) != NULL) {
+    QUEUE_FOR_EACH_POP(struct claim, claim, &all, link) {
         schedule(claims, claim, CLAIM_CHALLENGE, now_us);
     }
 }
@@ -284,9 +277,7 @@ void claims_defend(struct claims *claims, struct claim *claim, uint64_t now_us)
 
 void claims_hurry_defences(struct claims *claims, uint64_t now_us)
 {
-    struct claim *claim;
-
-    while ((claim = first_of(&claims->steps[CLAIM_DEFEND])) != NULL) {
+    QUEUE_FOR_EACH_POP(struct claim, claim, &claims->steps[CLAIM_DEFEND], link) {
         schedule(claims, claim, CLAIM_REFRESH, now_us);
     }
 }
@@ -466,6 +457,7 @@ static bool take_step(struct claims *claims, struct claim *claim, uint64_t now_u
 static uint64_t step_due_us(const struct claims *claims, size_t step)
 {
     const struct claim *first = first_of(&claims->steps[step]);
+    uint64_t due_us;
 
     if (first == NULL) {
         return CLOCK_NEVER_US;
@@ -473,20 +465,18 @@ static uint64_t step_due_us(const struct claims *claims, size_t step)
     if (is_rushed(claims, step, first->due_us)) {
         return first->due_us;
     }
-    return later(later(first->due_us, pace_due_us(&claims->pace, BURST)),
-                 step == CLAIM_REST ? claims->next_reminder_us : 0);
+    due_us = MAX(first->due_us, pace_due_us(&claims->pace, BURST));
+    return step == CLAIM_REST ? MAX(due_us, claims->next_reminder_us) : due_us;
 }
 
 /* Schedules an announcement for each idle claim (CLAIM_REST); the others have one pending. An
  * unconfirmed claim waits a second, so that a challenge can first find a stronger claim. */
 static void refresh(struct claims *claims, uint64_t now_us)
 {
-    struct claim *claim;
-
     claims->wants_refresh = false;
     claims->next_refresh_us =
-        now_us + later(REFRESH_GAP_US, claims->n_claims * REFRESH_GAP_PER_CLAIM_US);
-    while ((claim = first_of(&claims->steps[CLAIM_REST])) != NULL) {
+        now_us + MAX(REFRESH_GAP_US, claims->n_claims * REFRESH_GAP_PER_CLAIM_US);
+    QUEUE_FOR_EACH_POP(struct claim, claim, &claims->steps[CLAIM_REST], link) {
         schedule(claims, claim,
                  is_backed(claims, claim, now_us) ? CLAIM_REFRESH : CLAIM_REPEAT_LAST, now_us);
     }
@@ -496,7 +486,7 @@ static void refresh(struct claims *claims, uint64_t now_us)
 static void begin_round(struct claims *claims, uint64_t now_us)
 {
     claims->wants_round = false;
-    claims->next_round_us = now_us + later(ROUND_GAP_US, claims->n_claims * ROUND_GAP_PER_CLAIM_US);
+    claims->next_round_us = now_us + MAX(ROUND_GAP_US, claims->n_claims * ROUND_GAP_PER_CLAIM_US);
     for (size_t step = 0; step < CLAIM_STEPS; step++) {
         QUEUE_FOR_EACH(struct claim, claim, &claims->steps[step], link) {
             if (!is_backed(claims, claim, now_us) && queue_empty(&claim->in_round)) {
@@ -548,9 +538,7 @@ uint64_t claims_due_us(const struct claims *claims)
         due_us = claims->next_round_us;
     }
     for (size_t step = 0; step < CLAIM_STEPS; step++) {
-        uint64_t step_us = step_due_us(claims, step);
-
-        due_us = step_us < due_us ? step_us : due_us;
+        due_us = MIN(due_us, step_due_us(claims, step));
     }
     return due_us;
 }

@@ -438,8 +438,7 @@ int link_check_route(struct link *link, const struct ip_subnet *route, const cha
                      struct error *error)
 {
     const char *name = parent == NULL ? "" : parent;
-    int code =
-        interfaces_check(link->interfaces, route, name, !is_excused(link, &route->address), error);
+    int code = link_check_interface(link, route, name, error);
     const struct interface *interface;
 
     if (code != ERROR_NONE) {
@@ -582,63 +581,56 @@ bool link_is_unverified(struct link *link, const struct ip *address)
     return holdings_is_unverified(&link->holdings, address);
 }
 
+/* Broadcasts FRAME, of which the caller has set the content, as a private frame. False: it wasn't
+ * sent, or INTERFACE is NULL. */
+static bool send_private(struct link *link, const struct interface *interface, struct frame frame)
+{
+    if (interface == NULL) {
+        return false;
+    }
+    frame.sender = interface->mac;
+    frame.is_private = true;
+    return send_frame(link, interface, &frame, false);
+}
+
+static const struct interface *get_ethernet(const struct link *link, int index)
+{
+    const struct interface *interface = interfaces_get(link->interfaces, index);
+
+    return interface != NULL && interface->is_ethernet ? interface : NULL;
+}
+
 bool link_request_handover(struct link *link, const struct ip *address, int index,
                            bool needs_gateway)
 {
-    const struct place place = {.address = *address,
-                                .interface = interfaces_get(link->interfaces, index)};
-    struct frame frame;
+    const struct frame frame = {
+        .kind = FRAME_HANDOVER, .address = *address, .needs_gateway = needs_gateway};
 
-    if (place.interface == NULL || link_is_confirmed(link)) {
-        return false;
-    }
-    frame = place_make_private(&place, FRAME_HANDOVER);
-    frame.needs_gateway = needs_gateway;
-    return send_frame(link, place.interface, &frame, false);
+    return !link_is_confirmed(link) &&
+           send_private(link, interfaces_get(link->interfaces, index), frame);
 }
 
 void link_send_failure_report(struct link *link, const struct ip *address, int index,
                               uint8_t protocol, uint16_t port)
 {
-    const struct place place = {.address = *address,
-                                .interface = interfaces_get(link->interfaces, index)};
+    const struct frame frame = {
+        .kind = FRAME_FAILURE_REPORT, .address = *address, .protocol = protocol, .port = port};
 
-    if (place.interface != NULL && place.interface->is_ethernet) {
-        struct frame frame = place_make_private(&place, FRAME_FAILURE_REPORT);
-
-        frame.protocol = protocol;
-        frame.port = port;
-        send_frame(link, place.interface, &frame, false);
-    }
+    send_private(link, get_ethernet(link, index), frame);
 }
 
 void link_send_report(struct link *link, const struct interface *interface,
                       const struct frame *report)
 {
-    const struct place place = {.address = report->address, .interface = interface};
-    struct frame frame = place_make_private(&place, report->kind);
-
-    frame.protocol = report->protocol;
-    frame.port = report->port;
-    frame.minutes = report->minutes;
-    frame.former_id = report->former_id;
-    frame.is_in_vain = report->is_in_vain;
-    frame.is_unconfirmed = report->is_unconfirmed;
-    send_frame(link, interface, &frame, false);
+    send_private(link, interface, *report);
 }
 
 void link_send_single_target(struct link *link, const struct ip *address, int index,
                              const struct single_target *choice)
 {
-    const struct place place = {.address = *address,
-                                .interface = interfaces_get(link->interfaces, index)};
-
-    if (place.interface != NULL && place.interface->is_ethernet) {
-        struct frame frame = place_make_private(&place, FRAME_SINGLE_TARGET);
-
-        frame.choice = *choice;
-        send_frame(link, place.interface, &frame, false);
-    }
+    send_private(
+        link, get_ethernet(link, index),
+        (struct frame){.kind = FRAME_SINGLE_TARGET, .address = *address, .choice = *choice});
 }
 
 void link_confirm(struct link *link, uint64_t until_us)

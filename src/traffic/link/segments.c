@@ -77,10 +77,9 @@ void segments_init(struct segments *segments)
 
 void segments_close(struct segments *segments)
 {
-    QUEUE_FOR_EACH_SAFE(struct segment, i, &segments->all, link) {
+    QUEUE_FOR_EACH_POP(struct segment, i, &segments->all, link) {
         free(i);
     }
-    queue_init(&segments->all);
 }
 
 static struct segment *find(const struct segments *segments, int index)
@@ -189,14 +188,15 @@ static bool is_reached(const struct daemon *daemon)
     return daemon->n_unanswered < SILENT_AFTER;
 }
 
-static size_t index_of_daemon(const struct segment *segment, const struct mac *mac)
+/* SEGMENT may be NULL. */
+static struct daemon *find_daemon(struct segment *segment, const struct mac *mac)
 {
-    size_t i = 0;
-
-    while (i < segment->n_daemons && !mac_equal(&segment->daemons[i].mac, mac)) {
-        i++;
+    for (size_t i = 0; segment != NULL && i < segment->n_daemons; i++) {
+        if (mac_equal(&segment->daemons[i].mac, mac)) {
+            return &segment->daemons[i];
+        }
     }
-    return i;
+    return NULL;
 }
 
 /* Adds a daemon that hasn't answered yet. In a full list it replaces the one silent for longest. */
@@ -286,8 +286,7 @@ bool segments_hear(struct segments *segments, const struct interface *interface,
         frame->is_private || (frame->kind != FRAME_REQUEST && frame->kind != FRAME_CLAIM);
     struct segment *segment =
         is_marked ? find_or_add(segments, interface) : find(segments, interface->index);
-    struct daemon *daemon = NULL;
-    size_t index;
+    struct daemon *daemon = find_daemon(segment, &frame->sender);
 
     if (frame->kind == FRAME_HELLO) {
         struct frame answer = frame_answer(frame, &interface->mac);
@@ -297,10 +296,7 @@ bool segments_hear(struct segments *segments, const struct interface *interface,
     if (segment == NULL) {
         return false;
     }
-    index = index_of_daemon(segment, &frame->sender);
-    if (index < segment->n_daemons) {
-        daemon = &segment->daemons[index];
-    } else if (is_marked) {
+    if (daemon == NULL && is_marked) {
         daemon = add_daemon(segment, &frame->sender);
     }
     if (daemon != NULL && frame->is_private) {
@@ -314,34 +310,21 @@ bool segments_hear(struct segments *segments, const struct interface *interface,
     return false;
 }
 
-static const struct daemon *find_daemon(const struct segments *segments, int interface,
-                                        const struct mac *mac)
-{
-    const struct segment *segment = find(segments, interface);
-    size_t index;
-
-    if (segment == NULL) {
-        return NULL;
-    }
-    index = index_of_daemon(segment, mac);
-    return index < segment->n_daemons ? &segment->daemons[index] : NULL;
-}
-
 bool segments_know_daemon(const struct segments *segments, int interface, const struct mac *mac)
 {
-    return find_daemon(segments, interface, mac) != NULL;
+    return find_daemon(find(segments, interface), mac) != NULL;
 }
 
 bool segments_reach_daemon(const struct segments *segments, int interface, const struct mac *mac)
 {
-    const struct daemon *daemon = find_daemon(segments, interface, mac);
+    const struct daemon *daemon = find_daemon(find(segments, interface), mac);
 
     return daemon != NULL && is_reached(daemon);
 }
 
 bool segments_is_deaf(const struct segments *segments, int interface, const struct mac *mac)
 {
-    const struct daemon *daemon = find_daemon(segments, interface, mac);
+    const struct daemon *daemon = find_daemon(find(segments, interface), mac);
 
     return daemon != NULL && daemon->n_ignored == DEAF_AFTER;
 }
@@ -349,7 +332,7 @@ bool segments_is_deaf(const struct segments *segments, int interface, const stru
 const struct speaker *segments_find_speaker(const struct segments *segments, int interface,
                                             const struct mac *mac)
 {
-    const struct daemon *daemon = find_daemon(segments, interface, mac);
+    const struct daemon *daemon = find_daemon(find(segments, interface), mac);
 
     return daemon != NULL && daemon->is_private ? &daemon->speaker : NULL;
 }
