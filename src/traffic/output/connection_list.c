@@ -8,7 +8,6 @@
 #include <arpa/inet.h>
 #include <assert.h>
 #include <libnetfilter_conntrack/libnetfilter_conntrack_tcp.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -119,9 +118,7 @@ struct listed_connection *connection_list_get(struct connection_list *list, size
     struct listed_connection *rows = (void *)list->rows.data;
     size_t n = list->rows.size / sizeof *rows;
 
-    if (n > 0) {
-        qsort(rows, n, sizeof *rows, connection_row_compare);
-    }
+    buffer_sort(&list->rows, sizeof *rows, connection_row_compare);
     list->is_cut |= n > list->limit;
     *ret_n = MIN(n, list->limit);
     list->rows.size = *ret_n * sizeof *rows;

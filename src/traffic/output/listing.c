@@ -187,34 +187,16 @@ static const struct catalog_record *find_served(const struct vips *vips,
                : NULL;
 }
 
-/* NULL: the answer says why there is no listing. */
-static struct listing *new_listing(const struct listing_options *options,
-                                   const struct catalog_record *record,
-                                   const struct rpc_question *question)
-{
-    const struct connection_filter filter = {
-        .client = question->client,
-        .backend = question->backend,
-        .limit = (size_t)MIN(MAX(question->limit, 1), LISTING_LIMIT_MAX)};
-    struct listing *listing = xcalloc(1, sizeof *listing);
-    struct error error;
-    struct rpc_listing head = {.serves = {true, true}, .reason = error.message};
-
-    if (connection_list_open(&listing->list, record, &filter, &head.refused, &error) !=
-        ERROR_NONE) {
-        json_type_write_members(options->writer, &rpc_listing_json, &head);
-        free_listing(listing);
-        return NULL;
-    }
-    listing->options = *options;
-    listing->wait_ms = (uint64_t)MIN(MAX(question->wait_ms, 1), LISTING_WAIT_MS);
-    return listing;
-}
-
 struct listing *listing_start(const struct listing_options *options,
                               const struct rpc_question *question)
 {
     const struct catalog_record *record = find_served(options->vips, question);
+    const struct connection_filter filter = {
+        .client = question->client,
+        .backend = question->backend,
+        .limit = (size_t)MIN(MAX(question->limit, 1), LISTING_LIMIT_MAX)};
+    struct error error;
+    struct rpc_listing head = {.serves = {true, true}, .reason = error.message};
     struct listing *listing;
 
     /* The rules of the previous lbtrafficd may be serving. */
@@ -227,10 +209,15 @@ struct listing *listing_start(const struct listing_options *options,
                                 &(struct rpc_listing){.serves = {true, false}});
         return NULL;
     }
-    listing = new_listing(options, record, question);
-    if (listing == NULL) {
+    listing = xcalloc(1, sizeof *listing);
+    if (connection_list_open(&listing->list, record, &filter, &head.refused, &error) !=
+        ERROR_NONE) {
+        json_type_write_members(options->writer, &rpc_listing_json, &head);
+        free_listing(listing);
         return NULL;
     }
+    listing->options = *options;
+    listing->wait_ms = (uint64_t)MIN(MAX(question->wait_ms, 1), LISTING_WAIT_MS);
     if (record->service->is_direct && conn_sync_is_active(options->conn_sync)) {
         listing->visitor =
             (struct conn_sync_visitor){.data = listing, .visit = visit_entry, .done = on_visited};

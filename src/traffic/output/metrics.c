@@ -12,7 +12,6 @@
 #include "traffic/output/backend_metrics.h"
 #include "tunnel/listen.h"
 
-#include <netinet/in.h>
 #include <string.h>
 #include <unistd.h>
 

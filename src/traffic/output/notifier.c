@@ -293,12 +293,10 @@ void notifier_close(struct notifier *notifier)
         tell_stop(notifier);
     }
     HASH_TABLE_FOR_EACH_SAFE(struct notice, i, &notifier->addresses, entry) {
-        hash_table_remove(&notifier->addresses, &i->entry);
         free(i);
     }
     hash_table_close(&notifier->addresses);
     HASH_TABLE_FOR_EACH_SAFE(struct fault, i, &notifier->faulty, entry) {
-        hash_table_remove(&notifier->faulty, &i->entry);
         free(i);
     }
     hash_table_close(&notifier->faulty);

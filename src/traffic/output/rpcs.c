@@ -194,24 +194,12 @@ static void write_targets(struct rpc *rpc, const struct vip *vip,
     }
 }
 
-static void on_counted(void *data, const struct counts *counts, const char *failure)
+static void answer_backends(struct rpc *rpc, const struct vips *vips, const struct counts *counts)
 {
-    struct rpc *rpc = data;
-    const struct vips *vips = rpc->rpcs->sources.vips;
-    const struct catalog_record *record;
-    const struct vip *vip;
+    const struct catalog_record *record = catalog_find(&vips->catalog, &rpc->address, NULL);
+    const struct vip *vip = vips_find(vips, &rpc->address);
     struct tally *tallies;
 
-    if (vips == NULL) {
-        free_rpc(rpc);
-        return;
-    }
-    record = catalog_find(&vips->catalog, &rpc->address, NULL);
-    vip = vips_find(vips, &rpc->address);
-    if (failure != NULL) {
-        refuse(rpc, RPC_CODE_BUSY, failure);
-        return;
-    }
     if (record == NULL || record->service == NULL || vip == NULL) {
         refuse(rpc, RPC_CODE_NO_RULES, RPC_NO_RULES);
         return;
@@ -225,17 +213,19 @@ static void on_counted(void *data, const struct counts *counts, const char *fail
     finish(rpc);
 }
 
-static void on_hosts_counted(void *data, const struct counts *counts, const char *failure)
+static void on_counted(void *data, const struct counts *counts, const char *failure)
 {
     struct rpc *rpc = data;
+    const struct vips *vips = rpc->rpcs->sources.vips;
 
-    if (rpc->rpcs->sources.vips == NULL) {
+    if (vips == NULL) {
         free_rpc(rpc);
     } else if (failure != NULL) {
         refuse(rpc, RPC_CODE_BUSY, failure);
+    } else if (strcmp(rpc->question.name, RPC_BACKENDS) == 0) {
+        answer_backends(rpc, vips, counts);
     } else {
-        host_counts_write(&rpc->writer, rpc->rpcs->sources.vips, counts, rpc->question.project,
-                          &rpc->address);
+        host_counts_write(&rpc->writer, vips, counts, rpc->question.project, &rpc->address);
         finish(rpc);
     }
 }
@@ -329,11 +319,8 @@ static void begin(struct rpc *rpc)
         finish(rpc);
     } else if (!ip_parse(rpc->question.address, &rpc->address)) {
         refuse(rpc, RPC_CODE_OTHER, "The inquiry has no address");
-    } else if (strcmp(question, RPC_BACKENDS) == 0) {
+    } else if (strcmp(question, RPC_BACKENDS) == 0 || strcmp(question, RPC_CONNECTIONS) == 0) {
         rpc->reading = (struct counters_request){.data = rpc, .done = on_counted};
-        counters_read(rpcs->sources.counters, &rpc->reading);
-    } else if (strcmp(question, RPC_CONNECTIONS) == 0) {
-        rpc->reading = (struct counters_request){.data = rpc, .done = on_hosts_counted};
         counters_read(rpcs->sources.counters, &rpc->reading);
     } else if (strcmp(question, RPC_LISTING) == 0) {
         start_listing(rpc);

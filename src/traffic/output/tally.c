@@ -4,7 +4,6 @@
 #include "traffic/dataplane/nat/nat.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 struct backend_count {
@@ -26,22 +25,22 @@ static void add_pair(struct buffer *pairs, size_t backend, bool is_left_out,
     if (count != NULL) {
         const struct backend_count pair = {(size_t)(count - counts->all), is_left_out, backend};
 
-        buffer_append(pairs, &pair, sizeof pair);
+        xbuffer_append(pairs, &pair, sizeof pair);
     }
 }
 
 /* Adds each count to its backend's tally only once, though several ports may lead to a target. A
  * backend that is left out gets only a count to which no port leads. */
-static void add_counts(struct tally *tallies, struct backend_count *pairs, size_t n_pairs,
-                       const struct counts *counts)
+static void add_counts(struct tally *tallies, struct buffer *all, const struct counts *counts)
 {
+    const struct backend_count *pairs = (const void *)all->data;
     const struct backend_count *first = pairs; /* Of those with the same count. */
 
-    qsort(pairs, n_pairs, sizeof *pairs, compare_pairs);
-    for (size_t i = 0; i < n_pairs; i++) {
+    buffer_sort(all, sizeof *pairs, compare_pairs);
+    buffer_unique(all, sizeof *pairs, compare_pairs);
+    for (size_t i = 0; i < all->size / sizeof *pairs; i++) {
         first = first->count == pairs[i].count ? first : &pairs[i];
-        if (first->is_left_out == pairs[i].is_left_out &&
-            (i == 0 || compare_pairs(&pairs[i - 1], &pairs[i]) != 0)) {
+        if (first->is_left_out == pairs[i].is_left_out) {
             tallies[pairs[i].backend].n_open += counts->all[pairs[i].count].n_open;
             tallies[pairs[i].backend].n_total += counts->all[pairs[i].count].n_total;
         }
@@ -92,10 +91,7 @@ struct tally *tally_backends(const struct vip *vip, const struct catalog_record 
             add_pair(&pairs, service->backends[i].index, true, counts, &key);
         }
     }
-    xalloc_check_buffer(&pairs);
-    if (pairs.size > 0) {
-        add_counts(tallies, (void *)pairs.data, pairs.size / sizeof(struct backend_count), counts);
-    }
+    add_counts(tallies, &pairs, counts);
     buffer_close(&pairs);
     plan_unref(plan);
     return tallies;

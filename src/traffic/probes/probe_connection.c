@@ -119,10 +119,8 @@ static struct probe_result open_socket(struct probe_connection *c, uv_loop_t *lo
 
     c->fd = socket(address.any.sa_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (c->fd < 0 || (type == SOCK_STREAM && !set_tcp_options(c)) ||
-        (!c->takes_detour && !probe_socket_mark(c->fd))) {
-        return probe_result_of_errno(errno);
-    }
-    if (is_local && setsockopt(c->fd, SOL_SOCKET, SO_PRIORITY, &local, sizeof local) != 0) {
+        (!c->takes_detour && !probe_socket_mark(c->fd)) ||
+        (is_local && setsockopt(c->fd, SOL_SOCKET, SO_PRIORITY, &local, sizeof local) != 0)) {
         return probe_result_of_errno(errno);
     }
     if (source != NULL) {

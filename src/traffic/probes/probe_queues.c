@@ -138,9 +138,7 @@ void probe_queues_push(struct probe_queues *queues, uint64_t tenant, enum queue_
         line->busy_since_ms = now_ms;
     }
     queue_push(&line->waiting, link);
-    if (queue_empty(&line->in_busy)) {
-        queue_push(&queues->busy, &line->in_busy);
-    }
+    queue_keep(&queues->busy, &line->in_busy, true);
 }
 
 /* True: the node's limit for probes of KIND is under half used, so tenants may exceed quotas. */

@@ -49,11 +49,6 @@ static void want_work(struct probe_scheduler *scheduler)
     }
 }
 
-static struct probe *probe_of(struct alarm *alarm)
-{
-    return (struct probe *)(void *)((char *)alarm - offsetof(struct probe, alarm));
-}
-
 static struct probe_queues *queues_of(const struct probe *probe)
 {
     return &probe->scheduler->tools.queues;
@@ -73,7 +68,7 @@ static void wake_after(struct probe *probe, uint64_t delay_ms, void (*ring)(stru
 
 static void on_turn(struct alarm *alarm)
 {
-    struct probe *probe = probe_of(alarm);
+    struct probe *probe = queue_object(alarm, struct probe, alarm);
 
     probe_queues_push(queues_of(probe), tenant_of(probe), probe->queue, &probe->queue_link,
                       uv_now(probe->scheduler->loop));
@@ -371,7 +366,7 @@ static void start_side(struct probe *probe)
 /* Starts a side probe, but only if the slow queue has room and no regular probe waits in it. */
 static void on_side_turn(struct alarm *alarm)
 {
-    struct probe *probe = probe_of(alarm);
+    struct probe *probe = queue_object(alarm, struct probe, alarm);
 
     if (probe_attempt_has_ended(&probe->subject)) {
         return;
@@ -388,7 +383,7 @@ static void on_side_turn(struct alarm *alarm)
  * attempt is cancelled, and the probe waits there to start again. */
 static void on_not_quick(struct alarm *alarm)
 {
-    struct probe *probe = probe_of(alarm);
+    struct probe *probe = queue_object(alarm, struct probe, alarm);
     uint64_t now_ms = uv_now(probe->scheduler->loop);
     uint64_t end_ms = probe->started_ms + QUICK_MS + probe_attempt_own_ms(&probe->subject);
 
@@ -446,8 +441,8 @@ static void on_work(uv_timer_t *timer)
     bool is_paced = false;
     struct queue *link;
 
-    while (!queue_empty(&scheduler->news)) {
-        tell_subscribers(queue_object(scheduler->news.next, struct probe, news_link));
+    QUEUE_FOR_EACH_POP(struct probe, probe, &scheduler->news, news_link) {
+        tell_subscribers(probe);
     }
     while (n_started < BURST &&
            (link = probe_queues_pop(&scheduler->tools.queues, uv_now(scheduler->loop),

@@ -80,7 +80,6 @@ const struct check_settings *probe_settings_take(struct probe_settings *all,
     struct check_settings key = *settings;
     struct stored_settings *stored;
 
-    memset(key.texts, 0, sizeof key.texts);
     for (enum check_text i = 0; i < N_CHECK_TEXTS; i++) {
         if (settings->texts[i] != NULL) {
             key.texts[i] = take_text(all, i, settings->texts[i]);

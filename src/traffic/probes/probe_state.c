@@ -3,7 +3,6 @@
 #include "base/xalloc.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define UNRESPONSIVE_REASON "Timed out: it has stopped answering"
 
@@ -101,8 +100,7 @@ void probe_state_keep_reason(struct probe_state *state, const struct check_setti
                              latest, settings)) {
         return;
     }
-    free(state->reason);
-    state->reason = xstrdup(reason);
+    xtext_set(&state->reason, reason);
     state->cause = latest.cause;
     state->has_new_reason = is_offline;
 }

@@ -268,11 +268,10 @@ static void on_silence(uv_timer_t *timer)
 static int open_socket(struct udp_prober *prober, bool is_ipv6)
 {
     struct udp_socket *opened = xmalloc(sizeof *opened);
+    int fd = socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     const int on = 1;
     int errno_value;
-    int fd;
 
-    fd = socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0 ||
         setsockopt(fd, is_ipv6 ? IPPROTO_IPV6 : IPPROTO_IP, is_ipv6 ? IPV6_RECVERR : IP_RECVERR,
                    &on, sizeof on) != 0 ||
@@ -335,14 +334,12 @@ static struct probe_result send_datagram(struct udp_prober *prober,
 static void on_host_ready(uv_timer_t *timer)
 {
     struct host *host = timer->data;
-    struct queue *link = queue_pop(&host->waiting);
-    struct udp_probe *probe;
+    struct udp_probe *probe = queue_pop_object(&host->waiting, offsetof(struct udp_probe, link));
     struct probe_result result;
 
-    if (link == NULL) {
+    if (probe == NULL) {
         return;
     }
-    probe = queue_object(link, struct udp_probe, link);
     uv_timer_start(timer, on_host_ready, DATAGRAM_GAP_MS, 0);
     result = send_datagram(host->prober, &probe->target, probe->payload);
     if (result.decision != PROBE_PENDING) {
@@ -350,7 +347,7 @@ static void on_host_ready(uv_timer_t *timer)
         return;
     }
     probe->state = UDP_SENT;
-    queue_push(&host->sent, link);
+    queue_push(&host->sent, &probe->link);
     uv_timer_start(&probe->timer, on_silence, probe->silence_ms, 0);
 }
 

@@ -218,7 +218,7 @@ static bool hear_data(struct stream *stream, const struct tcp_segment *segment)
         stream->unacknowledged = segment->acknowledged;
     }
     if (is_taken) {
-        buffer_append(&stream->received, segment->data + n_known, segment->size - n_known);
+        xbuffer_append(&stream->received, segment->data + n_known, segment->size - n_known);
         stream->expected += (uint32_t)segment->size - n_known + is_last;
         stream->has_ended = is_last;
     }
@@ -420,7 +420,6 @@ ssize_t stream_receive(struct stream *stream, char *out, size_t size)
     if (stream->owes_ack) {
         send_flags(stream, TH_ACK);
     }
-    xalloc_check_buffer(&stream->received);
     if (n == 0) {
         return stream->has_ended ? 0 : fail(stream->is_reset ? ECONNRESET : EAGAIN);
     }

@@ -206,20 +206,18 @@ static void *run(void *data)
 
     pthread_mutex_lock(&thread->lock);
     while (!thread->stops) {
-        struct queue *link =
-            queue_pop(queue_empty(&thread->begun) ? &thread->fresh : &thread->begun);
-        struct tls_session *session;
+        struct queue *queue = queue_empty(&thread->begun) ? &thread->fresh : &thread->begun;
+        struct tls_session *session = queue_pop_object(queue, offsetof(struct tls_session, link));
 
-        if (link == NULL) {
+        if (session == NULL) {
             thread_wait(&thread->has_work, &thread->lock, CLOCK_NEVER_US);
             continue;
         }
-        session = queue_object(link, struct tls_session, link);
         session->is_waiting = false;
         pthread_mutex_unlock(&thread->lock);
         run_step(session);
         pthread_mutex_lock(&thread->lock);
-        queue_push(&thread->done, link);
+        queue_push(&thread->done, &session->link);
         uv_async_send(&thread->async);
     }
     pthread_mutex_unlock(&thread->lock);
