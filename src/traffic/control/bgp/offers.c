@@ -38,7 +38,6 @@ struct offers {
     uv_timer_t timer;
     struct export_interface exports;
     struct hash_table table;
-    size_t n_offers;
     struct queue changes;
     struct queue renewals; /* The offers, ordered by their last renewal. */
     struct queue new;      /* New IPv6 offers, whose local routes must still be deleted. */
@@ -68,7 +67,6 @@ static struct offer *add(struct offers *offers, const struct ip_subnet *subnet)
     queue_init(&offer->in_new);
     hash_table_add(&offers->table, &offer->entry, &offer->shown.subnet.address,
                    sizeof subnet->address);
-    offers->n_offers++;
     return offer;
 }
 
@@ -78,7 +76,6 @@ static void drop(struct offers *offers, struct offer *offer)
     queue_remove(&offer->in_renewals);
     queue_remove(&offer->in_new);
     hash_table_remove(&offers->table, &offer->entry);
-    offers->n_offers--;
     free(offer);
 }
 
@@ -222,7 +219,7 @@ static void advance(struct offers *offers)
     if (now_us >= offers->turn_us) {
         take_turn(offers, now_us);
     }
-    if (offers->n_offers == 0) {
+    if (offers->table.n_entries == 0) {
         offers->repair_us = 0;
         uv_timer_stop(&offers->timer);
         return;
@@ -277,7 +274,7 @@ const char *offers_get_failure(const struct offers *offers, int family, const ch
                                       ? &offers->of_bridges
                                       : &offers->of_family[family == 6];
 
-    if (offers->n_offers == 0 || failure->code == ERROR_NONE) {
+    if (offers->table.n_entries == 0 || failure->code == ERROR_NONE) {
         return NULL;
     }
     if (failure->code == ERROR_CONFLICT) {
@@ -338,7 +335,7 @@ void offers_open(uv_loop_t *loop, bool (*adopts)(void *data, const struct export
     offers->timer.data = offers;
     *ret_offers = offers;
     adopt(offers, adopts, data);
-    if (offers->n_offers > 0) {
+    if (offers->table.n_entries > 0) {
         advance(offers);
     }
 }

@@ -72,11 +72,6 @@ struct floats *floats_new(void)
     return floats;
 }
 
-static void on_service_changed(void *data)
-{
-    vips_mark(data);
-}
-
 static struct floating *get(struct vip *vip)
 {
     if (vip->floating != NULL) {
@@ -84,8 +79,8 @@ static struct floating *get(struct vip *vip)
     }
     vip->floating = xcalloc(1, sizeof *vip->floating);
     vip->floating->vip = vip;
-    vip->floating->service = (struct own_service){
-        .floating = vip->address, .data = vip, .on_changed = on_service_changed};
+    vip->floating->service =
+        (struct own_service){.floating = vip->address, .data = vip, .on_changed = vips_on_changed};
     queue_push(&vip->vips->floats->all, &vip->floating->link);
     forwarding_expect_floating(vip->vips->forwarding);
     return vip->floating;

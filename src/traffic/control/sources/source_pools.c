@@ -1,6 +1,7 @@
 #include "traffic/control/sources/source_pools.h"
 
 #include "base/xalloc.h"
+#include "traffic/control/bgp/advertisement.h"
 #include "traffic/control/sources/source_probes.h"
 
 #include <stdlib.h>
@@ -35,7 +36,6 @@ struct vip_source_pool {
 
 struct source_pools {
     struct hash_table addresses; /* Of struct pool_address: those of all pools. */
-    struct offers *offers;
 };
 
 struct source_pools *source_pools_new(void)
@@ -51,25 +51,11 @@ void source_pools_free(struct source_pools *pools)
     }
 }
 
-void source_pools_use_offers(struct source_pools *pools, struct offers *offers)
-{
-    pools->offers = offers;
-}
-
 static struct pool_address *find(const struct vips *vips, const struct ip *address)
 {
     return hash_table_object(
         hash_table_find(&vips->source_pools->addresses, address, sizeof *address),
         struct pool_address, entry);
-}
-
-static struct pool_address *next(const struct vip *vip, const struct pool_address *previous)
-{
-    const struct queue *all = vip->source_pool == NULL ? NULL : &vip->source_pool->addresses;
-    const struct queue *link =
-        all == NULL ? NULL : (previous == NULL ? all : &previous->link)->next;
-
-    return link == all ? NULL : queue_object(link, struct pool_address, link);
 }
 
 static void prepare(struct vip *vip)
@@ -102,7 +88,7 @@ static void destroy(struct pool_address *source)
 
 static void offer(const struct pool_address *source, enum offer_rank rank)
 {
-    offers_set(source->vip->vips->source_pools->offers,
+    offers_set(source->vip->vips->advertisements->offers,
                &(struct exported_address){ip_host_subnet(&source->address), rank});
 }
 
@@ -130,10 +116,7 @@ static bool pool_has(const struct service *service, const struct ip *address)
 
 static void drop_former(struct vip *vip, const struct service *service)
 {
-    struct pool_address *following;
-
-    for (struct pool_address *source = next(vip, NULL); source != NULL; source = following) {
-        following = next(vip, source);
+    QUEUE_FOR_EACH_SAFE(struct pool_address, source, &vip->source_pool->addresses, link) {
         if (!pool_has(service, &source->address)) {
             release(source);
             destroy(source);
@@ -148,9 +131,8 @@ static struct pool_address *take(struct vip *vip, const struct ip *address)
     struct pool_address *source = find(vip->vips, address);
 
     if (source != NULL && source->vip != vip) {
-        const struct route *route;
         const struct catalog_record *record =
-            catalog_find(&vip->vips->catalog, &source->vip->address, &route);
+            catalog_find(&vip->vips->catalog, &source->vip->address, NULL);
 
         if (record != NULL && pool_has(record->service, address)) {
             return NULL;
@@ -286,11 +268,6 @@ static uint16_t update_addresses(struct vip *vip, const struct source_pool_facts
     return held;
 }
 
-static void on_result(void *data)
-{
-    vips_mark(data);
-}
-
 static void update_probes(struct vip *vip)
 {
     struct vip_source_pool *own = vip->source_pool;
@@ -302,7 +279,7 @@ static void update_probes(struct vip *vip)
         own->probes = NULL;
     }
     if (own->probes == NULL && own->use.held != 0) {
-        own->probes = source_probes_new(health->service, vip->vips->prober, on_result, vip);
+        own->probes = source_probes_new(health->service, vip->vips->prober, vips_on_changed, vip);
     }
     if (own->probes != NULL) {
         source_probes_update(own->probes, health, own->use.held);
@@ -390,18 +367,16 @@ static void update_pool(struct vip *vip, const struct source_pool_facts *facts)
     if (memcmp(use, &vip->plan->node.source_pool, sizeof *use) != 0) {
         vips_mark(vip);
     }
-    if (finding.code == CODE_NONE) {
-        findings_clear(vip->findings, OWNER_SOURCE_POOLS);
-    } else {
-        findings_put(vip->findings, OWNER_SOURCE_POOLS, &finding);
-    }
+    findings_put(vip->findings, OWNER_SOURCE_POOLS, &finding);
 }
 
 void source_pools_update(struct vip *vip, const struct source_pool_facts *facts)
 {
     const struct service *service = vip->health == NULL ? NULL : vip->health->service;
 
-    drop_former(vip, service);
+    if (vip->source_pool != NULL) {
+        drop_former(vip, service);
+    }
     if (service != NULL && service->source_pool.n > 0) {
         update_pool(vip, facts);
     } else if (vip->source_pool != NULL) {
@@ -414,8 +389,10 @@ void source_pools_update(struct vip *vip, const struct source_pool_facts *facts)
 
 void source_pools_release(struct vip *vip)
 {
-    for (struct pool_address *source = next(vip, NULL); source != NULL;
-         source = next(vip, source)) {
+    if (vip->source_pool == NULL) {
+        return;
+    }
+    QUEUE_FOR_EACH(struct pool_address, source, &vip->source_pool->addresses, link) {
         release(source);
     }
 }
@@ -457,8 +434,10 @@ bool source_pools_adopt_offer(struct vips *vips, const struct ip *address)
 
 void source_pools_resume(struct vip *vip, const struct route *route)
 {
-    for (struct pool_address *source = next(vip, NULL); source != NULL;
-         source = next(vip, source)) {
+    if (vip->source_pool == NULL) {
+        return;
+    }
+    QUEUE_FOR_EACH(struct pool_address, source, &vip->source_pool->addresses, link) {
         link_start_acd(vip->vips->link, &source->address, route_parent(route), false);
         link_hold(vip->vips->link, &source->address, route_parent(route),
                   (struct claim_terms){.is_announced = true});
@@ -477,7 +456,7 @@ void source_pools_on_yielded(struct vips *vips, const struct ip *address)
 
 void source_pools_on_announcing(struct vip *vip)
 {
-    if (next(vip, NULL) != NULL) {
+    if (vip->source_pool != NULL && !queue_empty(&vip->source_pool->addresses)) {
         vip->source_pool->was_announced = true;
         vips_mark(vip);
     }

@@ -24,9 +24,6 @@ struct source_pool_facts {
 struct source_pools *source_pools_new(void);
 void source_pools_free(struct source_pools *pools);
 
-/* Sets the OFFERS for the pools behind BGP. They are borrowed, and must precede the first update. */
-void source_pools_use_offers(struct source_pools *pools, struct offers *offers);
-
 /* Claims or releases pool addresses to match the state and the health of VIP, which must be
  * up to date. Sets the findings `source_pool`. Calls vips_mark() if the plan must change. */
 void source_pools_update(struct vip *vip, const struct source_pool_facts *facts);

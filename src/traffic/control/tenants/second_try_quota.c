@@ -44,7 +44,7 @@ static bool start_count(void *data)
     }
     xalloc_check_buffer(&quota->addresses);
     if (count_addresses(quota) == 0) {
-        tenants_set(quota->tenants, BOUND_SECOND_TRY, &(struct usage_counts){0});
+        tenants_set(quota->vips->tenants, BOUND_SECOND_TRY, &(struct usage_counts){0});
         return false;
     }
     qsort(quota->addresses.data, count_addresses(quota), sizeof(struct counted),
@@ -90,8 +90,8 @@ static void find_over(const struct second_try_quota *quota, enum waiting_set set
             usage_counts_add(&counts, all[i].tenant, all[i].n[set]);
         }
     }
-    tenants_find_over(quota->tenants, BOUND_SECOND_TRY, &counts, waiting_targets_get_size(set),
-                      quota->n_used[set][family == 6], at);
+    tenants_find_over(quota->vips->tenants, BOUND_SECOND_TRY, &counts,
+                      waiting_targets_get_size(set), quota->n_used[set][family == 6], at);
     usage_counts_close(&counts);
 }
 
@@ -105,17 +105,15 @@ static void finish_count(void *data, const struct error *error)
             find_over(quota, set, 4, &at);
             find_over(quota, set, 6, &at);
         }
-        tenants_set(quota->tenants, BOUND_SECOND_TRY, &at);
+        tenants_set(quota->vips->tenants, BOUND_SECOND_TRY, &at);
     }
     buffer_close(&quota->addresses);
 }
 
-void second_try_quota_init(struct second_try_quota *quota, const struct vips *vips,
-                           struct tenants *tenants)
+void second_try_quota_init(struct second_try_quota *quota, const struct vips *vips)
 {
     *quota =
         (struct second_try_quota){.vips = vips,
-                                  .tenants = tenants,
                                   .request = {.data = quota,
                                               .failure = "Can't count the second tries of tenants",
                                               .start = start_count,
@@ -127,7 +125,7 @@ void second_try_quota_poll(struct second_try_quota *quota, struct flow_reader *r
 {
     if (quota->request.state == FLOW_READER_IDLE &&
         (quota->vips->catalog.n_tenants > 0 ||
-         quota->tenants->at[BOUND_SECOND_TRY].table.n_entries > 0)) {
+         quota->vips->tenants->at[BOUND_SECOND_TRY].table.n_entries > 0)) {
         flow_reader_submit(reader, &quota->request, PAUSE_MS, LIMIT_MS);
     }
 }

@@ -11,7 +11,6 @@
 /* All members are private. */
 struct second_try_quota {
     const struct vips *vips;
-    struct tenants *tenants;
 
     /* During a count, the worker thread owns the members below. */
     struct flow_reader_request request;
@@ -20,9 +19,8 @@ struct second_try_quota {
     size_t n_used[WAITING_SETS][2]; /* All elements of each set, for IPv4 and IPv6. */
 };
 
-/* Borrows VIPS, and TENANTS, which is a member of VIPS. */
-void second_try_quota_init(struct second_try_quota *quota, const struct vips *vips,
-                           struct tenants *tenants);
+/* Borrows VIPS. */
+void second_try_quota_init(struct second_try_quota *quota, const struct vips *vips);
 
 /* Asks READER for the next count, if the node has tenants. Call it regularly. QUOTA must last until
  * READER has closed. */

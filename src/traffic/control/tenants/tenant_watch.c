@@ -235,6 +235,6 @@ void tenant_watch_start(struct tenant_watch *watch, struct flow_reader *reader,
                                                .start = start_pass,
                                                .visit = judge_flow,
                                                .done = finish_pass}};
-    second_try_quota_init(&watch->second_try_quota, vips, tenants);
+    second_try_quota_init(&watch->second_try_quota, vips);
     flow_reader_add_poller(reader, &watch->poller);
 }

@@ -235,36 +235,9 @@ static void on_announcing(void *data, const struct ip *address)
     }
 }
 
-static void on_usage(void *data, const struct frame *frame)
+/* FRAME tells whether its sender has the address of VIP. */
+static void hear_usage(struct vip *vip, const struct frame *frame)
 {
-    struct vips *vips = data;
-    struct vip *vip = vips_find(vips, &frame->address);
-
-    if (vip == NULL || (vip->is_bgp && frame->kind != FRAME_FAILURE_REPORT)) {
-        return;
-    }
-    if (frame->kind == FRAME_FAILURE_REPORT || frame->kind == FRAME_ROUTER_REPORT) {
-        if (vips->options.on_report != NULL) {
-            vips->options.on_report(vips->options.report_data, vip, frame);
-        }
-        return;
-    }
-    if (frame->kind == FRAME_MOVE_REPORT) {
-        reactions_hear(vip, frame);
-        return;
-    }
-    if (frame->kind == FRAME_SINGLE_TARGET) {
-        single_target_sync_hear(vip, frame);
-        return;
-    }
-    if (frame->kind == FRAME_HANDOVER) {
-        vip_failover_on_handover(vip, frame);
-        return;
-    }
-    if (frame->kind == FRAME_CHALLENGE) {
-        copies_note_rival(vip, liveness_id_of(frame));
-        return;
-    }
     if (frame->kind == FRAME_CLAIM) {
         copies_note_claim(vip, liveness_id_of(frame));
     }
@@ -281,6 +254,31 @@ static void on_usage(void *data, const struct frame *frame)
         if (vip_is_held_back(vip) != was_held_back) {
             vips_mark(vip);
         }
+    }
+}
+
+static void on_usage(void *data, const struct frame *frame)
+{
+    const struct vips *vips = data;
+    struct vip *vip = vips_find(vips, &frame->address);
+
+    if (vip == NULL || (vip->is_bgp && frame->kind != FRAME_FAILURE_REPORT)) {
+        return;
+    }
+    if (frame->kind == FRAME_FAILURE_REPORT || frame->kind == FRAME_ROUTER_REPORT) {
+        if (vips->options.on_report != NULL) {
+            vips->options.on_report(vips->options.report_data, vip, frame);
+        }
+    } else if (frame->kind == FRAME_MOVE_REPORT) {
+        reactions_hear(vip, frame);
+    } else if (frame->kind == FRAME_SINGLE_TARGET) {
+        single_target_sync_hear(vip, frame);
+    } else if (frame->kind == FRAME_HANDOVER) {
+        vip_failover_on_handover(vip, frame);
+    } else if (frame->kind == FRAME_CHALLENGE) {
+        copies_note_rival(vip, liveness_id_of(frame));
+    } else {
+        hear_usage(vip, frame);
     }
 }
 
@@ -338,7 +336,6 @@ int events_open(struct vips *vips, struct error *error)
     rv = rv != ERROR_NONE ? rv : vip_subnets_adopt(vips->subnets, vips->link, error);
     if (rv == ERROR_NONE) {
         offers_open(loop, adopts_offer, vips, &vips->advertisements->offers);
-        source_pools_use_offers(vips->source_pools, vips->advertisements->offers);
     }
     return rv;
 }

@@ -135,11 +135,6 @@ static bool update_copies(struct vip *vip, const struct vip_facts *facts)
     return !copies_follow(vip, &known) && known.wants_hold;
 }
 
-static void on_health_changed(void *data)
-{
-    vips_mark(data);
-}
-
 /* Makes VIP's struct health for a new version of RECORD. Runs the probes only if IS_PROBED. */
 static void update_health(struct vip *vip, const struct catalog_record *record, bool is_probed)
 {
@@ -150,7 +145,7 @@ static void update_health(struct vip *vip, const struct catalog_record *record, 
         struct health *health = health_new(record, before);
 
         health->data = vip;
-        health->on_changed = on_health_changed;
+        health->on_changed = vips_on_changed;
         vip->health = health;
     }
     if (was_probed && record->is_bgp && !vip->is_assigned) {

@@ -14,11 +14,6 @@
 
 #include <stdlib.h>
 
-static void on_routes_changed(void *data)
-{
-    vips_mark(data);
-}
-
 static struct vip *add(struct vips *vips, const struct ip *address)
 {
     struct vip *vip = xcalloc(1, sizeof *vip);
@@ -28,7 +23,7 @@ static struct vip *add(struct vips *vips, const struct ip *address)
     vip->findings = findings_add(vips->findings, address);
     vip->notes = xcalloc(1, sizeof *vip->notes);
     vip->reach.service_routes.data = vip;
-    vip->reach.service_routes.on_changed = on_routes_changed;
+    vip->reach.service_routes.on_changed = vips_on_changed;
     queue_init(&vip->in_marked);
     vip->report = report_entry_new(vip);
     vip_rules_add(vip);

@@ -37,21 +37,20 @@ struct conflict_check {
 };
 
 /* Stores RECORD's holder, and the time at which that last changed. RECORD may be NULL. */
-void conflict_check_follow(struct conflict_check *conflict_check,
-                           const struct catalog_record *record);
+void conflict_check_follow(struct conflict_check *check, const struct catalog_record *record);
 
 /* Sets conflict_check.usage by FRAME, a claim or FRAME_BLOCKED from another daemon's machine. */
-void conflict_check_hear(struct conflict_check *conflict_check, const struct frame *frame);
+void conflict_check_hear(struct conflict_check *check, const struct frame *frame);
 
 /* Runs ACD for ADDRESS on the link of ROUTE, and sets conflict_check.usage and FINDINGS by the
  * result. A NULL ROUTE means that the node doesn't want the address, and stops ACD. */
-void conflict_check_update(struct conflict_check *conflict_check, struct link *link,
+void conflict_check_update(struct conflict_check *check, struct link *link,
                            const struct ip *address, const struct route *route,
                            struct findings *findings);
 
 /* Has an ARP probe sent soon for each new VERSION of a record with direct return, which finds the
  * backends that wrongly answer for ADDRESS. 0: the node doesn't look for those. */
-void conflict_check_probe_version(struct conflict_check *conflict_check, struct link *link,
+void conflict_check_probe_version(struct conflict_check *check, struct link *link,
                                   const struct ip *address, int64_t version);
 
 #endif

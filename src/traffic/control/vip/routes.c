@@ -41,9 +41,8 @@ void routes_close(struct routes *routes)
 
 static void log_route(const struct checked_route *checked)
 {
-    char text[IP_TEXT_SIZE];
+    const char *text = IP_SUBNET_TEXT(&checked->route.subnet);
 
-    ip_subnet_format(&checked->route.subnet, text);
     if (checked->fault[0] == '\0') {
         log_event(LOG_LEVEL_INFO, "traffic", "Can serve a route", LOG_TEXT("route", text));
     } else {
@@ -128,28 +127,26 @@ static int check_whole_route(const struct check *check, const struct ip_subnet *
         {"the gateway", protected_addresses_find_gateway(check->protected_addresses, route)},
         {"the BGP neighbour", uplinks_find_neighbour(check->uplinks, route)},
     };
-    char address[IP_TEXT_SIZE];
-    char text[IP_TEXT_SIZE];
+    const char *text = IP_SUBNET_TEXT(route);
 
-    ip_subnet_format(route, text);
     if (route->prefix == 0) {
         return error_set(error, ERROR_CONFLICT, "With bgp-routes, %s would be a default route",
                          text);
     }
     for (size_t i = 0; i < sizeof protected_addresses / sizeof protected_addresses[0]; i++) {
         if (protected_addresses[i].address != NULL) {
-            ip_format(protected_addresses[i].address, address);
             return error_set(error, ERROR_CONFLICT,
                              "With bgp-routes, the route %s would cut the node off from %s %s",
-                             text, protected_addresses[i].role, address);
+                             text, protected_addresses[i].role,
+                             IP_TEXT(protected_addresses[i].address));
         }
     }
-    return interface == NULL
-               ? ERROR_NONE
-               : error_set(
-                     error, ERROR_CONFLICT,
-                     "With bgp-routes, the route %s would cover the subnet of the interface %s",
-                     text, interface->name);
+    if (interface != NULL) {
+        return error_set(error, ERROR_CONFLICT,
+                         "With bgp-routes, the route %s would cover the subnet of the interface %s",
+                         text, interface->name);
+    }
+    return ERROR_NONE;
 }
 
 /* Without a shared link the node sends no hellos, so the leader finds no split link there. */

@@ -245,9 +245,7 @@ void node_rules_end_moves(const struct vips *vips)
 {
     struct node_rules *all = vips->rules;
 
-    while (!queue_empty(&all->after_move)) {
-        struct vip_rules *own = queue_object(all->after_move.next, struct vip_rules, in_after_move);
-
+    QUEUE_FOR_EACH_SAFE(struct vip_rules, own, &all->after_move, in_after_move) {
         if (own->balances_until_us > clock_monotonic_us() && !vips->is_stopping) {
             return;
         }
@@ -294,10 +292,8 @@ void node_rules_note_loaded(struct vips *vips, uint64_t number, const char *fail
         vips->has_news = true;
         vips_mark_all(vips);
     }
-    while (failure == NULL && !queue_empty(&all->committed)) {
-        struct vip_rules *own = queue_object(all->committed.next, struct vip_rules, in_commit);
-
-        if (own->commit > number) {
+    QUEUE_FOR_EACH_SAFE(struct vip_rules, own, &all->committed, in_commit) {
+        if (failure != NULL || own->commit > number) {
             break;
         }
         own->commit = 0;

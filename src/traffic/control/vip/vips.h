@@ -192,6 +192,12 @@ static inline void vips_mark(struct vip *vip)
     }
 }
 
+/* vips_mark() as a callback, whose DATA is the VIP. */
+static inline void vips_on_changed(void *data)
+{
+    vips_mark(data);
+}
+
 static inline void vips_mark_all(struct vips *vips)
 {
     HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
