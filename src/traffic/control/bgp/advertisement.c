@@ -362,16 +362,6 @@ static enum offer_rank give_way(struct vip *vip, const struct catalog_record *re
                : rank;
 }
 
-static bool report_missing_backends(struct vip *vip)
-{
-    if (!vip->advertisement->missing_backends.is_behind ||
-        vip->advertisement->rank != OFFER_STANDBY) {
-        return false;
-    }
-    findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_OFFER_STANDBY_FOR_BACKENDS, NULL);
-    return true;
-}
-
 /* Missed backends do not lower a whole route with NAT, so the node resets their connections. It
  * resets none in a grace period, as another node is about to get the route and serve them. */
 bool advertisement_closes_missed(const struct vip *vip, const struct catalog_record *record)
@@ -381,30 +371,20 @@ bool advertisement_closes_missed(const struct vip *vip, const struct catalog_rec
            queue_empty(&vip->advertisement->in_grace_periods) && shares_rank_with_nat(vip, record);
 }
 
-static bool report_resets(struct vip *vip, const struct catalog_record *record)
+/* Returns a check that fails here, but not on the holder; or NULL. RECORD may be NULL. */
+static const struct service_check *find_dissent(const struct vip *vip,
+                                                const struct catalog_record *record)
 {
-    if (!advertisement_closes_missed(vip, record)) {
-        return false;
-    }
-    findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_OFFER_RESETS_CONNECTIONS, NULL);
-    return true;
-}
-
-/* Warns of a backend whose check fails here, but not on the holder. True: the finding is set. */
-static bool report_dissent(struct vip *vip, const struct catalog_record *record)
-{
+    const struct health *health = vip->health;
     const struct service_check *check =
-        record == NULL || record->health == NULL || vip->is_assigned || vip->health == NULL
+        record == NULL || record->health == NULL || vip->is_assigned || health == NULL
             ? NULL
-            : health_find_dissent(vip->health, record, CHECK_OFFLINE);
+            : health_find_dissent(health, record, CHECK_OFFLINE);
 
-    if (check == NULL ||
-        vip->health->conditions[check - vip->health->service->checks] == CONDITION_OTHER_ROLE) {
-        return false;
-    }
-    findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_BACKEND_FAILS_ONLY_HERE,
-                 FIELDS(.backend = &check->address, .port_number = check->first));
-    return true;
+    return check == NULL ||
+                   health->conditions[check - health->service->checks] == CONDITION_OTHER_ROLE
+               ? NULL
+               : check;
 }
 
 /* Which open connections keep an address without a usable backend from being withdrawn. */
@@ -456,16 +436,6 @@ static void update_withdrawal(struct vip *vip, const struct catalog_record *reco
                                                        : WITHDRAWAL_NONE;
 }
 
-static bool report_withdrawal(struct vip *vip, const struct catalog_record *record)
-{
-    if (!is_withdrawn(vip)) {
-        return false;
-    }
-    findings_set(vip->findings, OWNER_ADVERTISEMENT,
-                 record->is_whole ? CODE_ROUTE_WITHDRAWN : CODE_OFFER_WITHDRAWN, NULL);
-    return true;
-}
-
 /* Returns a target of SERVICE in ROUTE that is no listen address itself, or NULL. */
 static const struct ip *find_covered_target(const struct vips *vips, const struct service *service,
                                             const struct ip_subnet *route)
@@ -485,32 +455,38 @@ static const struct ip *find_covered_target(const struct vips *vips, const struc
                : NULL;
 }
 
-/* Warns of a backend whose address lies in VIP's whole route. True: it has warned. VIP is still
- * served: a narrower route may reach the backend, and refusing VIP would end the whole route. */
-static bool report_covered_target(struct vip *vip, const struct catalog_record *record,
-                                  const struct route *route)
+/* Sets the first finding that applies to the offer. RECORD and ROUTE may be NULL. */
+static void report(struct vip *vip, const struct catalog_record *record, const struct route *route)
 {
-    const struct ip *target = record == NULL || !record->is_whole || record->service == NULL ||
-                                      route == NULL || !vip->is_assigned
-                                  ? NULL
-                                  : find_covered_target(vip->vips, record->service, &route->subnet);
+    const struct advertisement *own = vip->advertisement;
+    const bool is_holder = record != NULL && vip->is_assigned;
+    struct findings *findings = vip->findings;
+    const struct service_check *check;
+    const struct ip *target;
 
-    if (target == NULL) {
-        return false;
+    if (is_hidden(vip, record)) {
+        findings_set(findings, OWNER_ADVERTISEMENT, CODE_OFFER_HIDDEN_BY_LO, NULL);
+    } else if (advertisement_closes_missed(vip, record)) {
+        findings_set(findings, OWNER_ADVERTISEMENT, CODE_OFFER_RESETS_CONNECTIONS, NULL);
+    } else if ((check = find_dissent(vip, record)) != NULL) {
+        findings_set(findings, OWNER_ADVERTISEMENT, CODE_BACKEND_FAILS_ONLY_HERE,
+                     FIELDS(.backend = &check->address, .port_number = check->first));
+    } else if (own->missing_backends.is_behind && own->rank == OFFER_STANDBY) {
+        findings_set(findings, OWNER_ADVERTISEMENT, CODE_OFFER_STANDBY_FOR_BACKENDS, NULL);
+    } else if (record != NULL && is_withdrawn(vip)) {
+        findings_set(findings, OWNER_ADVERTISEMENT,
+                     record->is_whole ? CODE_ROUTE_WITHDRAWN : CODE_OFFER_WITHDRAWN, NULL);
+    } else if (is_holder && record->is_whole && record->service != NULL && route != NULL &&
+               (target = find_covered_target(vip->vips, record->service, &route->subnet)) != NULL) {
+        /* VIP is still served: a narrower route may reach the backend, and refusing VIP would end
+         * the whole route. */
+        findings_set(findings, OWNER_ADVERTISEMENT, CODE_BACKEND_IN_WHOLE_ROUTE,
+                     FIELDS(.backend = target));
+    } else if (is_holder && link_find_place(vip->vips->link, &vip->address, "") != NULL) {
+        findings_set(findings, OWNER_ADVERTISEMENT, CODE_OFFER_IN_OWN_SUBNET, NULL);
+    } else {
+        findings_clear(findings, OWNER_ADVERTISEMENT);
     }
-    findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_BACKEND_IN_WHOLE_ROUTE,
-                 FIELDS(.backend = target));
-    return true;
-}
-
-static bool report_subnet(struct vip *vip, const struct catalog_record *record)
-{
-    if (record == NULL || !vip->is_assigned ||
-        link_find_place(vip->vips->link, &vip->address, "") == NULL) {
-        return false;
-    }
-    findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_OFFER_IN_OWN_SUBNET, NULL);
-    return true;
 }
 
 /* When another node becomes the holder, schedules the deletion of this node's NAT flows for VIP.
@@ -620,23 +596,12 @@ static void update(struct vip *vip, const struct advertisement_facts *facts)
     rank = give_way(vip, record, get_rank_in(state, vip, record));
     is_exception = record != NULL && (!record->is_whole || record->service == NULL) &&
                    facts->has_interface && rank != get_usual_rank(vip, record);
-    if (is_exception == queue_empty(&advertisement->in_exceptions)) {
-        vips->has_news = true;
-        queue_remove(&advertisement->in_exceptions);
-        if (is_exception) {
-            queue_push(&all->exceptions, &advertisement->in_exceptions);
-        }
-    }
+    vips->has_news |= is_exception == queue_empty(&advertisement->in_exceptions);
+    queue_keep(&all->exceptions, &advertisement->in_exceptions, is_exception);
     all->n_offered -= advertisement->rank != OFFER_NONE;
     all->n_offered += rank != OFFER_NONE;
     advertisement->rank = rank;
-    if (is_hidden(vip, record)) {
-        findings_set(vip->findings, OWNER_ADVERTISEMENT, CODE_OFFER_HIDDEN_BY_LO, NULL);
-    } else if (!report_resets(vip, record) && !report_dissent(vip, record) &&
-               !report_missing_backends(vip) && !report_withdrawal(vip, record) &&
-               !report_covered_target(vip, record, route) && !report_subnet(vip, record)) {
-        findings_clear(vip->findings, OWNER_ADVERTISEMENT);
-    }
+    report(vip, record, route);
     note_holder(vip, record);
     update_offer(vip, record, route, state);
 }

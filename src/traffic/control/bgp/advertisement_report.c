@@ -87,8 +87,7 @@ static void write_route(void *data, const struct route *route, const char *fault
     if (fault == NULL) {
         advertisement_write_sessions(writer->w, writer->vips->routes.uplinks,
                                      route->subnet.address.family);
-    }
-    if (fault != NULL) {
+    } else {
         json_write_member(writer->w, "fault", fault);
         json_write_member(writer->w, "remedy", remedy);
     }

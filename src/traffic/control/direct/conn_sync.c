@@ -271,13 +271,10 @@ static void log_failure(struct conn_sync *conn_sync)
 
 static void report_room(const struct conn_sync *conn_sync)
 {
-    struct findings *findings = conn_sync->vips->findings;
+    const bool is_full = conn_sync->round.is_flooded || conn_sync->round.audit.was_over_limit;
 
-    if (conn_sync->round.is_flooded || conn_sync->round.audit.was_over_limit) {
-        findings_set(findings, OWNER_CONN_SYNC, CODE_DSR_TABLE_FULL, NULL);
-    } else {
-        findings_clear(findings, OWNER_CONN_SYNC);
-    }
+    findings_set(conn_sync->vips->findings, OWNER_CONN_SYNC,
+                 is_full ? CODE_DSR_TABLE_FULL : CODE_NONE, NULL);
 }
 
 /* Finds the tenants that are over their quota of open DSR connections. The quotas divide

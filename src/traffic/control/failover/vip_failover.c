@@ -692,11 +692,7 @@ static void report_lacking_kernel(struct vips *vips, const struct liveness_group
     const char *name =
         group == NULL ? NULL : catalog_find_member(&vips->catalog, group->key.member_id);
 
-    if (group == NULL) {
-        findings_clear(vips->findings, OWNER_ECHO);
-        return;
-    }
-    findings_set(vips->findings, OWNER_ECHO, CODE_ECHO_UNANSWERED,
+    findings_set(vips->findings, OWNER_ECHO, group == NULL ? CODE_NONE : CODE_ECHO_UNANSWERED,
                  FIELDS(.member = name != NULL ? name : "a stand-in"));
 }
 
