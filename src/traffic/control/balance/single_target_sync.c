@@ -172,9 +172,7 @@ void single_target_sync_forget(struct vip *vip)
 
 static void tell_soon(struct vip_single_ports *own)
 {
-    if (queue_empty(&own->in_news)) {
-        queue_push(&own->vip->vips->single_targets->news, &own->in_news);
-    }
+    queue_keep(&own->vip->vips->single_targets->news, &own->in_news, true);
 }
 
 /* Returns the state of PORT from the record's previous version, or else from the saved file. */
@@ -405,7 +403,7 @@ static void add_members(struct buffer *list, struct vip_single_ports *own)
                                              .names = port->names,
                                              .data = own};
 
-        buffer_append(list, &member, sizeof member);
+        xbuffer_append(list, &member, sizeof member);
     }
 }
 
@@ -520,7 +518,6 @@ static void advance_ports(struct vip_single_ports *own)
     if (may_choose(own)) {
         visit_partners(own->vip, add_partner, &list);
     }
-    xalloc_check_buffer(&list);
     all = (void *)list.data;
     for (size_t i = 0; !may_choose(own) && i < own->n_ports; i++) {
         advance(&all[i]);

@@ -59,11 +59,7 @@ void aggregates_join(struct aggregates *aggregates, struct aggregate_member *mem
     }
     member->serving = serving;
     aggregate->counts[serving]++;
-    if (serving < SERVING_WITHDRAWN) {
-        queue_remove(&member->in_served);
-    } else if (queue_empty(&member->in_served)) {
-        queue_push(&aggregate->served, &member->in_served);
-    }
+    queue_keep(&aggregate->served, &member->in_served, serving >= SERVING_WITHDRAWN);
     choose_rank(aggregate);
 }
 

@@ -161,10 +161,8 @@ static bool is_better(const json_t *told, const struct vip *vip)
     if (!json_is_object(told)) {
         return false;
     }
-    if (aggregate != NULL) {
-        if (json_object_get(told, IP_SUBNET_TEXT(&aggregate->route)) != NULL) {
-            return false;
-        }
+    if (aggregate != NULL && json_object_get(told, IP_SUBNET_TEXT(&aggregate->route)) != NULL) {
+        return false;
     }
     n = json_integer_value(json_object_get(told, IP_TEXT(&vip->address)));
     return n >= 0 && n < (own->is_behind ? own->n_offline : own->n_failing);

@@ -77,7 +77,7 @@ static void add_address(struct job *job, const struct ip *ip, uint64_t tenant,
 {
     const struct affinity_address address = {*ip, direct_key_address(ip), tenant, role};
 
-    buffer_append(&job->addresses, &address, sizeof address);
+    xbuffer_append(&job->addresses, &address, sizeof address);
 }
 
 /* True: some address has entries to publish, or still has published ones. */
@@ -97,8 +97,6 @@ static bool list_addresses(struct job *job)
 
 static void begin_job(struct job *job, bool publishes)
 {
-    xalloc_check_buffer(&job->addresses);
-    xalloc_check_buffer(&job->copies);
     affinity_merge_sort(&job->addresses);
     job->start_us = clock_monotonic_us();
     job->publishes = publishes;
@@ -128,7 +126,7 @@ static void take_records(struct job *job, const struct buffer *records)
 
         copy.left_ms = MIN(copy.left_ms, timeout_ms);
         if (copy.left_ms != 0) {
-            buffer_append(&job->copies, &copy, sizeof copy);
+            xbuffer_append(&job->copies, &copy, sizeof copy);
             job->changes = true;
         }
     }
@@ -313,16 +311,14 @@ void affinity_copies_cease(struct affinity_copies *affinity, struct vip *vip)
 {
     if (vip->copies->has_affinity) {
         vip->copies->has_affinity = false;
-        buffer_append(&affinity->ceased, &vip->address, sizeof vip->address);
-        xalloc_check_buffer(&affinity->ceased);
+        xbuffer_append(&affinity->ceased, &vip->address, sizeof vip->address);
         want_job(affinity);
     }
 }
 
 uint64_t affinity_copies_insert(struct affinity_copies *affinity, const struct flow_record *record)
 {
-    buffer_append(&affinity->records, record, sizeof *record);
-    xalloc_check_buffer(&affinity->records);
+    xbuffer_append(&affinity->records, record, sizeof *record);
     return want_job(affinity);
 }
 

@@ -242,24 +242,19 @@ static int compare_sizes(const void *a, const void *b)
 static void start_insertions(struct copies *copies)
 {
     struct buffer list = {0};
-    struct sized_vip *all;
-    size_t n;
+    const struct sized_vip *all;
 
     QUEUE_FOR_EACH(struct copies_move, move, &copies->moves[COPIES_TAKING], link) {
         if (!move->has_started) {
             const struct sized_vip item = {move->vip, count_copies(move->vip)};
 
             move->has_started = true;
-            buffer_append(&list, &item, sizeof item);
+            xbuffer_append(&list, &item, sizeof item);
         }
     }
-    xalloc_check_buffer(&list);
-    all = (void *)list.data;
-    n = list.size / sizeof *all;
-    if (n > 0) {
-        qsort(all, n, sizeof *all, compare_sizes);
-    }
-    for (size_t i = 0; i < n; i++) {
+    buffer_sort(&list, sizeof *all, compare_sizes);
+    all = (const void *)list.data;
+    for (size_t i = 0; i < list.size / sizeof *all; i++) {
         insert_all(all[i].vip);
     }
     buffer_close(&list);

@@ -181,8 +181,7 @@ void liveness_regroup(struct liveness *liveness, struct liveness_group *group,
 
 static void observe(struct liveness_group *group, struct link *link)
 {
-    const struct liveness_facts *facts =
-        &queue_object(group->addresses.next, struct liveness_address, in_group)->facts;
+    const struct liveness_facts *facts = &get_entry(group->addresses.next)->facts;
     const struct route *first = &facts->route;
     const struct ping_order order = {.member_id = group->key.member_id,
                                      .address = first->subnet.address,

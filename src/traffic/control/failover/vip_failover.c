@@ -295,11 +295,13 @@ bool vip_failover_on_usage(struct vip *vip, const struct frame *frame)
     return true;
 }
 
-/* Gets how long GROUP's pings have gone unanswered. False: that is unknown or outdated now. */
+/* Gets how long GROUP's pings have gone unanswered. False: that is unknown or outdated now, or
+ * GROUP is NULL. */
 static bool get_silence(const struct vips *vips, const struct liveness_group *group,
                         struct silence *ret_silence)
 {
-    return !group->restarts && link_get_silence(vips->link, group->pinged, ret_silence);
+    return group != NULL && !group->restarts &&
+           link_get_silence(vips->link, group->pinged, ret_silence);
 }
 
 static bool passes(const struct vip *vip)
@@ -364,7 +366,7 @@ static bool is_better_off(const struct vip *vip)
                      (!vip_is_floating(vip) && (vip->reach.is_cut || vip->reach.has_failed));
     struct silence silence;
 
-    return (has_fault || gateway_reach_is_worse(vip)) && vip->failover->monitored.group != NULL &&
+    return (has_fault || gateway_reach_is_worse(vip)) &&
            get_silence(vip->vips, vip->failover->monitored.group, &silence) &&
            silence.daemon_ms < FAILOVER_SILENT_MS;
 }
@@ -759,8 +761,7 @@ static bool has_unwilling_successor(const struct vip *vip)
 {
     struct silence silence;
 
-    return vip->failover->monitored.group != NULL &&
-           get_silence(vip->vips, vip->failover->monitored.group, &silence) && silence.is_private &&
+    return get_silence(vip->vips, vip->failover->monitored.group, &silence) && silence.is_private &&
            silence.speaker.is_confirmed && !silence.speaker.is_willing &&
            !silence.speaker.is_stopping;
 }

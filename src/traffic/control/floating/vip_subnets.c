@@ -119,7 +119,7 @@ static void merge_wanted(const struct vip_subnets *subnets, struct buffer *route
         struct subnet_route *found = find(routes, &i->route.subnet);
 
         if (found == NULL) {
-            buffer_append(routes, &i->route, sizeof i->route);
+            xbuffer_append(routes, &i->route, sizeof i->route);
         } else if (found->source.family == 0 && i->route.source.family != 0) {
             *found = i->route;
         }
@@ -187,7 +187,6 @@ void vip_subnets_settle(struct vip_subnets *subnets)
     subnets->has_changed = false;
     subnets->renewal_us = clock_monotonic_us() + RENEWAL_US;
     merge_wanted(subnets, &routes);
-    xalloc_check_buffer(&routes);
     place_or_warn(subnets, &routes);
 }
 

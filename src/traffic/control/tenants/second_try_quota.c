@@ -3,7 +3,6 @@
 #include "base/xalloc.h"
 #include "traffic/control/tenants/tenants.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* A count starts after this pause. It may wait for the reader's budget until the limit. */
@@ -25,7 +24,7 @@ static void add_address(struct second_try_quota *quota, const struct ip *address
 {
     const struct counted counted = {.address = *address, .tenant = tenant};
 
-    buffer_append(&quota->addresses, &counted, sizeof counted);
+    xbuffer_append(&quota->addresses, &counted, sizeof counted);
 }
 
 static bool start_count(void *data)
@@ -42,13 +41,11 @@ static bool start_count(void *data)
             }
         }
     }
-    xalloc_check_buffer(&quota->addresses);
     if (count_addresses(quota) == 0) {
         tenants_set(quota->vips->tenants, BOUND_SECOND_TRY, &(struct usage_counts){0});
         return false;
     }
-    qsort(quota->addresses.data, count_addresses(quota), sizeof(struct counted),
-          ip_compare_leading);
+    buffer_sort(&quota->addresses, sizeof(struct counted), ip_compare_leading);
     memset(quota->n_used, 0, sizeof quota->n_used);
     return true;
 }
@@ -56,8 +53,8 @@ static bool start_count(void *data)
 static void count_element(void *data, const struct ip *address)
 {
     struct second_try_quota *quota = data;
-    struct counted *counted = bsearch(address, quota->addresses.data, count_addresses(quota),
-                                      sizeof *counted, ip_compare_leading);
+    struct counted *counted =
+        buffer_search(&quota->addresses, address, sizeof *counted, ip_compare_leading);
 
     quota->n_used[quota->set][address->family == 6]++;
     if (counted != NULL) {

@@ -4,7 +4,6 @@
 #include "base/xalloc.h"
 #include "traffic/control/tenants/tenants.h"
 
-#include <stdlib.h>
 #include <sys/param.h>
 
 #define TRIMMED_PART 8
@@ -42,8 +41,7 @@ static enum flow_verdict judge_flow(void *data, const struct flow *flow)
     struct tenant_watch *watch = data;
     struct counted *counted =
         flow->is_assured && flow->is_translated
-            ? bsearch(&flow->address, watch->addresses.data, count_addresses(watch),
-                      sizeof *counted, ip_compare_leading)
+            ? buffer_search(&watch->addresses, &flow->address, sizeof *counted, ip_compare_leading)
             : NULL;
 
     if (counted != NULL) {
@@ -152,10 +150,9 @@ static void list_addresses(struct tenant_watch *watch)
         if (tenant != 0) {
             const struct counted counted = {.address = vip->address, .tenant = tenant};
 
-            buffer_append(&watch->addresses, &counted, sizeof counted);
+            xbuffer_append(&watch->addresses, &counted, sizeof counted);
         }
     }
-    xalloc_check_buffer(&watch->addresses);
 }
 
 static bool start_pass(void *data)
@@ -175,7 +172,7 @@ static bool start_pass(void *data)
         return false;
     }
     all = (void *)watch->addresses.data;
-    qsort(all, count_addresses(watch), sizeof *all, ip_compare_leading);
+    buffer_sort(&watch->addresses, sizeof *all, ip_compare_leading);
     for (size_t i = 0; i < count_addresses(watch); i++) {
         all[i].n_open = all[i].n_closed = 0;
     }
