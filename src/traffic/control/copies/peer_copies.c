@@ -212,17 +212,12 @@ void peer_copies_drop(struct peer_copies *peer, struct flow_group *group)
     peer->cursor = (struct lasting_cursor){0};
 }
 
-static bool is_expected(const struct peer_copies *peer)
-{
-    return peer->n_addresses > 0;
-}
-
 uint64_t peer_copies_get_lag_ms(const struct peer_copies *peer, uint64_t now_us)
 {
-    return is_expected(peer) ? (now_us - MAX(peer->fresh_us, peer->expected_us)) / MS : 0;
+    return peer->n_addresses > 0 ? (now_us - MAX(peer->fresh_us, peer->expected_us)) / MS : 0;
 }
 
 bool peer_copies_are_missing(const struct peer_copies *peer)
 {
-    return is_expected(peer) && peer->fresh_us == 0;
+    return peer->n_addresses > 0 && peer->fresh_us == 0;
 }

@@ -89,8 +89,8 @@ static struct floating *get(struct vip *vip)
 void floats_forget(struct vip *vip)
 {
     if (vip->floating != NULL) {
-        vip->vips->floats->has_changed |= vip->floating->interface != 0;
         if (vip->floating->interface != 0) {
+            vip->vips->floats->has_changed = true;
             stop_vouching(vip->vips, &vip->address);
         }
         own_service_stop(&vip->floating->service);
@@ -129,9 +129,9 @@ static void look(struct floating *floating)
     }
 }
 
-static bool fails(const struct floating *floating)
+bool floats_fails(const struct vip *vip)
 {
-    return own_service_status(&floating->service) == CHECK_OFFLINE;
+    return own_service_status(&vip->floating->service) == CHECK_OFFLINE;
 }
 
 static void describe(struct floating *floating)
@@ -146,7 +146,7 @@ static void describe(struct floating *floating)
     floating->fault.cause[0] = '\0';
     if (failed != NULL) {
         local_check_describe(failed, &floating->fault);
-    } else if (fails(floating)) {
+    } else if (floats_fails(floating->vip)) {
         finding_describe(own_service_code(service, service->cause), &fields, &floating->fault);
     } else if (service->is_deaf) {
         fields.backend = &service->own.address;
@@ -235,11 +235,6 @@ bool floats_passes(const struct vip *vip)
     return vip->floating->passes;
 }
 
-bool floats_fails(const struct vip *vip)
-{
-    return fails(vip->floating);
-}
-
 bool floats_has_fault(const struct vip *vip)
 {
     return own_service_required_status(&vip->floating->service) == CHECK_OFFLINE;
@@ -262,22 +257,10 @@ const char *floats_get_refusal(const struct vip *vip, bool has_other_holder)
     if (floats_is_ready(vip)) {
         return NULL;
     }
-    if (fails(floating)) {
+    if (floats_fails(vip)) {
         return floating->fault.cause;
     }
     return has_other_holder ? "The health check of its service has no result yet" : NULL;
-}
-
-static void report(struct vip *vip)
-{
-    const struct floating *floating = vip->floating;
-
-    /* On a node that isn't the holder, a service in another role, such as replica, is no fault. */
-    if (floats_has_other_role(vip) && !floats_is_ready(vip) && !vip->is_assigned) {
-        findings_clear(vip->findings, OWNER_FLOATS);
-    } else {
-        findings_put(vip->findings, OWNER_FLOATS, &floating->fault);
-    }
 }
 
 static void set_interface(struct floating *floating, int interface)
@@ -309,7 +292,12 @@ void floats_update(struct vip *vip, const struct route *route)
         index = INTERFACE_LOOPBACK_INDEX;
     }
     set_interface(floating, vip_is_answered(vip) ? index : 0);
-    report(vip);
+    /* On a node that isn't the holder, a service in another role, such as replica, is no fault. */
+    if (floats_has_other_role(vip) && !floats_is_ready(vip) && !vip->is_assigned) {
+        findings_clear(vip->findings, OWNER_FLOATS);
+    } else {
+        findings_put(vip->findings, OWNER_FLOATS, &floating->fault);
+    }
 }
 
 /* Adds the address to its interface. ERROR_CONFLICT, "it is there already", is no fault. */
@@ -433,13 +421,6 @@ static void expire(struct floating *floating, uint64_t *end_us, uint64_t now_us)
     }
 }
 
-static void take_turn(struct floating *floating, uint64_t now_us)
-{
-    look(floating);
-    expire(floating, &floating->retry_us, now_us);
-    expire(floating, &floating->grace_end_us, now_us);
-}
-
 static bool has_any(const struct floats *floats)
 {
     QUEUE_FOR_EACH(const struct floating, i, &floats->all, link) {
@@ -483,7 +464,9 @@ void floats_settle(struct vips *vips)
     if (is_due) {
         floats->turn_us = now_us + TURN_US;
         QUEUE_FOR_EACH(struct floating, i, &floats->all, link) {
-            take_turn(i, now_us);
+            look(i);
+            expire(i, &i->retry_us, now_us);
+            expire(i, &i->grace_end_us, now_us);
         }
     }
 }

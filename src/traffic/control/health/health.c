@@ -134,25 +134,24 @@ static void inherit_check(struct health *health, size_t index, const struct heal
                           const struct service_check *same)
 {
     if (same != NULL) {
-        const size_t old = (size_t)(same - before->service->checks);
-        const struct health_target *target = &before->targets[old];
+        const size_t old_index = (size_t)(same - before->service->checks);
+        const struct health_target *old = &before->targets[old_index];
+        struct health_target *target = &health->targets[index];
 
-        health->is_too_slow[index] = before->is_too_slow[old];
-        health->targets[index].status = target->status;
-        health->targets[index].since = target->since;
-        health->targets[index].was_paused = target->is_paused;
-        health->targets[index].n_diverted = target->n_diverted;
-        if (!health->targets[index].is_paused) { /* A drain ends a diversion. */
-            health->targets[index].diversion = target->diversion;
-            health->targets[index].fails_clients = target->fails_clients;
+        health->is_too_slow[index] = before->is_too_slow[old_index];
+        target->status = old->status;
+        target->since = old->since;
+        target->was_paused = old->is_paused;
+        target->n_diverted = old->n_diverted;
+        if (!target->is_paused) { /* A drain ends a diversion. */
+            target->diversion = old->diversion;
+            target->fails_clients = old->fails_clients;
         }
-        health->targets[index].is_slow = target->is_slow;
-        health->targets[index].is_late = target->is_late;
-        health->targets[index].bans_listen = target->bans_listen;
-        health->targets[index].n_chances = target->n_chances;
-
-        set_reason(&health->targets[index],
-                   (struct probe_reason){target->cause, get_reason(target)});
+        target->is_slow = old->is_slow;
+        target->is_late = old->is_late;
+        target->bans_listen = old->bans_listen;
+        target->n_chances = old->n_chances;
+        set_reason(target, (struct probe_reason){old->cause, get_reason(old)});
     }
 }
 

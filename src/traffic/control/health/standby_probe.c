@@ -69,21 +69,20 @@ struct standby_probe *standby_probe_new(struct prober *prober, const struct heal
     standby_probe->prober = prober;
     standby_probe->on_changed = on_changed;
     standby_probe->data = data;
-    for (; standby_probe->n_targets < service->n_checks; standby_probe->n_targets++) {
-        struct probe_subscriber *subscriber =
-            &standby_probe->targets[standby_probe->n_targets].subscriber;
-        const struct service_check *check = &service->checks[standby_probe->n_targets];
+    standby_probe->n_targets = service->n_checks;
+    for (size_t i = 0; i < service->n_checks; i++) {
+        struct probe_subscriber *subscriber = &standby_probe->targets[i].subscriber;
+        const struct service_check *check = &service->checks[i];
         const struct check_settings settings = settings_of(service, check, is_asked);
-        bool is_stored_offline = health_is_stored_offline(health, standby_probe->n_targets);
+        bool is_stored_offline = health_is_stored_offline(health, i);
 
         *subscriber = (struct probe_subscriber){
             .data = standby_probe,
             .destination = health_get_destination(health),
-            .expects_answer =
-                is_asked || condition_is_offline(health->conditions[standby_probe->n_targets]),
+            .expects_answer = is_asked || condition_is_offline(health->conditions[i]),
             .on_change = on_probes_change,
         };
-        standby_probe->targets[standby_probe->n_targets].was_stored_offline = is_stored_offline;
+        standby_probe->targets[i].was_stored_offline = is_stored_offline;
         prober_add(prober, subscriber, check,
                    !is_prompt && (is_asked || is_stored_offline) ? CHECK_OFFLINE : CHECK_UNKNOWN,
                    &settings);

@@ -368,19 +368,6 @@ static void judge_target(struct suspected_target *suspected, enum probe_outcome 
     plan_probe(suspected);
 }
 
-static void take_result(struct suspected_target *suspected, enum probe_outcome outcome,
-                        enum probe_cause cause)
-{
-    suspected->n_judged_probes += quick_probe_condition(suspected->state) != CONDITION_UNKNOWN;
-    if (is_from_pool(suspected)) {
-        suspected->state = quick_probe_next_source_state(suspected->state, outcome);
-        publish(suspected, suspected->state);
-        plan_probe(suspected);
-    } else {
-        judge_target(suspected, outcome, cause);
-    }
-}
-
 static void on_probed(void *data, enum probe_outcome outcome, struct probe_reason reason)
 {
     struct suspected_target *suspected = data;
@@ -388,7 +375,14 @@ static void on_probed(void *data, enum probe_outcome outcome, struct probe_reaso
 
     suspected->probe = NULL;
     get_lane(suspected)->n_running--;
-    take_result(suspected, outcome, reason.cause);
+    suspected->n_judged_probes += quick_probe_condition(suspected->state) != CONDITION_UNKNOWN;
+    if (is_from_pool(suspected)) {
+        suspected->state = quick_probe_next_source_state(suspected->state, outcome);
+        publish(suspected, suspected->state);
+        plan_probe(suspected);
+    } else {
+        judge_target(suspected, outcome, reason.cause);
+    }
     start_waiting(second_try);
 }
 

@@ -113,15 +113,6 @@ static bool plan_trimming(struct tenant_watch *watch)
     return tenant != 0;
 }
 
-static void take_counts(struct tenant_watch *watch)
-{
-    struct usage_counts counts = {0};
-
-    count_tenants(watch, &counts);
-    tenants_judge(watch->tenants, BOUND_FLOWS, &counts, watch->table_size, watch->n_assured);
-    usage_counts_close(&counts);
-}
-
 static void finish_pass(void *data, const struct error *error)
 {
     struct tenant_watch *watch = data;
@@ -137,7 +128,11 @@ static void finish_pass(void *data, const struct error *error)
                   LOG_INTEGER("deleted", watch->n_deleted));
     }
     if (error == NULL) {
-        take_counts(watch);
+        struct usage_counts counts = {0};
+
+        count_tenants(watch, &counts);
+        tenants_judge(watch->tenants, BOUND_FLOWS, &counts, watch->table_size, watch->n_assured);
+        usage_counts_close(&counts);
     }
     buffer_close(&watch->addresses);
 }
