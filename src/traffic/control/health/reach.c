@@ -155,15 +155,14 @@ static struct summary summarize(const struct reach *reach, const struct health *
     const struct service *service = health->service;
     const uint8_t *ways = reach->service_routes.ways;
     struct summary summary = {0};
-    size_t at = 0;
 
     for (size_t i = 0; i < service->n_ports; i++) {
         struct port_state state = {.port = &service->ports[i]};
         bool is_checked = service_port_is_checked(service, state.port);
 
-        for (size_t k = 0; k < state.port->n_targets; k++, at++) {
+        for (size_t k = 0; k < state.port->n_targets; k++) {
             const struct target *target = &state.port->targets[k];
-            enum way way = ways == NULL ? WAY_USUAL : (enum way)ways[at];
+            enum way way = ways == NULL ? WAY_USUAL : (enum way)ways[target->index];
 
             if (way <= WAY_OTHER_LINK && service->is_direct &&
                 target_place_is_away(plan_place(plan, target))) {
@@ -180,7 +179,7 @@ static struct summary summarize(const struct reach *reach, const struct health *
     if (service->has_default && ways != NULL) {
         struct port_state state = {0};
 
-        add_way(&state, &service->default_target, (enum way)ways[at], false);
+        add_way(&state, &service->default_target, (enum way)ways[service->n_targets], false);
         add_port(&summary, &state, false);
     }
     return summary;

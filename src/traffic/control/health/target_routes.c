@@ -199,19 +199,18 @@ static bool find_ways(struct target_routes *target_routes, struct service_routes
     const struct service *service = service_routes->service;
     uint32_t interface = find_listen_interface(target_routes, service_routes);
     uint64_t odd_links = hash_odd_links(target_routes, service);
+    const size_t n = service->n_targets + 1; /* The last is the default target. */
+    uint8_t *ways = xcalloc(n, 1);
     bool is_usual = true;
     bool has_changed;
-    uint8_t *ways;
-    size_t n = 1;
 
     for (size_t i = 0; i < service->n_ports; i++) {
-        n += service->ports[i].n_targets;
-    }
-    ways = xcalloc(n, 1);
-    for (size_t i = 0, at = 0; i < service->n_ports; i++) {
-        for (size_t k = 0; k < service->ports[i].n_targets; k++) {
-            ways[at++] = find_way(target_routes, service, &service->ports[i].targets[k].address,
-                                  service_port_is_checked(service, &service->ports[i]), interface);
+        const struct service_port *port = &service->ports[i];
+
+        for (size_t k = 0; k < port->n_targets; k++) {
+            ways[port->targets[k].index] =
+                find_way(target_routes, service, &port->targets[k].address,
+                         service_port_is_checked(service, port), interface);
         }
     }
     if (service->has_default) {

@@ -4,6 +4,7 @@
 
 #include <netinet/in.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* A target counts as refusing a pool address after this many failed probes. One would be too few:
  * if the target has died, its health check needs time to notice, or the address gets the blame. */
@@ -101,11 +102,8 @@ struct source_probes *source_probes_new(const struct service *service, struct pr
                                         void (*on_changed)(void *data), void *data)
 {
     struct source_probes *probes = xmalloc(sizeof *probes);
-    size_t n_max = 1;
+    const size_t n_max = MIN(service->n_targets + 1, SOURCE_PROBES_TARGETS_MAX);
 
-    for (size_t i = 0; i < service->n_ports && n_max < SOURCE_PROBES_TARGETS_MAX; i++) {
-        n_max += service->ports[i].n_targets;
-    }
     *probes = (struct source_probes){.prober = prober,
                                      .on_changed = on_changed,
                                      .data = data,

@@ -108,19 +108,19 @@ static const char *target_fault(const struct ip *target, const uint8_t *ways, si
 static const struct ip *find_odd_target(const struct service *service, const uint8_t *ways,
                                         const char **ret_fault)
 {
-    size_t at = 0;
-
     for (size_t i = 0; i < service->n_ports; i++) {
         for (size_t k = 0; k < service->ports[i].n_targets; k++) {
-            const struct ip *target = &service->ports[i].targets[k].address;
+            const struct target *target = &service->ports[i].targets[k];
 
-            *ret_fault = target_fault(target, ways, at++);
+            *ret_fault = target_fault(&target->address, ways, target->index);
             if (*ret_fault != NULL) {
-                return target;
+                return &target->address;
             }
         }
     }
-    *ret_fault = service->has_default ? target_fault(&service->default_target, ways, at) : NULL;
+    *ret_fault = service->has_default
+                     ? target_fault(&service->default_target, ways, service->n_targets)
+                     : NULL;
     return *ret_fault == NULL ? NULL : &service->default_target;
 }
 
