@@ -24,20 +24,19 @@
 
 static void count_target(const struct vip *vip, const struct target *target)
 {
-    struct missing_backends *missing_backends = &vip->advertisement->missing_backends;
+    struct missing_backends *own = &vip->advertisement->missing_backends;
     const struct health *health = vip->health;
     const struct service_check *check = service_check_of(health->service, target);
     const struct check_settings *settings = &health->service->settings[check->settings];
     enum check_status status = health_get_status(health, target->check);
     enum probe_outcome outcome = health_get_outcome(health, target->check);
 
-    missing_backends->n_uncertain += status != CHECK_ONLINE || outcome != PROBE_ANSWERED;
-    missing_backends->n_offline += status == CHECK_OFFLINE;
+    own->n_uncertain += status != CHECK_ONLINE || outcome != PROBE_ANSWERED;
+    own->n_offline += status == CHECK_OFFLINE;
     if (status == CHECK_OFFLINE && outcome != PROBE_ANSWERED) {
-        missing_backends->n_failing++;
-        missing_backends->confirm_ms =
-            MAX(missing_backends->confirm_ms,
-                prober_get_interval_ms(vip->vips->prober, settings) + DELAY_MS);
+        own->n_failing++;
+        own->confirm_ms =
+            MAX(own->confirm_ms, prober_get_interval_ms(vip->vips->prober, settings) + DELAY_MS);
     }
 }
 
@@ -58,24 +57,24 @@ static void count_targets(const struct vip *vip)
 
 void missing_backends_update(const struct vip *vip, bool is_weak)
 {
-    struct missing_backends *missing_backends = &vip->advertisement->missing_backends;
+    struct missing_backends *own = &vip->advertisement->missing_backends;
     const struct health *health = vip->health;
 
-    missing_backends->is_weak = is_weak;
-    missing_backends->n_uncertain = 0;
-    missing_backends->n_offline = 0;
-    missing_backends->n_failing = 0;
-    missing_backends->confirm_ms = 0;
+    own->is_weak = is_weak;
+    own->n_uncertain = 0;
+    own->n_offline = 0;
+    own->n_failing = 0;
+    own->confirm_ms = 0;
     if (health != NULL && health->service->is_bgp && health->service->is_direct) {
         count_targets(vip);
     }
-    if (missing_backends->n_offline == 0) {
-        missing_backends->is_behind = false;
-        missing_backends->first_us = 0;
+    if (own->n_offline == 0) {
+        own->is_behind = false;
+        own->first_us = 0;
     }
-    queue_remove(&missing_backends->link);
-    if (is_weak || missing_backends->n_uncertain > 0) {
-        queue_push(&vip->vips->advertisements->missing_backends, &missing_backends->link);
+    queue_remove(&own->link);
+    if (is_weak || own->n_uncertain > 0) {
+        queue_push(&vip->vips->advertisements->missing_backends, &own->link);
     }
 }
 
@@ -138,12 +137,11 @@ void missing_backends_write(const struct vips *vips, struct json_writer *w)
         json_write_integer_member(w, IP_SUBNET_TEXT(&census.routes[i]->route), WEAK);
     }
     QUEUE_FOR_EACH(const struct advertisement, own, &all->missing_backends, missing_backends.link) {
-        const struct missing_backends *missing_backends = &own->missing_backends;
+        const struct missing_backends *missing = &own->missing_backends;
 
         if (is_told_singly(own->vip)) {
-            json_write_integer_member(
-                w, IP_TEXT(&own->vip->address),
-                missing_backends->is_weak ? WEAK : (int64_t)missing_backends->n_uncertain);
+            json_write_integer_member(w, IP_TEXT(&own->vip->address),
+                                      missing->is_weak ? WEAK : (int64_t)missing->n_uncertain);
         }
     }
     json_write_object_end(w);

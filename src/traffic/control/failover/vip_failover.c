@@ -194,7 +194,7 @@ void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
     if (route == NULL || (vip->is_assigned ? vip->state != VIP_YIELDED
                                            : vip->state == VIP_IDLE || vips->member_id == 0)) {
         s->offer = NEED_NONE;
-        liveness_remove(&vips->failovers->liveness, &vip->failover->monitored);
+        liveness_remove(&vips->failovers->liveness, &s->monitored);
         return;
     }
     interface = link_find_place(vips->link, &vip->address, route->parent);
@@ -213,7 +213,7 @@ void vip_failover_watch(struct vip *vip, const struct catalog_record *record,
         .is_refused = vip->refusal != NULL,
     };
     facts.route.subnet.address = vip->address;
-    liveness_set(&vips->failovers->liveness, &vip->failover->monitored, &facts, has_spoken);
+    liveness_set(&vips->failovers->liveness, &s->monitored, &facts, has_spoken);
 }
 
 static const char *explain_defeat(const struct frame *frame)
@@ -441,12 +441,12 @@ void vip_failover_on_handover(struct vip *vip, const struct frame *frame)
     struct vip_failover *s = vip->failover;
 
     /* Ignore the request unless this node could stand in, with records as new as the sender's. */
-    if (vip->failover->monitored.group == NULL || vip_is_wanted(vip) || !vips_is_willing(vips) ||
+    if (s->monitored.group == NULL || vip_is_wanted(vip) || !vips_is_willing(vips) ||
         frame->speaker.revision > (uint64_t)vips->catalog.revision) {
         return;
     }
     /* Ignore a request from a machine that has lost the address without noticing. */
-    if (liveness_id_of(frame) != vip->failover->monitored.group->key.member_id) {
+    if (liveness_id_of(frame) != s->monitored.group->key.member_id) {
         return;
     }
     handover_note_request(&s->handover, frame);
@@ -498,13 +498,14 @@ static void grant(struct vip *vip, struct tie_facts facts)
  * addresses at once lets one node win every contest, so that the addresses stay together. */
 void vip_failover_grant(struct vips *vips)
 {
-    if (!vips->failovers->has_offers) {
+    struct vip_failovers *all = vips->failovers;
+
+    if (!all->has_offers) {
         return;
     }
-    vips->failovers->has_offers = false;
-    ties_gather(&vips->failovers->ties, describe);
-    for (const struct liveness_group *i = vips->failovers->liveness.groups; i != NULL;
-         i = i->next) {
+    all->has_offers = false;
+    ties_gather(&all->ties, describe);
+    for (const struct liveness_group *i = all->liveness.groups; i != NULL; i = i->next) {
         QUEUE_FOR_EACH(struct vip_failover, s, &i->addresses, monitored.in_group) {
             struct vip *vip = s->vip;
             struct tie_facts facts = ties_get(&s->tie, describe);
@@ -512,7 +513,7 @@ void vip_failover_grant(struct vips *vips)
             if (!vip_is_wanted(vip) && takes_over(vip, facts)) {
                 grant(vip, facts);
             }
-            vip->failover->offer = NEED_NONE;
+            s->offer = NEED_NONE;
         }
     }
 }
@@ -638,7 +639,7 @@ static void consider_unlinked(struct vips *vips, const struct liveness_group *gr
     if (all->n_members != 2 || all->leaderless_us == 0 || group->n_taken == group->n_addresses) {
         return;
     }
-    ties_gather(&vips->failovers->ties, describe);
+    ties_gather(&all->ties, describe);
     QUEUE_FOR_EACH(struct vip_failover, s, &group->addresses, monitored.in_group) {
         struct vip *vip = s->vip;
         const struct tie_facts facts = ties_get(&s->tie, describe);
@@ -707,28 +708,29 @@ static bool needs_look(const struct liveness_group *group, const struct silence 
 
 void vip_failover_take(struct vips *vips)
 {
+    struct vip_failovers *all = vips->failovers;
     const struct liveness_group *lacking = NULL;
     bool has_work = false;
     struct silence silence;
 
-    if (!vips->failovers->has_silence) {
+    if (!all->has_silence) {
         return;
     }
-    vips->failovers->has_silence = false;
-    for (struct liveness_group *i = vips->failovers->liveness.groups; i != NULL; i = i->next) {
+    all->has_silence = false;
+    for (struct liveness_group *i = all->liveness.groups; i != NULL; i = i->next) {
         if (i->key.is_unlinked) {
             consider_unlinked(vips, i);
         } else if (get_silence(vips, i, &silence)) {
-            liveness_regroup(&vips->failovers->liveness, i, &silence);
+            liveness_regroup(&all->liveness, i, &silence);
             lacking = silence.lacks_kernel ? i : lacking;
             has_work |= i->n_taken > 0 || needs_look(i, &silence);
         }
     }
     report_lacking_kernel(vips, lacking);
     if (has_work) {
-        ties_gather(&vips->failovers->ties, describe);
+        ties_gather(&all->ties, describe);
     }
-    for (const struct liveness_group *i = vips->failovers->liveness.groups; i != NULL && has_work;
+    for (const struct liveness_group *i = all->liveness.groups; i != NULL && has_work;
          i = i->next) {
         if (!get_silence(vips, i, &silence)) {
             continue;
@@ -736,7 +738,7 @@ void vip_failover_take(struct vips *vips)
         if (needs_look(i, &silence)) {
             consider(vips, i, &silence);
         }
-        if (vips->failovers->ties.n_tied > 0) {
+        if (all->ties.n_tied > 0) {
             follow_ties(i, &silence);
         }
     }
@@ -791,7 +793,7 @@ void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirm
     }
     all->n_yielded = n_yielded;
     if (n_yielded > 0) {
-        ties_gather(&vips->failovers->ties, describe);
+        ties_gather(&all->ties, describe);
     }
     QUEUE_FOR_EACH_SAFE(struct vip_failover, s, &all->yielded, in_yielded) {
         if (takes_back(s->vip, until_us - all->waits_since_us)) {
