@@ -3,11 +3,13 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/traffic_rpc.h"
+#include "base/xalloc.h"
 #include "traffic/control/bgp/advertisement.h"
 #include "traffic/control/copies/copies.h"
-#include "traffic/control/direct/mtu_relay.h"
 #include "traffic/control/vip/flow_sync.h"
+#include "traffic/control/vip/vip_rules.h"
 #include "traffic/dataplane/direct/note.h"
+#include "traffic/dataplane/direct/too_big.h"
 #include "traffic/dataplane/forwarding/forwarding.h"
 #include "traffic/dataplane/netlink/nfnetlink.h"
 
@@ -109,24 +111,98 @@ static struct sync_peer *find_peer(const struct sync_peers *peers, int64_t id)
     return NULL;
 }
 
-/* -- The sections ------------------------------------------------------------ */
+/* -- ICMP "too big" errors --------------------------------------------------- */
 
+/* The nodes relay the errors of too_big.h, so that each reaches the node that has its flow
+ * (doc/development/traffic-protocol.md). An error travels as hexadecimal text. */
+static const char digits[] = "0123456789abcdef";
+
+/* True: some address has NAT behind BGP, so a router may spread its clients over several nodes. */
+static bool needs_relay(const struct vips *vips)
+{
+    return vips->rules->n_of_kind[KIND_BGP_NAT] > 0;
+}
+
+static void write_error(void *data, const struct too_big *too_big)
+{
+    char text[2 * TOO_BIG_SIZE_6 + 1] = "";
+
+    for (size_t i = 0; i < too_big->size; i++) {
+        text[2 * i] = digits[too_big->bytes[i] >> 4];
+        text[2 * i + 1] = digits[too_big->bytes[i] & 0xf];
+    }
+    json_write_string(data, text);
+}
+
+/* The array is well-formed even after a failure. */
 static void write_too_big(void *data, struct json_writer *w)
 {
     struct sync_peers *peers = data;
-    struct error error = ERROR_INIT;
-    bool has_failed;
+    struct error error;
+    int rv;
 
-    if (!mtu_relay_is_needed(peers->vips)) {
+    if (!needs_relay(peers->vips)) {
         return;
     }
+    rv = peers->relay_socket != NULL ? ERROR_NONE : nfnetlink_open(&peers->relay_socket, &error);
     json_write_key(w, "too_big");
-    has_failed = mtu_relay_write(&peers->relay_socket, w, &error) != ERROR_NONE;
-    if (has_failed && !peers->has_relay_failed) {
+    json_write_array_begin(w);
+    rv = rv != ERROR_NONE ? rv : too_big_read(peers->relay_socket, write_error, w, &error);
+    json_write_array_end(w);
+    if (rv != ERROR_NONE) {
+        nfnetlink_close(peers->relay_socket); /* It may hold the unread rest of a dump. */
+        peers->relay_socket = NULL;
+    }
+    if (rv != ERROR_NONE && !peers->has_relay_failed) {
         log_event(LOG_LEVEL_WARNING, "sharing", "Can't tell other members the errors about the MTU",
                   LOG_TEXT("error", error.message));
     }
-    peers->has_relay_failed = has_failed;
+    peers->has_relay_failed = rv != ERROR_NONE;
+}
+
+static bool read_error(const json_t *item, struct too_big *ret_too_big)
+{
+    const char *text = json_string_value(item);
+    size_t length = json_string_length(item);
+
+    if ((length != 2 * (size_t)TOO_BIG_SIZE_4 && length != 2 * (size_t)TOO_BIG_SIZE_6) ||
+        strspn(text, digits) != length) {
+        return false;
+    }
+    *ret_too_big = (struct too_big){.size = length / 2};
+    for (size_t i = 0; i < length; i++) {
+        uint8_t *byte = &ret_too_big->bytes[i / 2];
+
+        *byte = (uint8_t)(*byte << 4 | (int)(strchr(digits, text[i]) - digits));
+    }
+    return true;
+}
+
+static bool is_translated(const struct vips *vips, const struct too_big *too_big)
+{
+    const struct ip address = too_big_get_address(too_big);
+    const struct vip *vip = vips_find(vips, &address);
+
+    return vip != NULL && vip->rules->kinds[KIND_BGP_NAT] && vip->is_held;
+}
+
+/* Passes the errors in TOLD, which may be NULL, to too_big_send(), if they are for a VIP with NAT
+ * behind BGP. Skips malformed items. ERROR_IO: a raw socket can't be opened. */
+static int pass_errors_on(const struct vips *vips, const json_t *told, struct error *error)
+{
+    struct buffer all = {0};
+    int rv;
+
+    for (size_t i = 0; i < MIN(json_array_size(told), 2 * (size_t)TOO_BIG_MAX); i++) {
+        struct too_big too_big;
+
+        if (read_error(json_array_get(told, i), &too_big) && is_translated(vips, &too_big)) {
+            xbuffer_append(&all, &too_big, sizeof too_big);
+        }
+    }
+    rv = too_big_send((const void *)all.data, all.size / sizeof(struct too_big), error);
+    buffer_close(&all);
+    return rv;
 }
 
 static void read_too_big(void *data, int64_t member_id, const json_t *metadata)
@@ -135,7 +211,7 @@ static void read_too_big(void *data, int64_t member_id, const json_t *metadata)
     const json_t *told = json_object_get(metadata, "too_big");
     const char *code = json_string_value(json_object_get(metadata, "code"));
     struct error error = ERROR_INIT;
-    bool has_failed = mtu_relay_read(peer->peers->vips, told, &error) != ERROR_NONE;
+    bool has_failed = pass_errors_on(peer->peers->vips, told, &error) != ERROR_NONE;
 
     if (has_failed && !peer->has_relay_failed) {
         log_event(LOG_LEVEL_WARNING, "sharing", "Can't pass on a member's errors about the MTU",
@@ -152,8 +228,10 @@ static unsigned get_too_big_pause_ms(void *data)
 {
     const struct sync_peers *peers = data;
 
-    return mtu_relay_is_needed(peers->vips) ? ASK_US / 1000 : 0;
+    return needs_relay(peers->vips) ? ASK_US / 1000 : 0;
 }
+
+/* -- The sections ------------------------------------------------------------ */
 
 static void write_shortfalls(void *data, struct json_writer *w)
 {
@@ -220,7 +298,7 @@ static bool lacks_errors(struct sync_peers *peers, uint64_t now_us)
     bool lacks = false;
 
     QUEUE_FOR_EACH(struct sync_peer, peer, &peers->all, link) {
-        if (!peer->is_member || !mtu_relay_is_needed(peers->vips)) {
+        if (!peer->is_member || !needs_relay(peers->vips)) {
             peer->relayed_us = now_us;
         }
         lacks |= now_us - peer->relayed_us >= UNRELAYED_US;

@@ -47,7 +47,7 @@ struct sync_peers {
     size_t n_asked;     /* The pending requests to members. */
     uint64_t resync_us; /* When the last resync (fetching all missed connections) began. */
     unsigned n_resyncs; /* VIPS->n_flow_resyncs when the last resync began; a change starts one. */
-    struct mnl_socket *relay_socket; /* For mtu_relay_write(). */
+    struct mnl_socket *relay_socket; /* Reads the ICMP errors. NULL until it is used. */
     bool has_relay_failed;
 };
 
@@ -57,7 +57,7 @@ struct sync_peers {
 MUST_CHECK int sync_peers_open(struct sync_peers *peers, uv_loop_t *loop, const char *socket,
                                struct vips *vips, struct conn_sync *conn_sync, struct error *error);
 
-/* Adds a copy of SECTION to those of mtu_relay.h, missing_backends.h and aggregates.h. */
+/* Adds a copy of SECTION to those of too_big.h, missing_backends.h and aggregates.h. */
 void sync_peers_add_section(struct sync_peers *peers, const struct sync_section *section);
 
 /* Writes all sections into the JSON object that answers another node. */
