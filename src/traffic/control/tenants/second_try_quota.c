@@ -3,7 +3,6 @@
 #include "base/xalloc.h"
 #include "traffic/control/tenants/tenants.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* A count starts after this pause. It may wait for the reader's budget until the limit. */
@@ -25,7 +24,7 @@ static void add_address(struct second_try_quota *quota, const struct ip *address
 {
     const struct counted counted = {.address = *address, .tenant = tenant};
 
-    buffer_append(&quota->addresses, &counted, sizeof counted);
+    xbuffer_append(&quota->addresses, &counted, sizeof counted);
 }
 
 static bool start_count(void *data)
@@ -42,13 +41,11 @@ static bool start_count(void *data)
             }
         }
     }
-    xalloc_check_buffer(&quota->addresses);
     if (count_addresses(quota) == 0) {
-        tenants_set(quota->tenants, BOUND_SECOND_TRY, &(struct usage_counts){0});
+        tenants_set(quota->vips->tenants, BOUND_SECOND_TRY, &(struct usage_counts){0});
         return false;
     }
-    qsort(quota->addresses.data, count_addresses(quota), sizeof(struct counted),
-          ip_compare_leading);
+    buffer_sort(&quota->addresses, sizeof(struct counted), ip_compare_leading);
     memset(quota->n_used, 0, sizeof quota->n_used);
     return true;
 }
@@ -56,8 +53,8 @@ static bool start_count(void *data)
 static void count_element(void *data, const struct ip *address)
 {
     struct second_try_quota *quota = data;
-    struct counted *counted = bsearch(address, quota->addresses.data, count_addresses(quota),
-                                      sizeof *counted, ip_compare_leading);
+    struct counted *counted =
+        buffer_search(&quota->addresses, address, sizeof *counted, ip_compare_leading);
 
     quota->n_used[quota->set][address->family == 6]++;
     if (counted != NULL) {
@@ -90,8 +87,8 @@ static void find_over(const struct second_try_quota *quota, enum waiting_set set
             usage_counts_add(&counts, all[i].tenant, all[i].n[set]);
         }
     }
-    tenants_find_over(quota->tenants, BOUND_SECOND_TRY, &counts, waiting_targets_get_size(set),
-                      quota->n_used[set][family == 6], at);
+    tenants_find_over(quota->vips->tenants, BOUND_SECOND_TRY, &counts,
+                      waiting_targets_get_size(set), quota->n_used[set][family == 6], at);
     usage_counts_close(&counts);
 }
 
@@ -105,17 +102,15 @@ static void finish_count(void *data, const struct error *error)
             find_over(quota, set, 4, &at);
             find_over(quota, set, 6, &at);
         }
-        tenants_set(quota->tenants, BOUND_SECOND_TRY, &at);
+        tenants_set(quota->vips->tenants, BOUND_SECOND_TRY, &at);
     }
     buffer_close(&quota->addresses);
 }
 
-void second_try_quota_init(struct second_try_quota *quota, const struct vips *vips,
-                           struct tenants *tenants)
+void second_try_quota_init(struct second_try_quota *quota, const struct vips *vips)
 {
     *quota =
         (struct second_try_quota){.vips = vips,
-                                  .tenants = tenants,
                                   .request = {.data = quota,
                                               .failure = "Can't count the second tries of tenants",
                                               .start = start_count,
@@ -127,7 +122,7 @@ void second_try_quota_poll(struct second_try_quota *quota, struct flow_reader *r
 {
     if (quota->request.state == FLOW_READER_IDLE &&
         (quota->vips->catalog.n_tenants > 0 ||
-         quota->tenants->at[BOUND_SECOND_TRY].table.n_entries > 0)) {
+         quota->vips->tenants->at[BOUND_SECOND_TRY].table.n_entries > 0)) {
         flow_reader_submit(reader, &quota->request, PAUSE_MS, LIMIT_MS);
     }
 }

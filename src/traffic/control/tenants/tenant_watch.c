@@ -4,7 +4,6 @@
 #include "base/xalloc.h"
 #include "traffic/control/tenants/tenants.h"
 
-#include <stdlib.h>
 #include <sys/param.h>
 
 #define TRIMMED_PART 8
@@ -42,8 +41,7 @@ static enum flow_verdict judge_flow(void *data, const struct flow *flow)
     struct tenant_watch *watch = data;
     struct counted *counted =
         flow->is_assured && flow->is_translated
-            ? bsearch(&flow->address, watch->addresses.data, count_addresses(watch),
-                      sizeof *counted, ip_compare_leading)
+            ? buffer_search(&watch->addresses, &flow->address, sizeof *counted, ip_compare_leading)
             : NULL;
 
     if (counted != NULL) {
@@ -115,15 +113,6 @@ static bool plan_trimming(struct tenant_watch *watch)
     return tenant != 0;
 }
 
-static void take_counts(struct tenant_watch *watch)
-{
-    struct usage_counts counts = {0};
-
-    count_tenants(watch, &counts);
-    tenants_judge(watch->tenants, BOUND_FLOWS, &counts, watch->table_size, watch->n_assured);
-    usage_counts_close(&counts);
-}
-
 static void finish_pass(void *data, const struct error *error)
 {
     struct tenant_watch *watch = data;
@@ -139,7 +128,11 @@ static void finish_pass(void *data, const struct error *error)
                   LOG_INTEGER("deleted", watch->n_deleted));
     }
     if (error == NULL) {
-        take_counts(watch);
+        struct usage_counts counts = {0};
+
+        count_tenants(watch, &counts);
+        tenants_judge(watch->tenants, BOUND_FLOWS, &counts, watch->table_size, watch->n_assured);
+        usage_counts_close(&counts);
     }
     buffer_close(&watch->addresses);
 }
@@ -152,10 +145,9 @@ static void list_addresses(struct tenant_watch *watch)
         if (tenant != 0) {
             const struct counted counted = {.address = vip->address, .tenant = tenant};
 
-            buffer_append(&watch->addresses, &counted, sizeof counted);
+            xbuffer_append(&watch->addresses, &counted, sizeof counted);
         }
     }
-    xalloc_check_buffer(&watch->addresses);
 }
 
 static bool start_pass(void *data)
@@ -175,7 +167,7 @@ static bool start_pass(void *data)
         return false;
     }
     all = (void *)watch->addresses.data;
-    qsort(all, count_addresses(watch), sizeof *all, ip_compare_leading);
+    buffer_sort(&watch->addresses, sizeof *all, ip_compare_leading);
     for (size_t i = 0; i < count_addresses(watch); i++) {
         all[i].n_open = all[i].n_closed = 0;
     }
@@ -235,6 +227,6 @@ void tenant_watch_start(struct tenant_watch *watch, struct flow_reader *reader,
                                                .start = start_pass,
                                                .visit = judge_flow,
                                                .done = finish_pass}};
-    second_try_quota_init(&watch->second_try_quota, vips, tenants);
+    second_try_quota_init(&watch->second_try_quota, vips);
     flow_reader_add_poller(reader, &watch->poller);
 }
