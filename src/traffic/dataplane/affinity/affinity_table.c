@@ -44,9 +44,8 @@ static int send_change(struct writer *writer, const char *name, enum raw_change 
                        const struct raw_element *elements, size_t n, struct error *error)
 {
     struct buffer batch = sets_make_raw_batch(false, name, change, elements, n);
-    int code = loader_send(writer->loader, writer->socket, &batch, error);
+    int code = loader_send(writer->loader, writer->socket, batch, error);
 
-    buffer_close(&batch);
     if (code == ERROR_CONFLICT || code == ERROR_NOT_FOUND) {
         writer->has_skipped = true;
         error_clear(error);

@@ -397,23 +397,13 @@ bool own_forwarding_check_filter(void)
 static int delete_filter(struct mnl_socket *socket, struct error *error)
 {
     alignas(struct nlmsghdr) char batch[NFNETLINK_REQUEST_SIZE] = {0};
-    size_t size = nfnetlink_begin(batch, NFNL_SUBSYS_NONE, NFNL_MSG_BATCH_BEGIN, NFPROTO_UNSPEC, 0)
-                      ->nlmsg_len;
     struct nlmsghdr *message =
-        nfnetlink_begin(batch + size, NFNL_SUBSYS_NFTABLES, NFT_MSG_DELCHAIN, NFPROTO_INET, 0);
-    int code;
+        nfnetlink_begin(batch, NFNL_SUBSYS_NFTABLES, NFT_MSG_DELCHAIN, NFPROTO_INET, 0);
 
     mnl_attr_put_strz(message, NFTA_CHAIN_TABLE, RULESET_TABLE);
     mnl_attr_put_strz(message, NFTA_CHAIN_NAME, CHAIN);
-    size += message->nlmsg_len;
-    size += nfnetlink_begin(batch + size, NFNL_SUBSYS_NONE, NFNL_MSG_BATCH_END, NFPROTO_UNSPEC, 0)
-                ->nlmsg_len;
-    code = nfnetlink_send_batch(socket, batch, size, error);
-    if (code == ERROR_NOT_FOUND) {
-        error_clear(error);
-        return ERROR_NONE;
-    }
-    return code;
+    return sets_allow_missing(nfnetlink_send_batch(socket, batch, message->nlmsg_len, error),
+                              error);
 }
 
 int own_forwarding_end(struct error *error)

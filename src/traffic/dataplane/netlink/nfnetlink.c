@@ -70,10 +70,6 @@ struct nlmsghdr *nfnetlink_begin(void *out, unsigned subsystem, unsigned type, u
     message->nlmsg_flags = NLM_F_REQUEST | flags;
     header->nfgen_family = family;
     header->version = NFNETLINK_V0;
-    if (subsystem == NFNL_SUBSYS_NONE) {
-        /* This message begins or ends a batch. */
-        header->res_id = htons(NFNL_SUBSYS_NFTABLES);
-    }
     return message;
 }
 
@@ -175,14 +171,30 @@ static int make_room(int fd, size_t size)
     return setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &room, sizeof(room));
 }
 
-int nfnetlink_send_batch(struct mnl_socket *socket, const void *batch, size_t size,
-                         struct error *error)
+/* The message that begins or ends a batch. */
+struct mark {
+    struct nlmsghdr header;
+    struct nfgenmsg payload;
+};
+
+static struct mark make_mark(uint16_t type)
 {
+    return (struct mark){
+        {.nlmsg_len = sizeof(struct mark), .nlmsg_type = type, .nlmsg_flags = NLM_F_REQUEST},
+        {.version = NFNETLINK_V0, .res_id = htons(NFNL_SUBSYS_NFTABLES)}};
+}
+
+int nfnetlink_send_batch(struct mnl_socket *socket, void *batch, size_t size, struct error *error)
+{
+    struct mark begin = make_mark(NFNL_MSG_BATCH_BEGIN);
+    struct mark end = make_mark(NFNL_MSG_BATCH_END);
+    struct iovec parts[] = {{&begin, sizeof begin}, {batch, size}, {&end, sizeof end}};
     alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
     int fd = mnl_socket_get_fd(socket);
     int first = 0;
 
-    if (make_room(fd, size) != 0 || mnl_socket_sendto(socket, batch, size) < 0) {
+    if (make_room(fd, sizeof begin + size + sizeof end) != 0 ||
+        sendmsg(fd, &(struct msghdr){.msg_iov = parts, .msg_iovlen = 3}, 0) < 0) {
         return set_error(errno, error);
     }
     /* The kernel has run the batch during the send, and has queued a message for each error. If

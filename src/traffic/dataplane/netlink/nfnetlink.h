@@ -43,8 +43,8 @@ MUST_CHECK int nfnetlink_dump_set(struct mnl_socket **socket, const struct nlmsg
                                   void (*on_message)(void *data, const struct nlmsghdr *message),
                                   void *data, const bool *is_enough, struct error *error);
 
-/* Sends a transaction of nftables. No message in BATCH may have NLM_F_ACK. */
-MUST_CHECK int nfnetlink_send_batch(struct mnl_socket *socket, const void *batch, size_t size,
+/* Sends the messages in BATCH as one transaction of nftables. None may have NLM_F_ACK. */
+MUST_CHECK int nfnetlink_send_batch(struct mnl_socket *socket, void *batch, size_t size,
                                     struct error *error);
 
 uint8_t nfnetlink_get_family(const struct nlmsghdr *message);

@@ -139,16 +139,6 @@ static void batch_end_message(struct batch *batch)
     }
 }
 
-static void batch_put_mark(struct batch *batch, unsigned type)
-{
-    char *room;
-
-    batch_end_message(batch);
-    room = xalloc_check(buffer_reserve(&batch->buffer, NFNETLINK_REQUEST_SIZE));
-    batch->buffer.size +=
-        nfnetlink_begin(room, NFNL_SUBSYS_NONE, type, NFPROTO_UNSPEC, 0)->nlmsg_len;
-}
-
 static void batch_begin_message(struct batch *batch, unsigned type, struct set_name set)
 {
     char *room;
@@ -232,25 +222,27 @@ static void batch_put_elements(struct batch *batch, unsigned type, const struct 
     }
 }
 
-static int batch_send(struct batch *batch, struct mnl_socket *socket, struct error *error)
+static struct buffer batch_finish(struct batch *batch)
 {
-    int code;
+    batch_end_message(batch);
+    return batch->buffer;
+}
 
-    batch_put_mark(batch, NFNL_MSG_BATCH_END);
-    code = nfnetlink_send_batch(socket, batch->buffer.data, batch->buffer.size, error);
-    buffer_close(&batch->buffer);
+static int send_and_close(struct mnl_socket *socket, struct buffer batch, struct error *error)
+{
+    const int code = nfnetlink_send_batch(socket, batch.data, batch.size, error);
+
+    buffer_close(&batch);
     return code;
 }
 
-int sets_change(struct mnl_socket *socket, const struct elements *deleted,
-                const struct elements *added, struct error *error)
+struct buffer sets_make_change(const struct elements *deleted, const struct elements *added)
 {
     struct batch batch = {0};
 
-    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
     batch_put_elements(&batch, NFT_MSG_DELSETELEM, deleted);
     batch_put_elements(&batch, NFT_MSG_NEWSETELEM, added);
-    return batch_send(&batch, socket, error);
+    return batch_finish(&batch);
 }
 
 /* A deletion without a list of elements empties the set. */
@@ -293,7 +285,8 @@ static int replace_former(struct mnl_socket *socket, const struct elements *form
         }
     }
     elements_sort(&deleted);
-    code = code != ERROR_NONE ? code : sets_change(socket, &deleted, former, error);
+    code = code != ERROR_NONE ? code
+                              : send_and_close(socket, sets_make_change(&deleted, former), error);
     elements_close(&found);
     elements_close(&deleted);
     return code;
@@ -306,29 +299,14 @@ int sets_renew(struct mnl_socket *socket, const struct elements *former, struct 
 {
     struct batch batch = {0};
 
-    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
     batch_put_elements(&batch, NFT_MSG_NEWSETELEM, former);
     batch_put_elements(&batch, NFT_MSG_DELSETELEM, former);
     batch_put_elements(&batch, NFT_MSG_NEWSETELEM, former);
-    if (batch_send(&batch, socket, error) == ERROR_NONE) {
+    if (send_and_close(socket, batch_finish(&batch), error) == ERROR_NONE) {
         return ERROR_NONE;
     }
     error_clear(error);
     return replace_former(socket, former, error);
-}
-
-static const uint8_t nf_protos[] = {NFPROTO_IPV4, NFPROTO_IPV6};
-
-static void batch_refill(struct batch *batch, bool is_direct, const char *name, const uint8_t *keys,
-                         size_t n)
-{
-    const struct set_name set = {is_direct, name, 0};
-
-    batch_put_flush(batch, set);
-    for (size_t i = 0; i < n; i++) {
-        batch_put_element(batch, NFT_MSG_NEWSETELEM, set,
-                          &(struct raw_element){.key = &keys[i], .key_size = 1});
-    }
 }
 
 static uint64_t get_number(const struct nlattr *attribute)
@@ -426,28 +404,6 @@ int sets_list_names(struct mnl_socket *socket, uint8_t family, enum object_kind 
     code = sets_allow_missing(nfnetlink_request(socket, request, add_name, out, error), error);
     xalloc_check_buffer(out);
     return code;
-}
-
-int sets_keep_alive(struct mnl_socket *socket, bool has_direct, struct error *error)
-{
-    static const uint8_t protocols[] = {IPPROTO_TCP, IPPROTO_ICMP, IPPROTO_ICMPV6};
-    struct batch batch = {0};
-
-    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
-    batch_refill(&batch, false, RULESET_ALIVE_SET, nf_protos, sizeof nf_protos);
-    if (has_direct) {
-        batch_refill(&batch, true, RULESET_ALIVE_SET, protocols, sizeof protocols);
-    }
-    return batch_send(&batch, socket, error);
-}
-
-int sets_switch(struct mnl_socket *socket, const char *set, bool is_on, struct error *error)
-{
-    struct batch batch = {0};
-
-    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
-    batch_refill(&batch, false, set, nf_protos, is_on ? sizeof nf_protos : 0);
-    return batch_send(&batch, socket, error);
 }
 
 /* Finds the key or the value of ITEM, as TYPE says. Returns its size, or 0 if it is missing. */
@@ -593,7 +549,6 @@ struct buffer sets_make_raw_batch(bool is_direct, const char *name, enum raw_cha
     struct set_name set = {is_direct, name, 0};
     struct batch batch = {0};
 
-    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
     for (set.family = 4; set.family <= 6 && change == RAW_REFILL; set.family += 2) {
         batch_put_flush(&batch, set);
     }
@@ -606,32 +561,47 @@ struct buffer sets_make_raw_batch(bool is_direct, const char *name, enum raw_cha
     if (change == RAW_RENEW) {
         batch_put_raw(&batch, NFT_MSG_NEWSETELEM, set, elements, n);
     }
-    batch_put_mark(&batch, NFNL_MSG_BATCH_END);
-    return batch.buffer;
+    return batch_finish(&batch);
 }
 
-struct buffer sets_make_refill(const char *name, const struct raw_element *elements, size_t n)
+static void batch_refill(struct batch *batch, struct set_name set, const uint8_t *keys,
+                         size_t key_size, size_t n)
 {
-    const struct set_name set = {false, name, 0};
-    struct batch batch = {0};
-
-    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
-    batch_put_flush(&batch, set);
+    batch_put_flush(batch, set);
     for (size_t i = 0; i < n; i++) {
-        batch_put_element(&batch, NFT_MSG_NEWSETELEM, set, &elements[i]);
+        batch_put_element(batch, NFT_MSG_NEWSETELEM, set,
+                          &(struct raw_element){.key = keys + i * key_size, .key_size = key_size});
     }
-    batch_put_mark(&batch, NFNL_MSG_BATCH_END);
-    return batch.buffer;
 }
 
-struct buffer sets_make_flush(struct set_name set)
+struct buffer sets_make_refill(struct set_name set, const void *keys, size_t key_size, size_t n)
 {
     struct batch batch = {0};
 
-    batch_put_mark(&batch, NFNL_MSG_BATCH_BEGIN);
-    batch_put_flush(&batch, set);
-    batch_put_mark(&batch, NFNL_MSG_BATCH_END);
-    return batch.buffer;
+    batch_refill(&batch, set, keys, key_size, n);
+    return batch_finish(&batch);
+}
+
+static const uint8_t nf_protos[] = {NFPROTO_IPV4, NFPROTO_IPV6};
+
+struct buffer sets_make_keep_alive(bool has_direct)
+{
+    static const uint8_t protocols[] = {IPPROTO_TCP, IPPROTO_ICMP, IPPROTO_ICMPV6};
+    struct batch batch = {0};
+
+    batch_refill(&batch, (struct set_name){false, RULESET_ALIVE_SET, 0}, nf_protos, 1,
+                 sizeof nf_protos);
+    if (has_direct) {
+        batch_refill(&batch, (struct set_name){true, RULESET_ALIVE_SET, 0}, protocols, 1,
+                     sizeof protocols);
+    }
+    return batch_finish(&batch);
+}
+
+struct buffer sets_make_switch(const char *set, bool is_on)
+{
+    return sets_make_refill((struct set_name){.name = set}, nf_protos, 1,
+                            is_on ? sizeof nf_protos : 0);
 }
 
 static void collect(void *data, const struct element *element, uint64_t n_packets)

@@ -8,10 +8,6 @@
 #include "traffic/dataplane/netlink/element.h"
 #include "traffic/dataplane/netlink/nfnetlink.h"
 
-/* Deletes and then adds elements, in one transaction. */
-MUST_CHECK int sets_change(struct mnl_socket *socket, const struct elements *deleted,
-                           const struct elements *added, struct error *error);
-
 /* Adds the expiring elements in FORMER, or restarts their timeouts, in one transaction. */
 MUST_CHECK int sets_renew(struct mnl_socket *socket, const struct elements *former,
                           struct error *error);
@@ -39,13 +35,6 @@ enum object_kind { OBJECT_SET, OBJECT_CHAIN, OBJECT_TIMEOUT };
  * OBJECT_SET includes maps, but no anonymous sets. */
 MUST_CHECK int sets_list_names(struct mnl_socket *socket, uint8_t family, enum object_kind kind,
                                struct buffer *out, struct error *error);
-
-/* Restarts the timeouts in RULESET_ALIVE_SET; with HAS_DIRECT, also in the netdev table. */
-MUST_CHECK int sets_keep_alive(struct mnl_socket *socket, bool has_direct, struct error *error);
-
-/* If IS_ON, puts the values ipv4 and ipv6 into SET of the inet table; otherwise empties SET. */
-MUST_CHECK int sets_switch(struct mnl_socket *socket, const char *set, bool is_on,
-                           struct error *error);
 
 /* Calls ON_ELEMENT for the elements of SET in both families. N_PACKETS is the element's counter, or
  * 0. A set that doesn't exist is empty. An element may come twice. */
@@ -105,16 +94,23 @@ enum raw_change {
     RAW_DELETE_PRESENT, /* Deletes by key, even in a full set, but fails for a missing element. */
 };
 
-/* Returns a transaction for loader_send() that changes the set NAME; the caller closes the buffer.
- * It fails if an element has another value. A LEFT_MS of 0 means the set's timeout. Pure. */
+/* Each sets_make_ function is pure, and returns a transaction for loader_send(), which frees it.
+ * This one changes the set NAME, and fails if an element has another value. A LEFT_MS of 0 means
+ * the set's timeout. */
 struct buffer sets_make_raw_batch(bool is_direct, const char *name, enum raw_change change,
                                   const struct raw_element *elements, size_t n);
 
-/* As that with RAW_REFILL, for a set of the inet table that serves both families. */
-struct buffer sets_make_refill(const char *name, const struct raw_element *elements, size_t n);
+/* Deletes and then adds elements. */
+struct buffer sets_make_change(const struct elements *deleted, const struct elements *added);
 
-/* Returns a transaction for loader_send() that empties SET. The caller closes the buffer. */
-struct buffer sets_make_flush(struct set_name set);
+/* Empties SET, and adds the N KEYS, each of KEY_SIZE bytes. */
+struct buffer sets_make_refill(struct set_name set, const void *keys, size_t key_size, size_t n);
+
+/* Restarts the timeouts in RULESET_ALIVE_SET; with HAS_DIRECT, also in the netdev table. */
+struct buffer sets_make_keep_alive(bool has_direct);
+
+/* If IS_ON, puts the values ipv4 and ipv6 into SET of the inet table; otherwise empties SET. */
+struct buffer sets_make_switch(const char *set, bool is_on);
 
 /* Appends the kernel's elements of SET to OUT, unsorted. */
 MUST_CHECK int sets_collect(struct mnl_socket *socket, enum set_id set, struct elements *out,

@@ -102,32 +102,29 @@ int loader_read_held(struct loader *loader, struct elements *out, struct error *
     return code != ERROR_NONE ? code : sets_collect(loader->socket, SET_SOURCE_SLOTS, out, error);
 }
 
-int loader_send(struct loader *loader, struct mnl_socket *socket, const struct buffer *batch,
+int loader_send(struct loader *loader, struct mnl_socket *socket, struct buffer batch,
                 struct error *error)
 {
     int code = transactions_begin(loader->transactions, error);
 
-    return code != ERROR_NONE
-               ? code
-               : transactions_end(loader->transactions,
-                                  nfnetlink_send_batch(socket, batch->data, batch->size, error));
+    if (code == ERROR_NONE) {
+        code = transactions_end(loader->transactions,
+                                nfnetlink_send_batch(socket, batch.data, batch.size, error));
+    }
+    buffer_close(&batch);
+    return code;
 }
 
 static int keep_alive(struct loader *loader, bool has_direct, struct error *error)
 {
-    int code = transactions_begin(loader->transactions, error);
-
-    return code != ERROR_NONE
-               ? code
-               : transactions_end(loader->transactions,
-                                  sets_keep_alive(loader->socket, has_direct, error));
+    return loader_send(loader, loader->socket, sets_make_keep_alive(has_direct), error);
 }
 
-static struct buffer make_port_order(uint64_t tick)
+static struct buffer make_port_order(void)
 {
     enum { N_BITS = 6 };
+    const uint64_t tick = port_reuse_get_tick((uint64_t)clock_wall_s());
     uint32_t keys[PORT_BLOCKS * N_BITS];
-    struct raw_element elements[PORT_BLOCKS * N_BITS];
     size_t n = 0;
 
     static_assert(PORT_BLOCKS == 1 << N_BITS, "the rules test so many bits");
@@ -136,14 +133,11 @@ static struct buffer make_port_order(uint64_t tick)
 
         for (uint32_t bit = 1; bit < PORT_BLOCKS; bit *= 2) {
             if ((port_reuse_get_block(sequence, tick) & bit) != 0) {
-                keys[n] = htonl(sequence | bit);
-                elements[n] = (struct raw_element){.key = (const uint8_t *)&keys[n],
-                                                   .key_size = sizeof keys[n]};
-                n++;
+                keys[n++] = htonl(sequence | bit);
             }
         }
     }
-    return sets_make_refill(PORT_ORDER_SET, elements, n);
+    return sets_make_refill((struct set_name){.name = PORT_ORDER_SET}, keys, sizeof *keys, n);
 }
 
 /* Asks the kernel for the set, because the rules may still be those of the previous daemon. */
@@ -151,15 +145,11 @@ static int renew_port_order(struct loader *loader, struct error *error)
 {
     int code = sets_look_up(loader->socket, (struct set_name){.name = PORT_ORDER_SET}, NULL, 0,
                             NULL, NULL, error);
-    struct buffer batch;
 
     if (code != ERROR_NONE) {
         return sets_allow_missing(code, error);
     }
-    batch = make_port_order(port_reuse_get_tick((uint64_t)clock_wall_s()));
-    code = loader_send(loader, loader->socket, &batch, error);
-    buffer_close(&batch);
-    return code;
+    return loader_send(loader, loader->socket, make_port_order(), error);
 }
 
 int loader_keep_alive(struct loader *loader, struct error *error)
@@ -171,12 +161,7 @@ int loader_keep_alive(struct loader *loader, struct error *error)
 
 int loader_clamp(struct loader *loader, bool clamps, struct error *error)
 {
-    int code = transactions_begin(loader->transactions, error);
-
-    return code != ERROR_NONE
-               ? code
-               : transactions_end(loader->transactions,
-                                  sets_switch(loader->socket, TOO_BIG_CLAMP_SET, clamps, error));
+    return loader_send(loader, loader->socket, sets_make_switch(TOO_BIG_CLAMP_SET, clamps), error);
 }
 
 static size_t count_pending(const struct load *load)
@@ -206,12 +191,8 @@ static int flush(struct load *load, struct error *error)
     loader_keep_former(loader, loader->socket, &load->former);
     elements_clear(&load->former);
     if (count_pending(load) > 0) {
-        code = transactions_begin(loader->transactions, error);
-        if (code == ERROR_NONE) {
-            code =
-                transactions_end(loader->transactions,
-                                 sets_change(loader->socket, &load->deleted, &load->added, error));
-        }
+        code = loader_send(loader, loader->socket, sets_make_change(&load->deleted, &load->added),
+                           error);
     }
     if (code == ERROR_NONE) {
         xbuffer_append(&loader->postponed, load->postponed.data, load->postponed.size);
@@ -669,13 +650,9 @@ int loader_rebuild(struct loader *loader, const struct bridges *bridges,
     for (enum set_id set = 0; code == ERROR_NONE && !set_is_former(set); set++) {
         code = sets_collect(loader->socket, set, &found, error);
     }
-    if (code == ERROR_NONE) {
-        elements_sort(&found);
-        code = delete_strays(&load, changes, n_changes, error);
-    }
-    if (code == ERROR_NONE) {
-        code = apply(&load, changes, n_changes, error);
-    }
+    elements_sort(&found);
+    code = code != ERROR_NONE ? code : delete_strays(&load, changes, n_changes, error);
+    code = code != ERROR_NONE ? code : apply(&load, changes, n_changes, error);
     if (code == ERROR_NONE) {
         code = finish_direct(loader, changes, n_changes,
                              sets_have_table(loader->socket, NFPROTO_NETDEV), error);

@@ -38,10 +38,11 @@ MUST_CHECK int loader_rebuild(struct loader *loader, const struct bridges *bridg
                               struct ruleset_extras extras, struct load_change *changes,
                               size_t n_changes, struct error *error);
 
-/* Sends the nftables transaction BATCH through SOCKET, and records it as this daemon's, so that it
- * causes no rebuild. Any thread may call it, also during a load. Fails as in nfnetlink.h. */
-MUST_CHECK int loader_send(struct loader *loader, struct mnl_socket *socket,
-                           const struct buffer *batch, struct error *error);
+/* Sends the nftables transaction BATCH through SOCKET, and closes BATCH. It is recorded as this
+ * daemon's, and causes no rebuild. Any thread may call it, also during a load. Fails as in
+ * nfnetlink.h. */
+MUST_CHECK int loader_send(struct loader *loader, struct mnl_socket *socket, struct buffer batch,
+                           struct error *error);
 
 /* Calls sets_renew() for the expiring elements FORMER, from any thread. Errors are only logged. */
 void loader_keep_former(struct loader *loader, struct mnl_socket *socket,

@@ -327,33 +327,24 @@ static size_t put_deletion(char *out, uint8_t family)
     return size;
 }
 
-/* Deletes tables over netlink. libnftables 1.0.6 may crash unless its input ends by listing one of
- * the table's sets, which is impossible after deleting the table. */
-static int delete_tables(struct mnl_socket *socket, bool only_direct, struct error *error)
-{
-    alignas(struct nlmsghdr) char batch[NFNETLINK_REQUEST_SIZE] = {0};
-    size_t size = nfnetlink_begin(batch, NFNL_SUBSYS_NONE, NFNL_MSG_BATCH_BEGIN, NFPROTO_UNSPEC, 0)
-                      ->nlmsg_len;
-
-    if (!only_direct) {
-        size += put_deletion(batch + size, NFPROTO_INET);
-    }
-    /* A kernel may lack the family arp. */
-    if (!only_direct && sets_have_table(socket, NFPROTO_ARP)) {
-        size += put_deletion(batch + size, NFPROTO_ARP);
-    }
-    size += put_deletion(batch + size, NFPROTO_NETDEV);
-    size += nfnetlink_begin(batch + size, NFNL_SUBSYS_NONE, NFNL_MSG_BATCH_END, NFPROTO_UNSPEC, 0)
-                ->nlmsg_len;
-    return nfnetlink_send_batch(socket, batch, size, error);
-}
-
+/* Tables are deleted over netlink. libnftables 1.0.6 may crash unless its input ends by listing one
+ * of the table's sets, which is impossible after deleting the table. */
 int ruleset_delete_direct(struct mnl_socket *socket, struct error *error)
 {
-    return delete_tables(socket, true, error);
+    alignas(struct nlmsghdr) char batch[NFNETLINK_REQUEST_SIZE] = {0};
+
+    return nfnetlink_send_batch(socket, batch, put_deletion(batch, NFPROTO_NETDEV), error);
 }
 
 int ruleset_delete(struct mnl_socket *socket, struct error *error)
 {
-    return delete_tables(socket, false, error);
+    alignas(struct nlmsghdr) char batch[NFNETLINK_REQUEST_SIZE] = {0};
+    size_t size = put_deletion(batch, NFPROTO_INET);
+
+    /* A kernel may lack the family arp. */
+    if (sets_have_table(socket, NFPROTO_ARP)) {
+        size += put_deletion(batch + size, NFPROTO_ARP);
+    }
+    size += put_deletion(batch + size, NFPROTO_NETDEV);
+    return nfnetlink_send_batch(socket, batch, size, error);
 }

@@ -105,17 +105,11 @@ int maps_look_up(const struct maps *maps, enum map map, const struct buffer *wan
                    error);
 }
 
-static int send_batch(const struct maps *maps, struct buffer batch, struct error *error)
-{
-    int rv = loader_send(maps->loader, maps->socket, &batch, error);
-
-    buffer_close(&batch);
-    return rv;
-}
-
 int maps_end_restoring(const struct maps *maps, struct error *error)
 {
-    return send_batch(maps, sets_make_flush((struct set_name){true, MAPS_RESTORING_SET, 0}), error);
+    const struct set_name set = {true, MAPS_RESTORING_SET, 0};
+
+    return loader_send(maps->loader, maps->socket, sets_make_refill(set, NULL, 0, 0), error);
 }
 
 static int transact(const struct maps *maps, enum map map, enum raw_change change, struct part part,
@@ -139,7 +133,8 @@ static int transact(const struct maps *maps, enum map map, enum raw_change chang
                                  .value_size = sizeof note->target,
                                  .left_ms = map == MAP_KEPT ? (uint64_t)left_s * 1000 : 0};
     }
-    return send_batch(maps, sets_make_raw_batch(true, names[map], change, elements, part.n), error);
+    return loader_send(maps->loader, maps->socket,
+                       sets_make_raw_batch(true, names[map], change, elements, part.n), error);
 }
 
 static struct part part_at(const struct buffer *notes, size_t first)

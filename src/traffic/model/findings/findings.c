@@ -26,6 +26,7 @@ static const struct {
     enum evidence evidence;
 } owners[FINDING_OWNERS] = {
 #define ROW(owner, topic, scope, evidence) {FINDING_##topic, scope, evidence},
+#include "traffic/model/findings/finding_owners.h"
 #undef ROW
 };
 
