@@ -1,4 +1,5 @@
-/* Reads nftables: filter chains, nat chains that may precede lbstate's, and their jump targets. */
+/* Reads nftables: filter chains, nat chains that may precede lbstate's, and their jump targets.
+ * firewall_legacy.c then adds the rules of iptables-legacy. */
 #include "base/xalloc.h"
 #include "traffic/dataplane/firewall/firewall_rules.h"
 #include "traffic/dataplane/netlink/nfnetlink.h"
@@ -654,27 +655,13 @@ static void on_chain(void *data, const struct nlmsghdr *message)
     }
 }
 
-static void on_generation(void *data, const struct nlmsghdr *message)
-{
-    *(uint32_t *)data = get_u32(nfnetlink_find(message, NFTA_GEN_ID));
-}
-
-static int get_generation(struct mnl_socket *socket, uint32_t *ret_generation, struct error *error)
-{
-    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
-    const struct nlmsghdr *request =
-        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETGEN, NFPROTO_UNSPEC, NLM_F_ACK);
-
-    return nfnetlink_request(socket, request, on_generation, ret_generation, error);
-}
-
-bool firewall_has_generation(uint32_t generation)
+static bool has_generation(uint32_t generation)
 {
     struct error error = ERROR_INIT;
     struct mnl_socket *socket = NULL;
     uint32_t now = 0;
     bool is_known = nfnetlink_open(&socket, &error) == ERROR_NONE &&
-                    get_generation(socket, &now, &error) == ERROR_NONE;
+                    nfnetlink_get_generation(socket, &now, &error) == ERROR_NONE;
 
     nfnetlink_close(socket);
     return is_known && now == generation;
@@ -702,15 +689,23 @@ static int read_chains(struct reader *reader, struct error *error)
     return code;
 }
 
-int firewall_read_nft(struct firewall *firewall, struct error *error)
+int firewall_read(struct firewall *firewall, bool insists, struct error *error)
 {
     struct reader reader = {.firewall = firewall, .error = ERROR_INIT};
     int code = nfnetlink_open(&reader.socket, error);
 
     code = code != ERROR_NONE ? code : nfnetlink_open(&reader.inner, error);
-    code = code != ERROR_NONE ? code : get_generation(reader.socket, &firewall->generation, error);
+    code = code != ERROR_NONE
+               ? code
+               : nfnetlink_get_generation(reader.socket, &firewall->generation, error);
     code = code != ERROR_NONE ? code : read_chains(&reader, error);
     nfnetlink_close(reader.inner);
     nfnetlink_close(reader.socket);
-    return code;
+    return code != ERROR_NONE ? code : firewall_read_legacy(firewall, insists, error);
+}
+
+bool firewall_may_differ(const struct firewall *firewall, bool insists)
+{
+    return firewall->has_legacy || firewall_finds_legacy(insists) ||
+           !has_generation(firewall->generation);
 }

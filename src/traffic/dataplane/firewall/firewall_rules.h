@@ -130,9 +130,7 @@ void firewall_add_xt_match(struct firewall *firewall, const char *name, unsigned
 enum firewall_action firewall_get_xt_action(const char *name, const void *info, size_t size);
 struct probe_target firewall_get_xt_destination(uint8_t family, const void *info, size_t size);
 
-/* In firewall_nft.c and firewall_legacy.c: parts of firewall_read() and firewall_may_differ(). */
-MUST_CHECK int firewall_read_nft(struct firewall *firewall, struct error *error);
-bool firewall_has_generation(uint32_t generation);
+/* In firewall_legacy.c: parts of firewall_read() and firewall_may_differ(). */
 MUST_CHECK int firewall_read_legacy(struct firewall *firewall, bool insists, struct error *error);
 bool firewall_finds_legacy(bool insists);
 

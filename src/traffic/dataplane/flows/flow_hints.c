@@ -103,11 +103,6 @@ static int compare_entries(const void *a, const void *b)
     return memcmp(((const struct entry *)a)->key, ((const struct entry *)b)->key, KEY_SIZE(16));
 }
 
-static bool has_entry(const struct buffer *entries, const struct entry *entry)
-{
-    return buffer_search(entries, entry, sizeof(*entry), compare_entries) != NULL;
-}
-
 /* Sorts ENTRIES, and merges those with the same key. */
 static void sort_entries(struct buffer *entries)
 {
@@ -126,24 +121,14 @@ static void sort_entries(struct buffer *entries)
     entries->size = n * sizeof(*all);
 }
 
-static size_t get_address_size(const struct source *source)
-{
-    return source->set.family == 4 ? 4 : 16;
-}
-
 static void append_key(const struct source *source, const struct entry *entry, struct buffer *keys)
 {
-    const size_t size = get_address_size(source);
-    const uint8_t *client = entry->key;
-    const uint8_t *listen = client + size + 4;
-    struct flow key = {.protocol = listen[size + 4],
-                       .client.family = source->set.family,
-                       .client_port = (uint16_t)(client[size] << 8 | client[size + 1]),
-                       .address.family = source->set.family,
-                       .port = (uint16_t)(listen[size] << 8 | listen[size + 1])};
+    const uint8_t *field = entry->key;
+    struct flow key = {0};
 
-    memcpy(key.client.bytes, client, size);
-    memcpy(key.address.bytes, listen, size);
+    field = sets_parse_endpoint(field, source->set.family, &key.client, &key.client_port);
+    field = sets_parse_endpoint(field, source->set.family, &key.address, &key.port);
+    key.protocol = *field;
     buffer_append(keys, &key, sizeof key);
 }
 
@@ -158,11 +143,12 @@ static void read_element(void *data, const struct raw_element *element)
     if (++reading->n_dumped % CHECK_INTERVAL == 0) {
         reading->is_enough = clock_thread_cpu_us() >= reading->end_cpu_us;
     }
-    if (element->key_size != KEY_SIZE(get_address_size(reading->source))) {
+    if (element->key_size != KEY_SIZE(element->family == 4 ? 4U : 16U)) {
         return;
     }
     memcpy(entry.key, element->key, element->key_size);
-    if (entry.is_due || reading->includes_young || has_entry(reading->named, &entry)) {
+    if (entry.is_due || reading->includes_young ||
+        buffer_search(reading->named, &entry, sizeof entry, compare_entries) != NULL) {
         buffer_append(&reading->entries, &entry, sizeof entry);
     }
 }

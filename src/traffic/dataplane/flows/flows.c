@@ -1,6 +1,7 @@
 #include "traffic/dataplane/flows/flows.h"
 
 #include "traffic/dataplane/flows/flow_message.h"
+#include "traffic/dataplane/netlink/sets.h"
 #include "traffic/net/sysctl.h"
 
 #include <arpa/inet.h>
@@ -178,11 +179,7 @@ static int look_up(struct filter *filter, const struct flow *key, struct error *
     }
     code = nfnetlink_request_until(filter->socket, request, filter_message, filter,
                                    filter->visitor->is_canceled, error);
-    if (code == ERROR_NOT_FOUND) {
-        error_clear(error);
-        return ERROR_NONE;
-    }
-    return code;
+    return sets_allow_missing(code, error);
 }
 
 int flows_look_up(const struct flow *keys, size_t n_keys, const struct flows_visitor *visitor,

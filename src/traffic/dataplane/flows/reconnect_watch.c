@@ -13,22 +13,16 @@ static_assert(2 * FLOW_READER_TICK_MS <= RECONNECTS_NOTED_MS, "A tick must find 
  * which the kernel finds the flow, too. nftables pads each field to 4 bytes. */
 static void collect(void *data, const struct raw_element *element)
 {
-    struct flow key = {.protocol = IPPROTO_TCP};
-    struct ip *addresses[] = {&key.client, &key.address};
-    uint16_t *ports[] = {&key.client_port, &key.port};
     const size_t size = element->family == 4 ? 4 : 16;
+    struct flow key = {.protocol = IPPROTO_TCP};
 
-    if (element->key_size != 2 * (size + 4)) {
-        return;
-    }
-    for (size_t i = 0; i < 2; i++) {
-        const uint8_t *field = element->key + i * (size + 4);
+    if (element->key_size == 2 * (size + 4)) {
+        const uint8_t *address =
+            sets_parse_endpoint(element->key, element->family, &key.client, &key.client_port);
 
-        addresses[i]->family = element->family;
-        memcpy(addresses[i]->bytes, field, size);
-        *ports[i] = (uint16_t)(field[size] << 8 | field[size + 1]);
+        sets_parse_endpoint(address, element->family, &key.address, &key.port);
+        buffer_append(data, &key, sizeof key);
     }
-    buffer_append(data, &key, sizeof key);
 }
 
 /* The client has begun a new connection from the same port, which a reset would end. */

@@ -12,31 +12,22 @@ struct reader {
     void *data;
 };
 
-static uint16_t get_port(const uint8_t *bytes)
-{
-    return (uint16_t)(bytes[0] << 8 | bytes[1]);
-}
-
 static void read_element(void *data, const struct raw_element *element)
 {
     const struct reader *reader = data;
-    struct waiting_target waiting = {.address.family = element->family,
-                                     .target.family = element->family,
+    struct waiting_target waiting = {.target.family = element->family,
                                      .is_direct = reader->is_direct};
     size_t size = element->family == 4 ? 4 : 16;
-    const uint8_t *bytes = element->key;
+    const uint8_t *bytes;
 
     if (element->key_size != size + 8 + (reader->is_direct ? 0 : size)) {
         return;
     }
-    memcpy(waiting.address.bytes, bytes, size);
-    waiting.port = get_port(bytes + size);
-    bytes += size + 4;
+    bytes = sets_parse_endpoint(element->key, element->family, &waiting.address, &waiting.port);
     if (reader->is_direct) {
         memcpy(&waiting.target_id, bytes, sizeof waiting.target_id);
     } else {
-        memcpy(waiting.target.bytes, bytes, size);
-        waiting.target_port = get_port(bytes + size);
+        sets_parse_endpoint(bytes, element->family, &waiting.target, &waiting.target_port);
     }
     if (element->left_ms < WAITING_TARGETS_MEMORY_MS) {
         waiting.waited_ms = (uint32_t)(WAITING_TARGETS_MEMORY_MS - element->left_ms);
@@ -55,15 +46,13 @@ int waiting_targets_read(struct mnl_socket *socket, bool is_direct,
 static void add_unanswered(void *data, const struct raw_element *element)
 {
     const size_t size = element->family == 4 ? 4 : 16;
-    struct flow key = {.protocol = IPPROTO_TCP,
-                       .client.family = element->family,
-                       .address.family = element->family};
+    struct flow key = {.protocol = IPPROTO_TCP};
 
     if (element->key_size == 2 * (size + 4)) {
-        memcpy(key.address.bytes, element->key, size);
-        key.port = get_port(element->key + size);
-        memcpy(key.client.bytes, element->key + size + 4, size);
-        key.client_port = get_port(element->key + 2 * size + 4);
+        const uint8_t *client =
+            sets_parse_endpoint(element->key, element->family, &key.address, &key.port);
+
+        sets_parse_endpoint(client, element->family, &key.client, &key.client_port);
         buffer_append(data, &key, sizeof key);
     }
 }

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <limits.h>
+#include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <stdalign.h>
 #include <string.h>
@@ -208,6 +209,25 @@ int nfnetlink_send_batch(struct mnl_socket *socket, void *batch, size_t size, st
             return set_error(errno, error);
         }
     }
+}
+
+static void read_generation(void *data, const struct nlmsghdr *message)
+{
+    const struct nlattr *id = nfnetlink_find(message, NFTA_GEN_ID);
+
+    if (id != NULL) {
+        *(uint32_t *)data = ntohl(mnl_attr_get_u32(id));
+    }
+}
+
+int nfnetlink_get_generation(struct mnl_socket *socket, uint32_t *ret_generation,
+                             struct error *error)
+{
+    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
+    const struct nlmsghdr *request =
+        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETGEN, AF_UNSPEC, NLM_F_ACK);
+
+    return nfnetlink_request(socket, request, read_generation, ret_generation, error);
 }
 
 uint8_t nfnetlink_get_family(const struct nlmsghdr *message)

@@ -47,6 +47,10 @@ MUST_CHECK int nfnetlink_dump_set(struct mnl_socket **socket, const struct nlmsg
 MUST_CHECK int nfnetlink_send_batch(struct mnl_socket *socket, void *batch, size_t size,
                                     struct error *error);
 
+/* Gets the generation of nftables, which each commit of any program increments. */
+MUST_CHECK int nfnetlink_get_generation(struct mnl_socket *socket, uint32_t *ret_generation,
+                                        struct error *error);
+
 uint8_t nfnetlink_get_family(const struct nlmsghdr *message);
 
 /* Both functions return the first attribute of TYPE, or NULL. NEST may be NULL. */

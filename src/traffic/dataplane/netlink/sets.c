@@ -130,6 +130,17 @@ static bool unpack(const uint8_t *value, size_t value_size, const enum element_f
     return offset == value_size;
 }
 
+const uint8_t *sets_parse_endpoint(const uint8_t *fields, int family, struct ip *ret_address,
+                                   uint16_t *ret_port)
+{
+    const size_t size = family == 4 ? 4 : 16;
+
+    *ret_address = (struct ip){.family = family};
+    memcpy(ret_address->bytes, fields, size);
+    *ret_port = (uint16_t)(fields[size] << 8 | fields[size + 1]);
+    return fields + size + padded(sizeof *ret_port);
+}
+
 static void batch_end_message(struct batch *batch)
 {
     if (batch->message != NULL) {

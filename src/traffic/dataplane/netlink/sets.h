@@ -65,6 +65,10 @@ struct raw_element {
     uint64_t n_packets; /* The element's counter, or 0. */
 };
 
+/* Parses the two fields at FIELDS of a key: an address of FAMILY, and a port. Returns their end. */
+const uint8_t *sets_parse_endpoint(const uint8_t *fields, int family, struct ip *ret_address,
+                                   uint16_t *ret_port);
+
 /* Calls ON_ELEMENT, which may be NULL, for the element of SET with KEY, or for all elements if KEY
  * is NULL. Waits for no transaction. ERROR_NOT_FOUND: the kernel lacks the set or the key. */
 MUST_CHECK int sets_look_up(struct mnl_socket *socket, struct set_name set, const void *key,

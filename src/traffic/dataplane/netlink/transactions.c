@@ -27,25 +27,6 @@ struct transactions {
     uint64_t event_us;
 };
 
-static void read_generation(void *data, const struct nlmsghdr *message)
-{
-    const struct nlattr *id = nfnetlink_find(message, NFTA_GEN_ID);
-
-    if (id != NULL) {
-        *(uint32_t *)data = ntohl(mnl_attr_get_u32(id));
-    }
-}
-
-static int get_generation(struct transactions *transactions, uint32_t *ret_generation,
-                          struct error *error)
-{
-    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
-    const struct nlmsghdr *request =
-        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETGEN, NFPROTO_UNSPEC, NLM_F_ACK);
-
-    return nfnetlink_request(transactions->ask, request, read_generation, ret_generation, error);
-}
-
 static int set_membership(struct transactions *transactions, int option, struct error *error)
 {
     int group = NFNLGRP_NFTABLES;
@@ -64,7 +45,8 @@ int transactions_open(struct transactions **ret_transactions, struct error *erro
     pthread_mutex_init(&transactions->mutex, NULL);
     if (nfnetlink_open(&transactions->ask, error) != ERROR_NONE ||
         nfnetlink_open(&transactions->events, error) != ERROR_NONE ||
-        get_generation(transactions, &transactions->generation, error) != ERROR_NONE ||
+        nfnetlink_get_generation(transactions->ask, &transactions->generation, error) !=
+            ERROR_NONE ||
         set_membership(transactions, NETLINK_ADD_MEMBERSHIP, error) != ERROR_NONE) {
         transactions_close(transactions);
         return (int)error->code;
@@ -93,7 +75,7 @@ int transactions_begin(struct transactions *transactions, struct error *error)
     int code;
 
     pthread_mutex_lock(&transactions->mutex);
-    code = get_generation(transactions, &transactions->generation, error);
+    code = nfnetlink_get_generation(transactions->ask, &transactions->generation, error);
     code = code != ERROR_NONE ? code : set_membership(transactions, NETLINK_DROP_MEMBERSHIP, error);
     if (code != ERROR_NONE) {
         pthread_mutex_unlock(&transactions->mutex);
@@ -107,7 +89,7 @@ int transactions_end(struct transactions *transactions, int code)
     uint32_t generation = 0;
 
     if (set_membership(transactions, NETLINK_ADD_MEMBERSHIP, &error) != ERROR_NONE ||
-        get_generation(transactions, &generation, &error) != ERROR_NONE ||
+        nfnetlink_get_generation(transactions->ask, &generation, &error) != ERROR_NONE ||
         generation - transactions->generation > (code == ERROR_NONE ? 1U : 0U)) {
         transactions->is_uncertain = true;
     }

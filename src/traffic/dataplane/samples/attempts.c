@@ -59,8 +59,7 @@ static void take_arrival(void *data, const struct raw_element *element)
 
 static struct sample *find_sample(const struct reading *reading, const uint8_t key[KEY_SIZE_MAX])
 {
-    return bsearch(key, reading->samples.data, reading->samples.size / sizeof(struct sample),
-                   sizeof(struct sample), compare_keys);
+    return buffer_search(&reading->samples, key, sizeof(struct sample), compare_keys);
 }
 
 static void take_stage(void *data, const struct raw_element *element)
@@ -171,8 +170,7 @@ static int read_samples(struct mnl_socket *socket, struct reading *reading, stru
     if (rv != ERROR_NONE || reading->samples.size == 0) {
         return rv;
     }
-    qsort(reading->samples.data, reading->samples.size / sizeof(struct sample),
-          sizeof(struct sample), compare_keys);
+    buffer_sort(&reading->samples, sizeof(struct sample), compare_keys);
     for (reading->stage = 0; reading->stage < STAGES && rv == ERROR_NONE; reading->stage++) {
         rv = dump(socket, reading, stage_sets[reading->stage], take_stage, error);
     }

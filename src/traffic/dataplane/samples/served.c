@@ -52,12 +52,6 @@ int served_visit(struct mnl_socket *socket, int family, unsigned age_ms,
     return rv;
 }
 
-static int take_presence(int rv, bool *ret_is_present, struct error *error)
-{
-    *ret_is_present = rv == ERROR_NONE;
-    return sets_allow_missing(rv, error);
-}
-
 int served_find_way_back(struct mnl_socket *socket, bool is_direct, const struct ip *address,
                          uint8_t protocol, uint16_t port, bool is_routed, bool *ret_is_served,
                          struct error *error)
@@ -65,7 +59,8 @@ int served_find_way_back(struct mnl_socket *socket, bool is_direct, const struct
     const char *set = is_routed || protocol == IPPROTO_UDP ? "served_routed" : "served";
     int rv = find_in(socket, is_direct, set, address, protocol, port, error);
 
-    return take_presence(rv, ret_is_served, error);
+    *ret_is_served = rv == ERROR_NONE;
+    return sets_allow_missing(rv, error);
 }
 
 int served_find(struct mnl_socket *socket, bool is_direct, const struct ip *address,

@@ -105,10 +105,7 @@ int trace_read(uint64_t since_us, struct buffer *traces, struct error *error)
     if (code == ERROR_NONE && buffer_failed(traces)) {
         return error_no_memory(error);
     }
-    if (traces->size > 0) {
-        qsort(traces->data, traces->size / sizeof(struct trace), sizeof(struct trace),
-              compare_traces);
-    }
+    buffer_sort(traces, sizeof(struct trace), compare_traces);
     return code;
 }
 
