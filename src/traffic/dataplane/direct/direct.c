@@ -176,10 +176,11 @@ static void add_host(const struct plan *plan, const struct host *host, struct el
 }
 
 /* Adds each target's counter, address and interface. That includes unusable targets, which may
- * still have connections. HOSTS is working space, with room for all targets. */
-static void add_hosts(const struct plan *plan, struct host *hosts, struct elements *out)
+ * still have connections. */
+static void add_hosts(const struct plan *plan, struct elements *out)
 {
     const struct service *service = plan->service;
+    struct host *hosts = xcalloc(service->n_targets, sizeof *hosts);
     size_t n = 0;
 
     for (size_t i = 0; i < service->n_ports; i++) {
@@ -197,6 +198,7 @@ static void add_hosts(const struct plan *plan, struct host *hosts, struct elemen
             add_host(plan, &hosts[i], out);
         }
     }
+    free(hosts);
 }
 
 static uint32_t get_flags(const struct plan *plan)
@@ -222,10 +224,8 @@ void direct_add_hold_elements(const struct plan *plan, bool is_held, struct elem
 void direct_add_elements(const struct plan *plan, bool is_held, struct elements *out)
 {
     const struct service *service = plan->service;
-    struct host *hosts = xcalloc(service->n_targets, sizeof *hosts);
 
-    add_hosts(plan, hosts, out);
-    free(hosts);
+    add_hosts(plan, out);
     add(service, (struct element){.set = SET_DIRECT_CONNECTIONS}, out);
     add(service, (struct element){.set = SET_DIRECT_REFUSED}, out);
     direct_add_hold_elements(plan, is_held, out);
@@ -245,25 +245,18 @@ void direct_add_elements(const struct plan *plan, bool is_held, struct elements 
 
 struct element direct_counter(const struct element *counter)
 {
-    struct element element = {.address = counter->address, .port = counter->port};
+    static const uint8_t sets[SET_ID_MAX] = {[SET_CONNECTIONS] = SET_DIRECT_CONNECTIONS,
+                                             [SET_REFUSED] = SET_DIRECT_REFUSED,
+                                             [SET_DENIED] = SET_DIRECT_DENIED,
+                                             [SET_SENT_PORTS] = SET_DIRECT_SENT_PORTS,
+                                             [SET_SENT_HOSTS] = SET_DIRECT_SENT_HOSTS};
+    const bool is_of_target = counter->set == SET_SENT_PORTS || counter->set == SET_SENT_HOSTS;
 
-    switch (counter->set) {
-    case SET_CONNECTIONS:
-        element.set = SET_DIRECT_CONNECTIONS;
-        break;
-    case SET_REFUSED:
-        element.set = SET_DIRECT_REFUSED;
-        break;
-    case SET_DENIED:
-        element.set = SET_DIRECT_DENIED;
-        break;
-    default:
-        assert(counter->set == SET_SENT_PORTS || counter->set == SET_SENT_HOSTS);
-        element.set =
-            counter->set == SET_SENT_PORTS ? SET_DIRECT_SENT_PORTS : SET_DIRECT_SENT_HOSTS;
-        element.classid = direct_target_id(&counter->target);
-    }
-    return element;
+    assert(set_is_direct(sets[counter->set]));
+    return (struct element){.address = counter->address,
+                            .set = sets[counter->set],
+                            .port = counter->port,
+                            .classid = is_of_target ? direct_target_id(&counter->target) : 0};
 }
 
 static bool has_target(const struct elements *elements, uint32_t id)

@@ -17,11 +17,6 @@
 /* A packet may make the clashing flow again between its deletion and the insertion. */
 #define INSERT_TRIES 4
 
-static bool inserts(const struct flow_operation *operation)
-{
-    return operation->action == FLOW_INSERT || operation->action == FLOW_REPLACE;
-}
-
 struct flow flow_batch_get_reply(const struct flow *flow)
 {
     return (struct flow){.protocol = flow->protocol,
@@ -71,7 +66,8 @@ static void put_new_flow(struct nlmsghdr *message, const struct flow *flow)
 static struct nlmsghdr *write_request(void *out, const struct flow_operation *operation)
 {
     const struct flow *flow = &operation->flow;
-    const bool creates = inserts(operation) || operation->action == FLOW_INSERT_CLOSED;
+    const bool creates =
+        flow_operation_inserts(operation) || operation->action == FLOW_INSERT_CLOSED;
     const unsigned type = operation->action == FLOW_LOOK_UP  ? IPCTNL_MSG_CT_GET
                           : operation->action == FLOW_DELETE ? IPCTNL_MSG_CT_DELETE
                                                              : IPCTNL_MSG_CT_NEW;
@@ -83,7 +79,7 @@ static struct nlmsghdr *write_request(void *out, const struct flow_operation *op
     if (creates || operation->action == FLOW_SET_TIMEOUT) {
         mnl_attr_put_u32(message, CTA_TIMEOUT, htonl(flow->left_s));
     }
-    if (inserts(operation)) {
+    if (flow_operation_inserts(operation)) {
         put_new_flow(message, flow);
     } else if (operation->action == FLOW_INSERT_CLOSED) {
         put_closed_flow(message, flow);
@@ -210,8 +206,9 @@ int flow_batch_run(struct mnl_socket *socket, struct flow_operation *operations,
         for (size_t i = first; i < end && code == ERROR_NONE; i++) {
             bool is_final = false;
 
-            for (int n = 0; n < INSERT_TRIES && code == ERROR_NONE && !is_final &&
-                            inserts(&operations[i]) && operations[i].result == FLOW_CLASHES;
+            for (int n = 0;
+                 n < INSERT_TRIES && code == ERROR_NONE && !is_final &&
+                 flow_operation_inserts(&operations[i]) && operations[i].result == FLOW_CLASHES;
                  n++) {
                 code = resolve_clash(socket, &operations[i], &is_final, error);
             }

@@ -41,6 +41,11 @@ struct flow_operation {
     uint8_t result; /* An enum flow_result. */
 };
 
+static inline bool flow_operation_inserts(const struct flow_operation *operation)
+{
+    return operation->action == FLOW_INSERT || operation->action == FLOW_REPLACE;
+}
+
 /* Returns a flow whose client and address are those of a packet from FLOW's target. A lookup finds a
  * flow by the tuple of either direction. */
 struct flow flow_batch_get_reply(const struct flow *flow);

@@ -97,33 +97,6 @@ struct sweeper {
     struct buffer diverted; /* Of struct flow: deleted so that the client tries another target. */
 };
 
-static bool start_sweep(void *data);
-static int begin_sweep(void *data, struct error *error);
-static enum flow_verdict judge_flow(void *data, const struct flow *flow);
-static int end_sweep(void *data, struct error *error);
-static void finish_sweep(void *data, const struct error *error);
-
-struct sweeper *sweeper_new(const struct sweeper_options *options)
-{
-    static const enum flow_thread threads[] = {[SWEEPER_GENERAL] = FLOW_THREAD_GENERAL,
-                                               [SWEEPER_UNANSWERED] = FLOW_THREAD_LOOKUPS,
-                                               [SWEEPER_CLOSING] = FLOW_THREAD_URGENT};
-    struct sweeper *sweeper = xcalloc(1, sizeof(*sweeper));
-
-    sweeper->options = *options;
-    sweeper->news_ms = NEVER_MS;
-    sweeper->affinity_ms = NEVER_MS;
-    sweeper->request = (struct flow_reader_request){.data = sweeper,
-                                                    .thread = threads[options->job],
-                                                    .failure = "Can't delete flows; trying again",
-                                                    .start = start_sweep,
-                                                    .before = begin_sweep,
-                                                    .visit = judge_flow,
-                                                    .after = end_sweep,
-                                                    .done = finish_sweep};
-    return sweeper;
-}
-
 static struct task *find_task(const struct sweeper *sweeper, const struct ip *address)
 {
     return hash_table_object(hash_table_find(&sweeper->tasks, address, sizeof(*address)),
@@ -146,18 +119,6 @@ static void remove_task(struct sweeper *sweeper, struct task *task)
     drain_probes_close(&task->probes);
     free(task->is_awaited);
     free(task);
-}
-
-void sweeper_free(struct sweeper *sweeper)
-{
-    if (sweeper == NULL) {
-        return;
-    }
-    HASH_TABLE_FOR_EACH_SAFE(struct task, task, &sweeper->tasks, entry) {
-        remove_task(sweeper, task);
-    }
-    hash_table_close(&sweeper->tasks);
-    free(sweeper);
 }
 
 void sweeper_pause(struct sweeper *sweeper, const struct ip *address)
@@ -378,10 +339,16 @@ static bool has_missed_snat(const struct plan *plan, const struct flow *flow)
            ip_compare(&flow->source, &flow->client) == 0;
 }
 
+/* Returns the item of ADDRESS in the running sweep, or NULL. */
+static struct item *find_item(const struct sweeper *sweeper, const struct ip *address)
+{
+    return bsearch(address, sweeper->items, sweeper->n_items, sizeof(*sweeper->items),
+                   ip_compare_leading);
+}
+
 static bool is_taken_over(const struct sweeper *sweeper, const struct ip *address)
 {
-    const struct item *item = bsearch(address, sweeper->items, sweeper->n_items,
-                                      sizeof(*sweeper->items), ip_compare_leading);
+    const struct item *item = find_item(sweeper, address);
 
     return item != NULL && item->is_taken_over && !atomic_load(&item->is_outdated);
 }
@@ -392,8 +359,7 @@ static bool is_taken_over(const struct sweeper *sweeper, const struct ip *addres
 static enum flow_verdict judge_flow(void *data, const struct flow *flow)
 {
     struct sweeper *sweeper = data;
-    struct item *item = bsearch(&flow->address, sweeper->items, sweeper->n_items,
-                                sizeof(*sweeper->items), ip_compare_leading);
+    struct item *item = find_item(sweeper, &flow->address);
 
     if (item == NULL && !flow->is_translated && is_taken_over(sweeper, &flow->client)) {
         /* FLOW comes from a listen address, so it tracks the replies of a backend on this node.
@@ -443,8 +409,7 @@ static int list_unanswered(struct sweeper *sweeper, struct error *error)
     const struct flow *keys = (const void *)listed.data;
 
     for (size_t i = 0; code == ERROR_NONE && i < listed.size / sizeof(*keys); i++) {
-        if (bsearch(&keys[i].address, sweeper->items, sweeper->n_items, sizeof(*sweeper->items),
-                    ip_compare_leading) != NULL) {
+        if (find_item(sweeper, &keys[i].address) != NULL) {
             buffer_append(&sweeper->request.keys, &keys[i], sizeof(*keys));
         }
     }
@@ -666,4 +631,37 @@ static bool start_sweep(void *data)
     }
     sweeper->start_ms = now_ms;
     return true;
+}
+
+struct sweeper *sweeper_new(const struct sweeper_options *options)
+{
+    static const enum flow_thread threads[] = {[SWEEPER_GENERAL] = FLOW_THREAD_GENERAL,
+                                               [SWEEPER_UNANSWERED] = FLOW_THREAD_LOOKUPS,
+                                               [SWEEPER_CLOSING] = FLOW_THREAD_URGENT};
+    struct sweeper *sweeper = xcalloc(1, sizeof(*sweeper));
+
+    sweeper->options = *options;
+    sweeper->news_ms = NEVER_MS;
+    sweeper->affinity_ms = NEVER_MS;
+    sweeper->request = (struct flow_reader_request){.data = sweeper,
+                                                    .thread = threads[options->job],
+                                                    .failure = "Can't delete flows; trying again",
+                                                    .start = start_sweep,
+                                                    .before = begin_sweep,
+                                                    .visit = judge_flow,
+                                                    .after = end_sweep,
+                                                    .done = finish_sweep};
+    return sweeper;
+}
+
+void sweeper_free(struct sweeper *sweeper)
+{
+    if (sweeper == NULL) {
+        return;
+    }
+    HASH_TABLE_FOR_EACH_SAFE(struct task, task, &sweeper->tasks, entry) {
+        remove_task(sweeper, task);
+    }
+    hash_table_close(&sweeper->tasks);
+    free(sweeper);
 }

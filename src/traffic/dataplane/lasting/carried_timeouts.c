@@ -33,30 +33,24 @@ struct subject {
 /* Returns TIMEOUTS_N_STATES for a flow that is neither TCP nor UDP. */
 static enum timeout_state find_state(const struct flow *flow)
 {
+    static const enum timeout_state tcp_states[] = {
+        [TCP_CONNTRACK_NONE] = TIMEOUT_SYN_SENT,
+        [TCP_CONNTRACK_SYN_SENT] = TIMEOUT_SYN_SENT,
+        [TCP_CONNTRACK_SYN_RECV] = TIMEOUT_SYN_RECV,
+        [TCP_CONNTRACK_ESTABLISHED] = TIMEOUT_ESTABLISHED,
+        [TCP_CONNTRACK_FIN_WAIT] = TIMEOUT_FIN_WAIT,
+        [TCP_CONNTRACK_CLOSE_WAIT] = TIMEOUT_CLOSE_WAIT,
+        [TCP_CONNTRACK_LAST_ACK] = TIMEOUT_LAST_ACK,
+        [TCP_CONNTRACK_TIME_WAIT] = TIMEOUT_TIME_WAIT,
+        [TCP_CONNTRACK_CLOSE] = TIMEOUT_CLOSE};
+
     if (flow->protocol == IPPROTO_UDP) {
         return flow->is_assured && !flow->is_unanswered ? TIMEOUT_REPLIED : TIMEOUT_UNREPLIED;
     }
     if (flow->protocol != IPPROTO_TCP) {
         return TIMEOUTS_N_STATES;
     }
-    switch (flow->tcp_state) {
-    case TCP_CONNTRACK_SYN_RECV:
-        return TIMEOUT_SYN_RECV;
-    case TCP_CONNTRACK_ESTABLISHED:
-        return TIMEOUT_ESTABLISHED;
-    case TCP_CONNTRACK_FIN_WAIT:
-        return TIMEOUT_FIN_WAIT;
-    case TCP_CONNTRACK_CLOSE_WAIT:
-        return TIMEOUT_CLOSE_WAIT;
-    case TCP_CONNTRACK_LAST_ACK:
-        return TIMEOUT_LAST_ACK;
-    case TCP_CONNTRACK_TIME_WAIT:
-        return TIMEOUT_TIME_WAIT;
-    case TCP_CONNTRACK_CLOSE:
-        return TIMEOUT_CLOSE;
-    default:
-        return TIMEOUT_SYN_SENT;
-    }
+    return flow->tcp_state <= TCP_CONNTRACK_CLOSE ? tcp_states[flow->tcp_state] : TIMEOUT_SYN_SENT;
 }
 
 /* Returns the longest possible timeout up to MAX_S, or 0. */

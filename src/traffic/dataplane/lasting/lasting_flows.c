@@ -376,7 +376,7 @@ void lasting_flows_take_results(struct lasting_flows *flows)
     for (size_t i = 0; i < flows->results.size / sizeof *operations; i++) {
         if (operations[i].action == FLOW_LOOK_UP) {
             take_lookup(flows, &operations[i]);
-        } else if (operations[i].action == FLOW_INSERT || operations[i].action == FLOW_REPLACE) {
+        } else if (flow_operation_inserts(&operations[i])) {
             take_insertion(flows, &operations[i]);
         }
     }

@@ -30,7 +30,7 @@ static size_t count_possible(const struct flow_operation *operations, size_t n_o
     long room = 0;
 
     for (size_t i = 0; i < n_operations; i++) {
-        if (operations[i].action != FLOW_INSERT && operations[i].action != FLOW_REPLACE) {
+        if (!flow_operation_inserts(&operations[i])) {
             continue;
         }
         if (n_insertions++ == 0) {
@@ -56,8 +56,8 @@ static int run_operations(struct lasting_round *round, size_t first, struct erro
         const size_t n = count_possible(&all[first], n_all - first);
 
         code = flow_batch_run(round->socket, &all[first], n, error);
-        for (first += n; first < n_all &&
-                         (all[first].action == FLOW_INSERT || all[first].action == FLOW_REPLACE);) {
+        first += n;
+        while (first < n_all && flow_operation_inserts(&all[first])) {
             first++;
         }
     }

@@ -86,6 +86,23 @@ static void add_address(const struct service *service, enum set_id set, const st
     elements_add(out, &element);
 }
 
+/* Adds each address of SERVICE's source pool to SET. */
+static void add_source_pool(const struct service *service, enum set_id set, struct elements *out)
+{
+    for (size_t i = 0; i < service->source_pool.n; i++) {
+        elements_add(out, &(struct element){.address = service->source_pool.addresses[i],
+                                            .set = (uint8_t)set});
+    }
+}
+
+static void add_trial_port(const struct service *service, uint16_t port, struct elements *out)
+{
+    elements_add(out, &(struct element){.address = service->address,
+                                        .set = SET_TRIAL_PORTS,
+                                        .protocol = IPPROTO_UDP,
+                                        .port = port});
+}
+
 /* Adds a second slot table for PORT, without the targets that answer no probes. The rules use it
  * instead of SLOT_TABLE when a client repeats its SYN. */
 static void add_spare(const struct plan *plan, const struct service_port *port, uint32_t slot_table,
@@ -118,10 +135,7 @@ static void add_port(const struct plan *plan, const struct service_port *port, s
                   false, out);
     if (port->protocol == IPPROTO_UDP && !port->continues &&
         service_port_is_checked(service, &spread.port)) {
-        elements_add(out, &(struct element){.address = service->address,
-                                            .set = SET_TRIAL_PORTS,
-                                            .protocol = port->protocol,
-                                            .port = port->first});
+        add_trial_port(service, port->first, out);
     }
     if (diversion_leaves_some(plan, port)) {
         add_spare(plan, port, slot_table, out);
@@ -353,10 +367,7 @@ void nat_add_hold_elements(const struct plan *plan, bool is_held, struct element
         add_address(service, SET_VISITORS, NULL, out);
     }
     if (plan->node.has_own_target && (!is_held || plan->node.source_pool.is_elsewhere)) {
-        for (size_t i = 0; i < service->source_pool.n; i++) {
-            elements_add(out, &(struct element){.address = service->source_pool.addresses[i],
-                                                .set = SET_VISITORS});
-        }
+        add_source_pool(service, SET_VISITORS, out);
     }
     if (is_held && service->has_other_ports) {
         add_other_ports(plan, out);
@@ -379,20 +390,8 @@ static void add_floating(const struct service *service, struct elements *out)
     add_address(service, SET_FLOATING, NULL, out);
     for (size_t i = 0; i < service->n_ports; i++) {
         if (service->ports[i].protocol == IPPROTO_UDP) {
-            elements_add(out, &(struct element){.address = service->address,
-                                                .set = SET_TRIAL_PORTS,
-                                                .protocol = IPPROTO_UDP,
-                                                .port = service->ports[i].first});
+            add_trial_port(service, service->ports[i].first, out);
         }
-    }
-}
-
-static void add_forwarded(const struct service *service, struct elements *out)
-{
-    add_address(service, SET_FORWARDED, NULL, out);
-    for (size_t i = 0; i < service->source_pool.n; i++) {
-        elements_add(out, &(struct element){.address = service->source_pool.addresses[i],
-                                            .set = SET_FORWARDED});
     }
 }
 
@@ -400,7 +399,8 @@ void nat_add_elements(const struct plan *plan, bool is_held, struct elements *ou
 {
     const struct service *service = plan->service;
 
-    add_forwarded(service, out);
+    add_address(service, SET_FORWARDED, NULL, out);
+    add_source_pool(service, SET_FORWARDED, out);
     if (service->is_floating) {
         assert(!is_held);
         add_floating(service, out);

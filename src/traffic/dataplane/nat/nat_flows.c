@@ -13,6 +13,17 @@ bool nat_flow_goes_to(const struct flow *flow, const struct target *target)
            ip_compare(&flow->target, &target->address) == 0;
 }
 
+/* Returns PORT's first target that FLOW goes to, or NULL. PORT may be NULL. */
+static const struct target *find_target(const struct service_port *port, const struct flow *flow)
+{
+    for (size_t i = 0; port != NULL && i < port->n_targets; i++) {
+        if (nat_flow_goes_to(flow, &port->targets[i])) {
+            return &port->targets[i];
+        }
+    }
+    return NULL;
+}
+
 bool nat_has_target_of(const struct service *service, const struct flow *flow)
 {
     const struct service_port *port = service_find_port(service, flow->protocol, flow->port);
@@ -21,12 +32,7 @@ bool nat_has_target_of(const struct service *service, const struct flow *flow)
         return service->has_default && flow->target_port == flow->port &&
                ip_compare(&flow->target, &service->default_target) == 0;
     }
-    for (size_t i = 0; i < port->n_targets; i++) {
-        if (nat_flow_goes_to(flow, &port->targets[i])) {
-            return true;
-        }
-    }
-    return false;
+    return find_target(port, flow) != NULL;
 }
 
 /* True: FLOW is TCP, and its SYN was answered. Only such flows outlast the removal of their target;
@@ -215,13 +221,9 @@ uint32_t nat_find_check(const struct service *service, const struct flow *flow)
 {
     const struct service_port *port =
         service->n_checks > 0 ? service_find_port(service, flow->protocol, flow->port) : NULL;
+    const struct target *target = find_target(port, flow);
 
-    for (size_t i = 0; port != NULL && i < port->n_targets; i++) {
-        if (nat_flow_goes_to(flow, &port->targets[i])) {
-            return port->targets[i].check;
-        }
-    }
-    return SERVICE_NO_CHECK;
+    return target != NULL ? target->check : SERVICE_NO_CHECK;
 }
 
 bool nat_diverts_flow(const struct plan *plan, const struct flow *flow)
@@ -272,8 +274,11 @@ bool nat_keeps_flow(const struct plan *plan, const struct flow *flow, bool *busy
     if (flow->protocol == IPPROTO_ICMP || flow->protocol == IPPROTO_ICMPV6) {
         return flow->is_translated && plan != NULL;
     }
-    if (plan != NULL && plan->service->has_other_ports &&
-        service_find_port(plan->service, flow->protocol, flow->port) == NULL) {
+    if (plan == NULL) {
+        return !flow->is_translated || is_established(flow);
+    }
+    port = service_find_port(plan->service, flow->protocol, flow->port);
+    if (port == NULL && plan->service->has_other_ports) {
         /* The port is the node's. A translated flow is of a former listen port, or of Docker. */
         return flow->is_translated
                    ? is_established(flow) && !is_superseded_without_port(plan, flow) &&
@@ -283,26 +288,22 @@ bool nat_keeps_flow(const struct plan *plan, const struct flow *flow, bool *busy
     if (!flow->is_translated) {
         /* The flow began before this node held the address. Delete it, or it would never be
          * translated. With direct return keep it: it is a connection to a backend on this node. */
-        return plan == NULL || plan->service->is_direct;
+        return plan->service->is_direct;
     }
-    if (plan != NULL && !flow->is_admitted && !allow_has(&plan->service->allowed, &flow->client)) {
+    if (!flow->is_admitted && !allow_has(&plan->service->allowed, &flow->client)) {
         return false;
     }
-    if (plan != NULL && flow->is_unanswered && has_former_source(plan, flow)) {
+    if (flow->is_unanswered && has_former_source(plan, flow)) {
         /* Delete the flow, so that the next packet gets the current SNAT address. The target may be
          * unable to answer the old address, and the flow never expires while the client sends. */
         return false;
     }
-    port = plan == NULL ? NULL : service_find_port(plan->service, flow->protocol, flow->port);
     if (port != NULL) {
         return !is_superseded(plan_choice(plan, port), flow) &&
                port_keeps_flow(plan, port, flow, busy_backends);
     }
-    if (plan != NULL && is_superseded_without_port(plan, flow)) {
+    if (is_superseded_without_port(plan, flow)) {
         return false;
-    }
-    if (plan == NULL) {
-        return is_established(flow);
     }
     return is_established(flow) ? backend_keeps_connection(plan->service, flow, busy_backends)
                                 : nat_has_target_of(plan->service, flow);
@@ -378,9 +379,8 @@ bool nat_loses_target(const struct plan *before, const struct plan *after)
     for (size_t i = 0;
          i < before->service->n_ports && before->service->ports[i].protocol == IPPROTO_TCP; i++) {
         const struct service_port old_port = plan_port_in_use(before, &before->service->ports[i]);
-        const struct flow first = {.protocol = IPPROTO_TCP, .port = old_port.first};
         const struct service_port *found =
-            service_find_port(after->service, first.protocol, first.port);
+            service_find_port(after->service, IPPROTO_TCP, old_port.first);
         struct service_port new_port;
 
         if (found == NULL || found->last < old_port.last) {

@@ -58,8 +58,7 @@ size_t ruleset_queue_count_committed(const struct ruleset_queue *queue)
 {
     size_t n = 0;
 
-    for (const struct queue *link = queue->committed.next; link != &queue->committed;
-         link = link->next) {
+    QUEUE_FOR_EACH(const struct ruleset_entry, entry, &queue->committed, committed_link) {
         n++;
     }
     return n;

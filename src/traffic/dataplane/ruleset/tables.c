@@ -128,7 +128,7 @@ static void define_own_forwarding(struct buffer *values, const struct own_forwar
         buffer_printf(values, "%s %s %s %s ", each->name, each->is_bridge ? "yes" : "",
                       each->has_ipv4 ? "yes" : "", each->has_ipv6 ? "yes" : "");
     }
-    rule_text_define(values, "has_host_ipv6", own != NULL && own->has_host_ipv6 ? "yes" : "");
+    define_flag(values, "has_host_ipv6", own != NULL && own->has_host_ipv6);
     rule_text_define(values, "routed_interfaces", "");
     for (size_t i = 0; own != NULL && i < own->terms.n_routed; i++) {
         buffer_printf(values, "%s ", own->terms.routed[i]);

@@ -138,9 +138,15 @@ static void find_services(const struct pass *pass, struct group *group)
     }
 }
 
-/* Returns the target of GROUP in SERVICE, or NULL if it was removed; its connections go on. */
-static const struct target *find_target(const struct service *service, const struct group *group,
-                                        const struct service_port **ret_port)
+/* The target of a group in one service. */
+struct destination {
+    bool is_known;  /* False: the backend was removed; its connections go on. */
+    bool is_listed; /* False: the group's port doesn't name the backend. */
+    enum target_state state;
+    struct element counter;
+};
+
+static struct destination find_destination(const struct service *service, const struct group *group)
 {
     uint16_t number = ntohs(group->name.port);
 
@@ -149,25 +155,23 @@ static const struct target *find_target(const struct service *service, const str
 
         for (size_t j = 0; number >= port->first && number <= port->last && j < port->n_targets;
              j++) {
-            if (direct_target_id(&port->targets[j].address) == group->name.target) {
-                *ret_port = port;
-                return &port->targets[j];
+            const struct target *target = &port->targets[j];
+
+            if (direct_target_id(&target->address) == group->name.target) {
+                return (struct destination){true, true, target->state,
+                                            nat_counter(service, port, target)};
             }
         }
     }
-    return NULL;
-}
-
-/* Returns the backend that has GROUP's connections although their port doesn't name it, or NULL. */
-static const struct service_backend *find_backend(const struct service *service,
-                                                  const struct group *group)
-{
     for (size_t i = 0; i < service->n_backends; i++) {
-        if (direct_target_id(&service->backends[i].address) == group->name.target) {
-            return &service->backends[i];
+        const struct service_backend *backend = &service->backends[i];
+
+        if (direct_target_id(&backend->address) == group->name.target) {
+            return (struct destination){true, false, backend->state,
+                                        nat_backend_counter(service, backend)};
         }
     }
-    return NULL;
+    return (struct destination){.is_known = false};
 }
 
 /* True: GROUP's connections to TARGET may go on. IS_BUSY has a flag for each backend, or is NULL if
@@ -196,17 +200,13 @@ static void judge_group(const struct pass *pass, struct group *group)
     find_services(pass, group);
     for (size_t i = group->first; i < group->end; i++) {
         struct audited *audited = pass->services[i];
-        const struct service_port *port;
-        const struct target *target = find_target(audited->plan->service, group, &port);
-        const struct service_backend *backend =
-            target == NULL ? find_backend(audited->plan->service, group) : NULL;
+        const struct destination to = find_destination(audited->plan->service, group);
 
-        if (target != NULL || backend != NULL) {
+        if (to.is_known) {
             is_kept |= atomic_load(&audited->is_outdated) ||
-                       keeps(audited->plan, group,
-                             target != NULL ? &target->address : &backend->address, NULL);
+                       keeps(audited->plan, group, &to.counter.target, NULL);
             group->is_ended = !is_kept;
-            group->is_draining |= (target != NULL ? target->state : backend->state) == TARGET_DRAIN;
+            group->is_draining |= to.state == TARGET_DRAIN;
         }
         group->is_held |= audited->is_held;
     }
@@ -363,22 +363,16 @@ static void count_group(const struct pass *pass, const struct group *group)
 {
     for (size_t i = group->first; i < group->end; i++) {
         const struct service *service = pass->services[i]->plan->service;
-        const struct service_port *port;
-        const struct target *target = find_target(service, group, &port);
-        const struct service_backend *backend =
-            target == NULL ? find_backend(service, group) : NULL;
+        const struct destination to = find_destination(service, group);
 
         pass->services[i]->n_open += (size_t)group->n_open;
-        if (target == NULL) {
+        if (!to.is_listed) {
             const struct orphan orphan = {service->address, group->name.target};
 
             xbuffer_append(&pass->audit->orphans, &orphan, sizeof orphan);
         }
-        if (group->n_open > 0 && (target != NULL || backend != NULL)) {
-            const struct count count = {.key = target != NULL
-                                                   ? nat_counter(service, port, target)
-                                                   : nat_backend_counter(service, backend),
-                                        .n_open = group->n_open};
+        if (group->n_open > 0 && to.is_known) {
+            const struct count count = {.key = to.counter, .n_open = group->n_open};
 
             xbuffer_append(&pass->audit->counts, &count, sizeof count);
             (void)keeps(pass->services[i]->plan, group, &count.key.target,

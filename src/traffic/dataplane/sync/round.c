@@ -46,24 +46,18 @@ void round_clear(struct round *round)
     round->audit.was_over_limit = false;
 }
 
-/* Clears ERROR_TOO_LARGE: connections that don't fit the sync table go on, only unsynchronised. */
-static int allow_full(int rv, struct error *error)
-{
-    if (rv != ERROR_TOO_LARGE) {
-        return rv;
-    }
-    error_clear(error);
-    return ERROR_NONE;
-}
-
 static int merge_all(struct round *round, const struct buffer *notes, struct error *error)
 {
-    int rv = ERROR_NONE;
+    for (size_t i = 0; i < notes_count(notes); i++) {
+        const int rv = sync_table_merge(&round->sync_table, notes_at(notes, i), error);
 
-    for (size_t i = 0; i < notes_count(notes) && rv == ERROR_NONE; i++) {
-        rv = allow_full(sync_table_merge(&round->sync_table, notes_at(notes, i), error), error);
+        if (rv == ERROR_TOO_LARGE) {
+            error_clear(error); /* Connections that don't fit go on, only unsynchronised. */
+        } else if (rv != ERROR_NONE) {
+            return rv;
+        }
     }
-    return rv;
+    return ERROR_NONE;
 }
 
 static void distrust_entry(void *data, struct sync_table_entry *entry)
