@@ -13,7 +13,6 @@
 #include <linux/netfilter/nfnetlink.h>
 #include <stdalign.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define N_REGISTERS  16

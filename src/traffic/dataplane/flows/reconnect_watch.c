@@ -5,7 +5,6 @@
 
 #include <assert.h>
 #include <netinet/in.h>
-#include <string.h>
 
 static_assert(2 * FLOW_READER_TICK_MS <= RECONNECTS_NOTED_MS, "A tick must find each element");
 

@@ -2,7 +2,6 @@
 
 #include "rules/keys/idle_timeout.h"
 
-#include <stdlib.h>
 #include <sys/param.h>
 
 #define LASTING_S 3600

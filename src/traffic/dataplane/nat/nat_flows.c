@@ -5,7 +5,6 @@
 #include "traffic/net/export_routes.h"
 
 #include <netinet/in.h>
-#include <sys/param.h>
 
 bool nat_flow_goes_to(const struct flow *flow, const struct target *target)
 {

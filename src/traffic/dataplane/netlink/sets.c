@@ -11,7 +11,6 @@
 #include <linux/netfilter/nfnetlink.h>
 #include <stdalign.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* The list of elements is one netlink attribute, whose length field has 16 bits. */

@@ -5,7 +5,6 @@
 #include "traffic/dataplane/netlink/nfnetlink.h"
 #include "traffic/dataplane/netlink/table_names.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>

@@ -4,7 +4,6 @@
 #include "traffic/dataplane/netlink/sets.h"
 
 #include <netinet/in.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum stage { STAGE_ROUTED, STAGE_REPEATED, STAGE_REPLIED, STAGE_SERVED, STAGES };

@@ -6,7 +6,6 @@
 #include <net/if.h>
 #include <netinet/in.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static const char *const stage_names[TRACE_STAGES] = {"arrived",  "astray",    "unrouted",
