@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <limits.h>
+#include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <stdalign.h>
 #include <string.h>
@@ -70,10 +71,6 @@ struct nlmsghdr *nfnetlink_begin(void *out, unsigned subsystem, unsigned type, u
     message->nlmsg_flags = NLM_F_REQUEST | flags;
     header->nfgen_family = family;
     header->version = NFNETLINK_V0;
-    if (subsystem == NFNL_SUBSYS_NONE) {
-        /* This message begins or ends a batch. */
-        header->res_id = htons(NFNL_SUBSYS_NFTABLES);
-    }
     return message;
 }
 
@@ -175,14 +172,30 @@ static int make_room(int fd, size_t size)
     return setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &room, sizeof(room));
 }
 
-int nfnetlink_send_batch(struct mnl_socket *socket, const void *batch, size_t size,
-                         struct error *error)
+/* The message that begins or ends a batch. */
+struct mark {
+    struct nlmsghdr header;
+    struct nfgenmsg payload;
+};
+
+static struct mark make_mark(uint16_t type)
 {
+    return (struct mark){
+        {.nlmsg_len = sizeof(struct mark), .nlmsg_type = type, .nlmsg_flags = NLM_F_REQUEST},
+        {.version = NFNETLINK_V0, .res_id = htons(NFNL_SUBSYS_NFTABLES)}};
+}
+
+int nfnetlink_send_batch(struct mnl_socket *socket, void *batch, size_t size, struct error *error)
+{
+    struct mark begin = make_mark(NFNL_MSG_BATCH_BEGIN);
+    struct mark end = make_mark(NFNL_MSG_BATCH_END);
+    struct iovec parts[] = {{&begin, sizeof begin}, {batch, size}, {&end, sizeof end}};
     alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
     int fd = mnl_socket_get_fd(socket);
     int first = 0;
 
-    if (make_room(fd, size) != 0 || mnl_socket_sendto(socket, batch, size) < 0) {
+    if (make_room(fd, sizeof begin + size + sizeof end) != 0 ||
+        sendmsg(fd, &(struct msghdr){.msg_iov = parts, .msg_iovlen = 3}, 0) < 0) {
         return set_error(errno, error);
     }
     /* The kernel has run the batch during the send, and has queued a message for each error. If
@@ -196,6 +209,25 @@ int nfnetlink_send_batch(struct mnl_socket *socket, const void *batch, size_t si
             return set_error(errno, error);
         }
     }
+}
+
+static void read_generation(void *data, const struct nlmsghdr *message)
+{
+    const struct nlattr *id = nfnetlink_find(message, NFTA_GEN_ID);
+
+    if (id != NULL) {
+        *(uint32_t *)data = ntohl(mnl_attr_get_u32(id));
+    }
+}
+
+int nfnetlink_get_generation(struct mnl_socket *socket, uint32_t *ret_generation,
+                             struct error *error)
+{
+    alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
+    const struct nlmsghdr *request =
+        nfnetlink_begin(buffer, NFNL_SUBSYS_NFTABLES, NFT_MSG_GETGEN, AF_UNSPEC, NLM_F_ACK);
+
+    return nfnetlink_request(socket, request, read_generation, ret_generation, error);
 }
 
 uint8_t nfnetlink_get_family(const struct nlmsghdr *message)
