@@ -10,7 +10,6 @@
 #include "traffic/control/copies/patience.h"
 
 #include <stdlib.h>
-#include <sys/param.h>
 
 #define MS UINT64_C(1000)
 
