@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/xalloc.h"
-#include "traffic/control/vip/vip_rules.h"
+#include "traffic/control/failover/vip_failover.h"
 #include "traffic/model/balance/single_group.h"
 
 #include <assert.h>
@@ -55,7 +55,6 @@ void single_target_sync_free(struct single_target_sync *choices)
 {
     if (choices != NULL) {
         buffer_close(&choices->restored);
-        free(choices->ties.all);
         free(choices);
     }
 }
@@ -120,7 +119,7 @@ static struct chosen_port *find_port(struct vip_single_ports *own, const struct 
 static void visit_partners(const struct vip *vip, void (*visit)(void *data, struct vip *partner),
                            void *data)
 {
-    const struct tie *own = ties_find(&vip->vips->single_targets->ties, &vip->address);
+    const struct tie *own = ties_find(&vip->vips->failovers->ties.groups, &vip->address);
 
     for (const struct tie *tie = own == NULL ? NULL : own->first; tie != NULL; tie = tie->next) {
         struct vip *partner = vips_find(vip->vips, &tie->address);
@@ -577,73 +576,6 @@ static void follow_address(struct vip_single_ports *own, const char *parent, enu
     /* The holder's ports stay staged until it may choose. The other nodes learn its choices. */
     own->is_staged =
         stage == STAGE_TRUE || (own->is_staged && vip_is_wanted(vip) && !may_choose(own));
-}
-
-/* The family is 0 if the record has no traffic.with, or is gone. */
-static struct ip read_with(const struct vip *vip)
-{
-    const struct catalog_record *record = catalog_find(&vip->vips->catalog, &vip->address, NULL);
-
-    return record == NULL ? (struct ip){0} : record->with;
-}
-
-static bool have_ties_changed(const struct ties *ties, const struct vips *vips)
-{
-    QUEUE_FOR_EACH(const struct vip, vip, &vips->marked, in_marked) {
-        const struct tie *tie = ties_find(ties, &vip->address);
-        const struct ip with = read_with(vip);
-
-        if (tie == NULL ? with.family != 0 : ip_compare(&tie->with, &with) != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static struct ties read_ties(const struct vips *vips)
-{
-    struct tie *all;
-    size_t n = 0;
-
-    HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
-        n += read_with(vip).family != 0;
-    }
-    all = xcalloc(2 * n + 1, sizeof *all);
-    n = 0;
-    HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
-        const struct ip with = read_with(vip);
-
-        if (with.family != 0) {
-            all[n++] = (struct tie){
-                .address = vip->address, .with = with, .prefer = "", .project = "", .network = ""};
-        }
-    }
-    return ties_connect(all, n);
-}
-
-static size_t count_group(const struct ties *ties, const struct vip *vip)
-{
-    const struct tie *tie = ties_find(ties, &vip->address);
-
-    return tie == NULL ? 1 : tie->first->n_group;
-}
-
-/* Updates the ties, and marks each VIP with single ports whose group has changed. */
-void single_target_sync_prepare(struct vips *vips)
-{
-    struct ties *ties = &vips->single_targets->ties;
-    struct ties before = *ties;
-
-    if (!have_ties_changed(ties, vips)) {
-        return;
-    }
-    *ties = read_ties(vips);
-    HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
-        if (vip->single_ports != NULL && count_group(&before, vip) != count_group(ties, vip)) {
-            vips_mark(vip);
-        }
-    }
-    free(before.all);
 }
 
 void single_target_sync_update(struct vip *vip, const struct catalog_record *record,

@@ -8,7 +8,6 @@
 
 #include "base/buffer.h"
 #include "base/queue.h"
-#include "rules/keys/ties.h"
 #include "traffic/control/vip/vips.h"
 
 struct saved_single_target {
@@ -24,7 +23,6 @@ struct single_target_sync {
     struct buffer restored; /* Sorted struct saved_single_target, until the records are loaded. */
     struct queue all;  /* All struct vip_single_ports. They take turns to resend their choices. */
     struct queue news; /* The struct vip_single_ports whose choices are to be sent at once. */
-    struct ties ties;  /* From traffic.with. Kept, as each update of a tied VIP needs them. */
     uint32_t last_switch;
     uint64_t next_repeat_us;
     uint64_t next_burst_us;
@@ -41,9 +39,6 @@ void single_target_sync_restore(struct single_target_sync *choices,
 
 /* Appends a struct saved_single_target to OUT for each choice. Check buffer_failed(). */
 void single_target_sync_list(const struct single_target_sync *choices, struct buffer *out);
-
-/* Call it after a change of the catalog, before the marked VIPs are updated. */
-void single_target_sync_prepare(struct vips *vips);
 
 /* Updates the chosen targets of VIP's single ports. Tied VIPs may follow, and are marked then. VIP
  * must have the health of RECORD. PARENT is the interface of its route, or NULL if none works. */

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "rules/traffic/failover.h"
+#include "traffic/control/failover/vip_failover.h"
 #include "traffic/dataplane/netlink/sets.h"
 #include "traffic/dataplane/samples/served.h"
 #include "traffic/net/route_lookup.h"
@@ -38,7 +39,7 @@ static struct default_route find_route(void *data, const struct interface *inter
 }
 
 struct client_search {
-    const struct hash_table *users;
+    const struct vips *vips;
     const struct gateway *gateway;
     unsigned age_ms;
     bool is_found;
@@ -51,21 +52,20 @@ static void note_port(void *data, const struct raw_element *element)
     struct client_search *search = data;
     size_t size = element->family == 4 ? 4 : 16;
     struct ip address = {.family = element->family};
-    const struct gateway_user *user;
+    const struct vip *vip;
 
     if (element->key_size == size + 8 && element->key[size] == IPPROTO_TCP &&
         element->left_ms + search->age_ms >= SERVED_MEMORY_MS) {
         memcpy(address.bytes, element->key, size);
-        user = hash_table_object(hash_table_find(search->users, &address, sizeof address),
-                                 struct gateway_user, entry);
-        search->is_found |= user != NULL && user->gateway == search->gateway;
+        vip = vips_find(search->vips, &address);
+        search->is_found |= vip != NULL && vip_get_gateway(vip) == search->gateway;
     }
 }
 
 static bool has_served(void *data, const struct gateway *gateway, unsigned age_ms)
 {
     struct gateway_reach *reach = data;
-    struct client_search search = {&reach->users, gateway, age_ms, false};
+    struct client_search search = {reach->vips, gateway, age_ms, false};
     struct error error;
     int rv = reach->socket != NULL ? ERROR_NONE : nfnetlink_open(&reach->socket, &error);
 
@@ -89,47 +89,39 @@ void gateway_reach_init(struct gateway_reach *reach, const struct vips *vips)
 void gateway_reach_close(struct gateway_reach *reach)
 {
     gateways_close(&reach->gateways);
-    hash_table_close(&reach->users);
     nfnetlink_close(reach->socket);
 }
 
-void gateway_reach_add(struct gateway_user *user, struct gateway_reach *reach,
-                       const struct vip *vip)
+void gateway_reach_forget(const struct vip *vip)
 {
-    *user = (struct gateway_user){.reach = reach, .vip = vip};
-    hash_table_add(&reach->users, &user->entry, &vip->address, sizeof vip->address);
-}
-
-void gateway_reach_remove(struct gateway_user *user)
-{
-    gateways_use(&user->reach->gateways, user->gateway, 0, user->vip->address.family);
-    hash_table_remove(&user->reach->users, &user->entry);
+    gateways_use(&vip->vips->failovers->gateway_reach.gateways, vip->failover->gateway_user.gateway,
+                 0, vip->address.family);
 }
 
 /* True: the fault of VIP's gateway may harm nobody. A missing default route may be intended if the
  * node never had a gateway, or if the --notify program adds the route only with the address. */
-static bool may_be_harmless(const struct gateway_user *user)
+static bool may_be_harmless(const struct vip *vip)
 {
-    const struct gateway *gateway = user->gateway;
+    const struct gateway *gateway = vip_get_gateway(vip);
 
     if (gateway->state == GATEWAY_UNROUTED) {
-        return !gateway->has_worked ||
-               (user->vip->vips->options.has_notify && !user->was_wanted_with_route);
+        return !gateway->has_worked || (vip->vips->options.has_notify &&
+                                        !vip->failover->gateway_user.was_wanted_with_route);
     }
     return gateway->is_backup || gateway->has_clients;
 }
 
 /* True: clients probably fail because VIP's gateway does. A gateway that has never answered may be
  * unused. It gives true only with NAT, if its predecessor or another node's gateway answered. */
-static bool loses_clients(const struct gateway_user *user, const struct catalog_record *record)
+static bool loses_clients(const struct vip *vip, const struct catalog_record *record)
 {
-    const struct gateway *gateway = user->gateway;
+    const struct gateway *gateway = vip_get_gateway(vip);
 
-    if (!routed_clients_are_expected(&user->vip->notes->router_report, record->watches_clients,
+    if (!routed_clients_are_expected(&vip->notes->router_report, record->watches_clients,
                                      clock_monotonic_us())) {
         return false;
     }
-    if (user->vip->is_direct) {
+    if (vip->is_direct) {
         return gateway->has_answered;
     }
     return gateway->has_worked ||
@@ -138,18 +130,17 @@ static bool loses_clients(const struct gateway_user *user, const struct catalog_
 
 /* Returns the severity of the fault of VIP's gateway. The holder becomes unfit later than the other
  * nodes, so that the address doesn't move to a node that is about to report the same fault. */
-static enum finding_severity judge(const struct gateway_user *user,
-                                   const struct catalog_record *record)
+static enum finding_severity judge(const struct vip *vip, const struct catalog_record *record)
 {
-    enum gateway_peers needed = vip_is_wanted(user->vip) ? PEERS_BETTER_FOR_LONG : PEERS_BETTER;
+    enum gateway_peers needed = vip_is_wanted(vip) ? PEERS_BETTER_FOR_LONG : PEERS_BETTER;
 
-    if (may_be_harmless(user)) {
+    if (may_be_harmless(vip)) {
         return FINDING_WARNING;
     }
-    if (record->has_gateway_failover && user->gateway->peers >= needed) {
+    if (record->has_gateway_failover && vip_get_gateway(vip)->peers >= needed) {
         return FINDING_UNFIT;
     }
-    return loses_clients(user, record) ? FINDING_UNSERVED : FINDING_WARNING;
+    return loses_clients(vip, record) ? FINDING_UNSERVED : FINDING_WARNING;
 }
 
 /* True: GATEWAY gets a finding, as it is silent or the default route is missing. With direct
@@ -171,13 +162,13 @@ static const char *advise_on_key(const struct gateway *gateway, const struct cat
                                               "=false on the network";
 }
 
-void gateway_reach_update(struct gateway_user *user, const struct catalog_record *record,
+void gateway_reach_update(const struct vip *vip, const struct catalog_record *record,
                           const struct route *route, const struct interface *interface)
 {
-    const struct vip *vip = user->vip;
+    struct gateway_user *user = &vip->failover->gateway_user;
     struct finding_text finding;
 
-    user->gateway = gateways_use(&user->reach->gateways, user->gateway,
+    user->gateway = gateways_use(&vip->vips->failovers->gateway_reach.gateways, user->gateway,
                                  interface == NULL ? 0 : interface->index, vip->address.family);
     if (user->gateway == NULL || user->gateway->state != GATEWAY_UNROUTED) {
         user->was_wanted_with_route = vip_is_wanted(vip);
@@ -192,7 +183,7 @@ void gateway_reach_update(struct gateway_user *user, const struct catalog_record
                             .family = vip->address.family,
                             .further_advice = advise_on_key(user->gateway, record)),
                      &finding);
-    finding.severity = judge(user, record);
+    finding.severity = judge(vip, record);
     findings_set_route(vip->findings, &route->subnet);
     findings_put(vip->findings, OWNER_GATEWAY_REACH, &finding);
 }

@@ -12,33 +12,25 @@ struct gateway_reach {
 
     /* Private. */
     const struct vips *vips;
-    struct hash_table users;   /* Of struct gateway_user, by the address of its VIP. */
     struct mnl_socket *socket; /* Reads whether routed clients are served. NULL until first used. */
 };
 
-/* The use of a gateway by one VIP. */
+/* The use of a gateway by one VIP. Zeroed at first. */
 struct gateway_user {
-    struct gateway *gateway; /* Read-only. That of the VIP's link. NULL: no link works. */
-
-    /* Private. */
-    struct hash_entry entry;
-    struct gateway_reach *reach;
-    const struct vip *vip;
+    struct gateway *gateway;    /* Read-only. That of the VIP's link. NULL: no link works. */
     bool was_wanted_with_route; /* vip_is_wanted(), as of when a default route last existed. */
 };
 
-/* VIPS is borrowed. Close REACH after the link, and after the removal of its users. */
+/* VIPS is borrowed. Close REACH after the link. */
 void gateway_reach_init(struct gateway_reach *reach, const struct vips *vips);
 void gateway_reach_close(struct gateway_reach *reach);
 
-/* REACH and VIP are borrowed. */
-void gateway_reach_add(struct gateway_user *user, struct gateway_reach *reach,
-                       const struct vip *vip);
-void gateway_reach_remove(struct gateway_user *user);
+/* Releases the gateway of VIP. Call it before VIP is freed. */
+void gateway_reach_forget(const struct vip *vip);
 
 /* Sets or clears the VIP's finding about its gateway, in each update after its state is decided.
  * INTERFACE leads to its link. NULL: it needs no gateway, and RECORD and ROUTE may be NULL. */
-void gateway_reach_update(struct gateway_user *user, const struct catalog_record *record,
+void gateway_reach_update(const struct vip *vip, const struct catalog_record *record,
                           const struct route *route, const struct interface *interface);
 
 /* True: this node would serve only the clients on VIP's own link, so another should hold VIP. */

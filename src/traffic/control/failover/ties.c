@@ -1,150 +1,172 @@
 #include "traffic/control/failover/ties.h"
 
+#include "base/xalloc.h"
+#include "traffic/control/failover/vip_failover.h"
+
+#include <stdlib.h>
 #include <sys/param.h>
 
-void tie_groups_init(struct tie_groups *groups, const struct vips_options *options)
+void ties_close(struct vip_ties *ties)
 {
-    *groups = (struct tie_groups){.options = options};
-    queue_init(&groups->all);
+    free(ties->groups.all);
+    free(ties->facts);
 }
 
-void ties_add(struct vip_tie *tie, struct tie_groups *groups, const struct vip *vip)
+/* The family is 0 if the record has no traffic.with, or is gone. */
+static struct ip read_with(const struct vip *vip)
 {
-    *tie = (struct vip_tie){.vip = vip, .groups = groups};
-    queue_push(&groups->all, &tie->link);
+    const struct catalog_record *record = catalog_find(&vip->vips->catalog, &vip->address, NULL);
+
+    return record == NULL ? (struct ip){0} : record->with;
 }
 
-void ties_remove(struct vip_tie *tie)
+static bool have_ties_changed(const struct ties *ties, const struct vips *vips)
 {
-    queue_remove(&tie->link);
-}
+    QUEUE_FOR_EACH(const struct vip, vip, &vips->marked, in_marked) {
+        const struct tie *tie = ties_find(ties, &vip->address);
+        const struct ip with = read_with(vip);
 
-void ties_set(struct vip_tie *tie, const struct ip *with)
-{
-    struct tie_groups *groups = tie->groups;
-
-    groups->must_tell_faults |= tie->with.family != 0 && groups->n_faulty > 0;
-    groups->n_tied -= tie->with.family != 0;
-    tie->with = with == NULL ? (struct ip){0} : *with;
-    groups->n_tied += tie->with.family != 0;
-}
-
-/* Union-find with path halving, so that a long chain of ties is walked only once. */
-static struct vip_tie *find_root(struct vip_tie *tie)
-{
-    while (tie->parent != tie) {
-        tie->parent = tie->parent->parent;
-        tie = tie->parent;
-    }
-    return tie;
-}
-
-static void join(struct vip_tie *tie, struct vip_tie *other)
-{
-    struct vip_tie *root = find_root(other);
-    struct vip_tie *joined = find_root(tie);
-
-    joined->parent = root;
-    root->facts.is_tied = true;
-    root->facts.is_refused |= joined->facts.is_refused;
-    root->facts.is_unfit |= joined->facts.is_unfit;
-    root->facts.is_taken |= joined->facts.is_taken;
-    root->facts.pulls |= joined->facts.pulls;
-    root->facts.pulls_in_doubt |= joined->facts.pulls_in_doubt;
-    root->facts.is_faulty |= joined->facts.is_faulty;
-    root->facts.would_stay |= joined->facts.would_stay;
-    root->facts.lacks_gateway |= joined->facts.lacks_gateway;
-    root->facts.offer = MAX(root->facts.offer, joined->facts.offer);
-    root->facts.fails |= joined->facts.fails;
-    root->facts.loses_clients |= joined->facts.loses_clients;
-    root->facts.is_apart |= joined->facts.is_apart;
-    root->facts.is_with_holder |= joined->facts.is_with_holder;
-    root->facts.must_stay |= joined->facts.must_stay;
-    root->facts.has_preference |= joined->facts.has_preference;
-    root->facts.has_lower |= joined->facts.has_lower;
-    root->facts.awaits_move |= joined->facts.awaits_move;
-}
-
-/* Returns the first tie that names ADDRESS in its traffic.with, or NULL. */
-static struct vip_tie *find_naming(const struct hash_table *named, const struct ip *address)
-{
-    return hash_table_object(hash_table_find(named, address, sizeof *address), struct vip_tie,
-                             by_with);
-}
-
-/* The ties that name one address form a group, even if that address has no VIP. Without DESCRIBE,
- * only IS_FAULTY is gathered. */
-static void gather(struct tie_groups *groups, tie_describer *describe)
-{
-    struct hash_table named = {0};
-
-    QUEUE_FOR_EACH(struct vip_tie, tie, &groups->all, link) {
-        struct vip_tie *first = find_naming(&named, &tie->with);
-
-        tie->parent = tie;
-        tie->facts = describe != NULL ? describe(tie->vip) : (struct tie_facts){0};
-        tie->facts.is_faulty = tie->is_faulty;
-        if (first != NULL) {
-            join(tie, first);
-        } else if (tie->with.family != 0) {
-            hash_table_add(&named, &tie->by_with, &tie->with, sizeof tie->with);
+        if (tie == NULL ? with.family != 0 : ip_compare(&tie->with, &with) != 0) {
+            return true;
         }
     }
-    QUEUE_FOR_EACH(struct vip_tie, tie, &groups->all, link) {
-        struct vip_tie *first = find_naming(&named, &tie->vip->address);
+    return false;
+}
 
-        if (first != NULL) {
-            join(first, tie);
+static struct ties read_ties(const struct vips *vips)
+{
+    struct tie *all;
+    size_t n = 0;
+
+    HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
+        n += read_with(vip).family != 0;
+    }
+    all = xcalloc(2 * n + 1, sizeof *all);
+    n = 0;
+    HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
+        const struct ip with = read_with(vip);
+
+        if (with.family != 0) {
+            all[n++] = (struct tie){
+                .address = vip->address, .with = with, .prefer = "", .project = "", .network = ""};
         }
     }
-    hash_table_close(&named);
+    return ties_connect(all, n);
 }
 
-void ties_gather(struct tie_groups *groups, tie_describer *describe)
+static size_t count_group(const struct ties *ties, const struct vip *vip)
 {
-    if (groups->n_tied > 0) {
-        gather(groups, describe);
+    const struct tie *tie = ties_find(ties, &vip->address);
+
+    return tie == NULL ? 1 : tie->first->n_group;
+}
+
+void ties_follow_records(struct vips *vips)
+{
+    struct vip_ties *ties = &vips->failovers->ties;
+    struct ties groups;
+
+    if (!have_ties_changed(&ties->groups, vips)) {
+        return;
+    }
+    groups = read_ties(vips);
+    HASH_TABLE_FOR_EACH(struct vip, vip, &vips->table, entry) {
+        if (vip->single_ports != NULL &&
+            count_group(&ties->groups, vip) != count_group(&groups, vip)) {
+            vips_mark(vip);
+        }
+    }
+    ties_close(ties);
+    ties->groups = groups;
+    ties->facts = xcalloc(groups.n + 1, sizeof *ties->facts);
+    ties->must_tell_faults |= ties->n_faulty > 0;
+}
+
+static void merge(struct tie_facts *group, struct tie_facts facts)
+{
+    group->is_tied = true;
+    group->is_refused |= facts.is_refused;
+    group->is_unfit |= facts.is_unfit;
+    group->is_taken |= facts.is_taken;
+    group->pulls |= facts.pulls;
+    group->pulls_in_doubt |= facts.pulls_in_doubt;
+    group->is_faulty |= facts.is_faulty;
+    group->would_stay |= facts.would_stay;
+    group->lacks_gateway |= facts.lacks_gateway;
+    group->offer = MAX(group->offer, facts.offer);
+    group->fails |= facts.fails;
+    group->loses_clients |= facts.loses_clients;
+    group->is_apart |= facts.is_apart;
+    group->is_with_holder |= facts.is_with_holder;
+    group->must_stay |= facts.must_stay;
+    group->has_preference |= facts.has_preference;
+    group->has_lower |= facts.has_lower;
+    group->awaits_move |= facts.awaits_move;
+}
+
+void ties_gather(const struct vips *vips, tie_describer *describe)
+{
+    const struct vip_ties *ties = &vips->failovers->ties;
+    const struct tie *all = ties->groups.all;
+
+    for (size_t i = 0; i < ties->groups.n; i++) {
+        ties->facts[i] = (struct tie_facts){0};
+    }
+    for (size_t i = 0; i < ties->groups.n; i++) {
+        const struct vip *vip = vips_find(vips, &all[i].address);
+
+        if (vip != NULL) {
+            merge(&ties->facts[all[i].first - all], describe(vip));
+        }
     }
 }
 
-struct tie_facts ties_get(struct vip_tie *tie, tie_describer *describe)
+struct tie_facts ties_get(const struct vip *vip, tie_describer *describe)
 {
-    return tie->groups->n_tied > 0 ? find_root(tie)->facts : describe(tie->vip);
+    const struct vip_ties *ties = &vip->vips->failovers->ties;
+    const struct tie *tie = ties_find(&ties->groups, &vip->address);
+
+    return tie != NULL ? ties->facts[tie->first - ties->groups.all] : describe(vip);
 }
 
-static void tell_fault(const struct vip_tie *tie, bool is_faulty)
+static void tell_fault(const struct vip *vip, bool is_faulty)
 {
-    const struct vips_options *options = tie->groups->options;
+    const struct vips_options *options = &vip->vips->options;
 
     if (options->on_fault != NULL) {
-        options->on_fault(options->data, &tie->vip->address, is_faulty);
+        options->on_fault(options->data, &vip->address, is_faulty);
     }
 }
 
-void ties_set_fault(struct vip_tie *tie, bool is_faulty)
+void ties_set_fault(const struct vip *vip, bool is_faulty)
 {
-    struct tie_groups *groups = tie->groups;
+    struct vip_ties *ties = &vip->vips->failovers->ties;
 
-    groups->must_tell_faults |= groups->n_tied > 0 && (groups->n_faulty > 0 || is_faulty);
-    groups->n_faulty = groups->n_faulty - tie->is_faulty + is_faulty;
-    tie->is_faulty = is_faulty;
-    if (groups->n_tied == 0) {
-        tell_fault(tie, is_faulty);
+    ties->must_tell_faults |= ties->groups.n > 0 && (ties->n_faulty > 0 || is_faulty);
+    ties->n_faulty = ties->n_faulty - vip->failover->is_faulty + is_faulty;
+    vip->failover->is_faulty = is_faulty;
+    if (ties->groups.n == 0) {
+        tell_fault(vip, is_faulty);
     }
 }
 
-void ties_clear_fault(const struct vip_tie *tie)
+void ties_clear_fault(const struct vip *vip)
 {
-    tell_fault(tie, false);
+    tell_fault(vip, false);
 }
 
-void ties_tell_faults(struct tie_groups *groups)
+static struct tie_facts describe_fault(const struct vip *vip)
 {
-    if (groups->must_tell_faults) {
-        groups->must_tell_faults = false;
-        gather(groups, NULL);
-        QUEUE_FOR_EACH(struct vip_tie, tie, &groups->all, link) {
-            tell_fault(tie, find_root(tie)->facts.is_faulty);
+    return (struct tie_facts){.is_faulty = vip->failover->is_faulty};
+}
+
+void ties_tell_faults(const struct vips *vips)
+{
+    if (vips->failovers->ties.must_tell_faults) {
+        vips->failovers->ties.must_tell_faults = false;
+        ties_gather(vips, describe_fault);
+        HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
+            tell_fault(vip, ties_get(vip, describe_fault).is_faulty);
         }
     }
 }

@@ -1,13 +1,14 @@
-/* ties.h - finds the groups of addresses that the key traffic.with ties together. A stand-in needs
- * the groups only while a holder is silent, so they are found anew each time. Runs on the loop. */
+/* ties.h - keeps the groups of addresses that the key traffic.with ties together, and merges the
+ * facts of each group. Runs on the loop. */
 #ifndef LBSTATE_TRAFFIC_TIES_H
 #define LBSTATE_TRAFFIC_TIES_H
 
+#include "rules/keys/ties.h"
 #include "traffic/control/failover/handover.h"
 
 /* Facts about one address. For a group, each is true if it holds for any of the addresses. */
 struct tie_facts {
-    bool is_tied;    /* The record has traffic.with. */
+    bool is_tied;    /* The address is in a group. ties_get() sets this. */
     bool is_refused; /* This node can't serve the address. */
     bool is_unfit;   /* This node is unfit for the address, for a reason other than its gateway. */
     bool lacks_gateway; /* This node is unfit for the address, because of its gateway. */
@@ -32,55 +33,37 @@ struct tie_facts {
     bool awaits_move;    /* This node has yielded the address, and expects the leader to move it. */
 };
 
-/* All ties of the node. */
-struct tie_groups {
-    size_t n_tied; /* Read-only. The VIPs whose records have traffic.with. */
+/* All ties of the node. A zeroed struct has none. */
+struct vip_ties {
+    struct ties groups; /* Read-only. It also has the named addresses that have no VIP. */
 
     /* Private. */
-    const struct vips_options *options;
-    struct queue all;
-    size_t n_faulty; /* The VIPs with a fault of their own. */
+    struct tie_facts *facts; /* Of each group, at the index of its first address. */
+    size_t n_faulty;         /* The VIPs with a fault of their own. */
     bool must_tell_faults;
-};
-
-/* The tie of one VIP. */
-struct vip_tie {
-    struct ip with; /* Read-only. The address in traffic.with. Its family is 0 if there is none. */
-
-    /* Private. */
-    bool is_faulty;
-    const struct vip *vip;
-    struct tie_groups *groups;
-    struct queue link;
-    struct tie_facts facts;
-    struct vip_tie *parent;
-    struct hash_entry by_with; /* Used only during ties_gather(). */
 };
 
 typedef struct tie_facts tie_describer(const struct vip *vip);
 
-/* OPTIONS, GROUPS and VIP are borrowed. */
-void tie_groups_init(struct tie_groups *groups, const struct vips_options *options);
-void ties_add(struct vip_tie *tie, struct tie_groups *groups, const struct vip *vip);
-void ties_remove(struct vip_tie *tie);
+void ties_close(struct vip_ties *ties);
 
-/* Ties the VIP to WITH, the address in its record's traffic.with, or unties it for NULL. */
-void ties_set(struct vip_tie *tie, const struct ip *with);
+/* Call it after a change of the catalog, before the marked VIPs are updated. Marks each VIP with
+ * single ports whose group has changed. */
+void ties_follow_records(struct vips *vips);
 
-/* Says whether the VIP itself has a fault. Call it in each update, after ties_set(). */
-void ties_set_fault(struct vip_tie *tie, bool is_faulty);
+/* Says whether VIP itself has a fault. Call it in each update. */
+void ties_set_fault(const struct vip *vip, bool is_faulty);
 
-/* Tells on_fault that the VIP has none. Call it when its record is gone, after its last update. */
-void ties_clear_fault(const struct vip_tie *tie);
+/* Tells on_fault that VIP has none. Call it when its record is gone, after its last update. */
+void ties_clear_fault(const struct vip *vip);
 
 /* Calls on_fault for each VIP, if a fault of some group may have changed. */
-void ties_tell_faults(struct tie_groups *groups);
+void ties_tell_faults(const struct vips *vips);
 
-/* Groups the VIPs by their ties, and merges for each group what DESCRIBE says of its VIPs. Does
- * nothing if no VIP is tied. */
-void ties_gather(struct tie_groups *groups, tie_describer *describe);
+/* Merges for each group what DESCRIBE says of its VIPs. */
+void ties_gather(const struct vips *vips, tie_describer *describe);
 
-/* Returns the facts of TIE's group. Valid after ties_gather(DESCRIBE), until a VIP changes. */
-struct tie_facts ties_get(struct vip_tie *tie, tie_describer *describe);
+/* Returns the facts of VIP's group, as of ties_gather(DESCRIBE), or those of VIP if it has none. */
+struct tie_facts ties_get(const struct vip *vip, tie_describer *describe);
 
 #endif

@@ -26,7 +26,6 @@ struct vip_failovers *vip_failovers_new(struct vips *vips)
     struct vip_failovers *all = xcalloc(1, sizeof *all);
 
     handovers_init(&all->handovers);
-    tie_groups_init(&all->ties, &vips->options);
     gateway_reach_init(&all->gateway_reach, vips);
     queue_init(&all->yielded);
     return all;
@@ -36,6 +35,7 @@ void vip_failovers_free(struct vip_failovers *all)
 {
     if (all != NULL) {
         liveness_close(&all->liveness);
+        ties_close(&all->ties);
         gateway_reach_close(&all->gateway_reach);
         free(all);
     }
@@ -49,8 +49,6 @@ void vip_failover_add(struct vip *vip)
     s->vip = vip;
     queue_init(&s->in_yielded);
     handover_init(&s->handover, &all->handovers, vip);
-    ties_add(&s->tie, &all->ties, vip);
-    gateway_reach_add(&s->gateway_user, &all->gateway_reach, vip);
     vip->failover = s;
 }
 
@@ -60,8 +58,7 @@ void vip_failover_remove(struct vip *vip)
 
     queue_remove(&s->in_yielded);
     handover_forget(&s->handover);
-    ties_remove(&s->tie);
-    gateway_reach_remove(&s->gateway_user);
+    gateway_reach_forget(vip);
     liveness_remove(&vip->vips->failovers->liveness, &s->monitored);
     free(s);
 }
@@ -326,7 +323,7 @@ static bool fails(const struct vip *vip)
 static enum handover_need get_need(const struct vip *vip)
 {
     enum handover_need need =
-        vip_is_answered(vip) && !vip->is_assigned && vip->vips->failovers->ties.n_tied > 0
+        vip_is_answered(vip) && !vip->is_assigned && vip->vips->failovers->ties.groups.n > 0
             ? vip->failover->group_need
             : NEED_NONE;
 
@@ -347,7 +344,7 @@ void vip_failover_judge_fitness(struct vip *vip, const struct catalog_record *re
         route == NULL ? NULL : link_find_place(vip->vips->link, &vip->address, route->parent);
     enum handover_need need;
 
-    gateway_reach_update(&vip->failover->gateway_user, record, route, interface);
+    gateway_reach_update(vip, record, route, interface);
     need = get_need(vip);
     handover_want(&vip->failover->handover,
                   interface == NULL || need == NEED_NONE ? 0 : interface->index,
@@ -382,7 +379,6 @@ static struct tie_facts describe(const struct vip *vip)
 {
     const struct liveness_group *group = vip->failover->monitored.group;
     struct tie_facts facts = {
-        .is_tied = vip->failover->tie.with.family != 0,
         .is_refused = vip->refusal != NULL,
         .is_unfit = findings_are_unfit_except(vip->findings, FINDING_ROUTER) ||
                     findings_are_unfit_except(vip->vips->findings, FINDING_ROUTER),
@@ -395,7 +391,7 @@ static struct tie_facts describe(const struct vip *vip)
     };
     struct silence silence;
 
-    if (vip->vips->failovers->ties.n_tied == 0 || group == NULL) {
+    if (vip->vips->failovers->ties.groups.n == 0 || group == NULL) {
         return facts;
     }
     if (vip_is_wanted(vip)) {
@@ -504,11 +500,11 @@ void vip_failover_grant(struct vips *vips)
         return;
     }
     all->has_offers = false;
-    ties_gather(&all->ties, describe);
+    ties_gather(vips, describe);
     for (const struct liveness_group *i = all->liveness.groups; i != NULL; i = i->next) {
         QUEUE_FOR_EACH(struct vip_failover, s, &i->addresses, monitored.in_group) {
             struct vip *vip = s->vip;
-            struct tie_facts facts = ties_get(&s->tie, describe);
+            struct tie_facts facts = ties_get(vip, describe);
 
             if (!vip_is_wanted(vip) && takes_over(vip, facts)) {
                 grant(vip, facts);
@@ -551,7 +547,7 @@ static void consider(struct vips *vips, const struct liveness_group *group,
 
     QUEUE_FOR_EACH(struct vip_failover, s, &group->addresses, monitored.in_group) {
         struct vip *vip = s->vip;
-        struct tie_facts facts = ties_get(&s->tie, describe);
+        struct tie_facts facts = ties_get(vip, describe);
 
         if (vip_stands_in(vip)) {
             if (line->is_split) {
@@ -604,7 +600,7 @@ static void follow_ties(const struct liveness_group *group, const struct silence
 
     QUEUE_FOR_EACH(struct vip_failover, s, &group->addresses, monitored.in_group) {
         struct vip *vip = s->vip;
-        struct tie_facts facts = ties_get(&s->tie, describe);
+        struct tie_facts facts = ties_get(vip, describe);
         enum handover_need need = NEED_NONE;
 
         if (vip_stands_in(vip)) {
@@ -639,10 +635,10 @@ static void consider_unlinked(struct vips *vips, const struct liveness_group *gr
     if (all->n_members != 2 || all->leaderless_us == 0 || group->n_taken == group->n_addresses) {
         return;
     }
-    ties_gather(&all->ties, describe);
+    ties_gather(vips, describe);
     QUEUE_FOR_EACH(struct vip_failover, s, &group->addresses, monitored.in_group) {
         struct vip *vip = s->vip;
-        const struct tie_facts facts = ties_get(&s->tie, describe);
+        const struct tie_facts facts = ties_get(vip, describe);
         const struct catalog_record *record = catalog_find(&vips->catalog, &vip->address, NULL);
         const uint64_t wait_ms = MAX(FAILOVER_UNLINKED_MS, record->failover_ms);
 
@@ -728,7 +724,7 @@ void vip_failover_take(struct vips *vips)
     }
     report_lacking_kernel(vips, lacking);
     if (has_work) {
-        ties_gather(&all->ties, describe);
+        ties_gather(vips, describe);
     }
     for (const struct liveness_group *i = all->liveness.groups; i != NULL && has_work;
          i = i->next) {
@@ -738,7 +734,7 @@ void vip_failover_take(struct vips *vips)
         if (needs_look(i, &silence)) {
             consider(vips, i, &silence);
         }
-        if (all->ties.n_tied > 0) {
+        if (all->ties.groups.n > 0) {
             follow_ties(i, &silence);
         }
     }
@@ -772,7 +768,7 @@ static bool has_unwilling_successor(const struct vip *vip)
  * a whole, so a move that one of its addresses awaits comes for all. Call ties_gather() first. */
 static bool takes_back(struct vip *vip, uint64_t waited_us)
 {
-    bool may_move = ties_get(&vip->failover->tie, describe).awaits_move;
+    bool may_move = ties_get(vip, describe).awaits_move;
     bool waits_in_vain = !may_move || has_unwilling_successor(vip);
 
     if (!liveness_is_member(vip->failover->successor)) {
@@ -793,7 +789,7 @@ void vip_failover_confirm(struct vips *vips, uint64_t until_us, bool was_confirm
     }
     all->n_yielded = n_yielded;
     if (n_yielded > 0) {
-        ties_gather(&all->ties, describe);
+        ties_gather(vips, describe);
     }
     QUEUE_FOR_EACH_SAFE(struct vip_failover, s, &all->yielded, in_yielded) {
         if (takes_back(s->vip, until_us - all->waits_since_us)) {

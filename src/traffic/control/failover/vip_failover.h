@@ -14,8 +14,8 @@ struct vip_failover {
     struct vip *vip;
     struct liveness_address monitored;
     struct handover handover;
-    struct vip_tie tie;
     struct gateway_user gateway_user;
+    bool is_faulty; /* For ties.c. */
     struct queue in_yielded;
 
     /* Set for an address that the previous daemon held. */
@@ -40,7 +40,7 @@ struct vip_failover {
 struct vip_failovers {
     struct liveness liveness;
     struct handovers handovers;
-    struct tie_groups ties;
+    struct vip_ties ties;
     struct gateway_reach gateway_reach;
     struct queue yielded; /* The struct vip_failover of each VIP with the state VIP_YIELDED. */
 

@@ -317,7 +317,7 @@ static void send_report(struct vip *vip, uint64_t now_us)
 static void advance_move(struct vip *vip, bool hears_daemon, uint64_t now_us)
 {
     struct reaction *reaction = vip->reaction;
-    const struct tie_facts group = ties_get(&vip->failover->tie, describe);
+    const struct tie_facts group = ties_get(vip, describe);
     const struct move_facts facts = {
         .own_id = vip->vips->member_id,
         .holder_id = find_record(vip)->holder,
@@ -412,7 +412,7 @@ void reactions_settle(struct vips *vips)
     vips->reactions->review_us = now_us + REVIEW_US;
     hears_daemon =
         segments_survey(link_get_segments(vips->link), vips->catalog.history).n_daemons > 0;
-    ties_gather(&vips->failovers->ties, describe);
+    ties_gather(vips, describe);
     QUEUE_FOR_EACH_SAFE(struct reaction, reaction, &vips->reactions->all, link) {
         struct vip *vip = reaction->vip;
         /* A node that no longer has the address doesn't probe, and has no clients to divert. */

@@ -138,7 +138,7 @@ static void review(struct vips *vips)
         gateway_reach_check_host(gateway_reach);
         vips_mark_all(vips);
     }
-    single_target_sync_prepare(vips);
+    ties_follow_records(vips);
     update_marked(vips);
     if (advertisement_review(vips)) {
         events_mark_bgp(vips);
@@ -176,7 +176,7 @@ int controller_settle(struct vips *vips, struct error *error)
     update_marked(vips);
     node_rules_end_moves(vips);
     update_marked(vips);
-    ties_tell_faults(&vips->failovers->ties);
+    ties_tell_faults(vips);
     offers_apply(vips->advertisements->offers);
     node_rules_commit(vips);
     log_answered(vips);

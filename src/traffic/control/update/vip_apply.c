@@ -186,7 +186,7 @@ static void update_fault(struct vip *vip, const struct vip_facts *facts)
                            (facts->refusal != NULL && facts->refusal_code != REFUSAL_CHECK) ||
                            (vip->floating != NULL && floats_has_fault(vip));
 
-    ties_set_fault(&vip->failover->tie, is_faulty && !facts->is_bgp);
+    ties_set_fault(vip, is_faulty && !facts->is_bgp);
 }
 
 /* Sets the findings that follow from the plan, and asks for a hand-over if the node is unfit. */

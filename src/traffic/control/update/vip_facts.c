@@ -1,4 +1,4 @@
-#include "traffic/control/update/vip_facts.h"
+#include "traffic/control/update/vip_phases.h"
 
 #include "rules/keys/mode.h"
 #include "traffic/control/failover/vip_failover.h"

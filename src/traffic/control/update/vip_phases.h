@@ -1,8 +1,58 @@
-/* vip_phases.h - the phases of vip_update.h. Only vip_update() calls them. */
+/* vip_phases.h - the steps of vip_update(), and the facts that they pass on. vip_facts.c finds the
+ * record and the interface of an address, and whether this node may serve it; it changes nothing. */
 #ifndef LBSTATE_TRAFFIC_VIP_PHASES_H
 #define LBSTATE_TRAFFIC_VIP_PHASES_H
 
-#include "traffic/control/update/vip_facts.h"
+#include "rules/traffic/refusal.h"
+#include "traffic/control/vip/vips.h"
+
+/* What one run of vip_update() knows about an address. */
+struct vip_facts {
+    const struct catalog_record *record; /* NULL: no served record has the address. */
+    const struct route *route;
+    bool is_assigned; /* The store names this node as the holder. */
+    /* The address is behind BGP: every node balances it, and no node answers ARP or NDP for it. */
+    bool is_bgp;
+    enum stage stage;
+    bool is_local;    /* Another program has the address on this node, and not only on loopback. */
+    bool has_rules;   /* The kernel should have rules for the address. */
+    bool is_floating; /* The address goes on an interface, and gets no balancing rules. */
+    bool is_valid;    /* The record is usable: the address gets rules, or is floating. */
+    bool has_interface;
+    const char *refusal; /* Why this node can't serve the address, or NULL. */
+    enum refusal_code refusal_code;
+
+    /* The update of the subjects adds these. */
+    bool is_mine; /* This node is the holder and hasn't yielded the address, or it stands in. */
+    bool is_held; /* The kernel should translate the packets for the address. */
+    bool is_probed;
+    bool awaits_flows;           /* Direct return waits for other nodes' flows (flow_sync.h). */
+    struct target_place *places; /* From target_places_find(). vip_update() frees them. */
+    struct node_facts node;      /* Only what that function sets. */
+};
+
+/* The result borrows from the catalog and the routes, until one of them changes. */
+struct vip_facts vip_facts_gather(const struct vip *vip);
+
+/* True: the record of VIP is staged, and leaves the address to another program. Call it after the
+ * update of the conflict check. */
+static inline bool vip_facts_give_way(const struct vip *vip, const struct vip_facts *facts)
+{
+    return facts->stage == STAGE_TRUE ||
+           (facts->stage == STAGE_YIELD && (facts->is_local || vip->conflict_check.has_conflict));
+}
+
+/* True: this node should probe the targets of VIP, which must have rules. While its interface is
+ * down, failed probes would count against the targets. Without BGP, the probes start only once the
+ * node answers for the address, unless it is staged. Call it once IS_HELD is set. */
+bool vip_facts_need_probes(const struct vip *vip, const struct vip_facts *facts);
+
+/* Returns a reason to refuse ADDRESS as a listen address if it belongs to this node, a member, the
+ * gateway or a BGP neighbour. Otherwise returns NULL. */
+const char *vip_facts_find_owner(const struct vips *vips, const struct ip *address,
+                                 const struct catalog_record *record);
+
+/* -- The phases of vip_update.h ----------------------------------------------- */
 
 /* Completes FACTS. VIP's plan stays that of the last update. */
 void vip_subjects_update(struct vip *vip, struct vip_facts *facts);

@@ -62,7 +62,6 @@ static void update_failover(struct vip *vip, struct vip_facts *facts)
                            !node_rules_have_failed(vip->vips->rules) &&
                            !vip_facts_give_way(vip, facts);
 
-    ties_set(&vip->failover->tie, facts->record == NULL ? NULL : &facts->record->with);
     vip_failover_follow(vip, facts->is_bgp ? NULL : facts->record,
                         facts->is_assigned && !facts->is_bgp, can_serve);
     lists->n_assigned = lists->n_assigned - vip->is_assigned + facts->is_assigned;
