@@ -317,7 +317,7 @@ static void serve(struct run *run)
     boot_check_start(&run->boot_check, &run->loop, run->vips.findings);
     floods_start(&run->floods, &run->loop, run->flow_reader);
     reconnect_watch_start(&run->reconnect_watch, run->flow_reader);
-    tenant_watch_start(&run->tenant_watch, run->flow_reader, &run->vips, run->vips.tenants);
+    tenant_watch_start(&run->tenant_watch, run->flow_reader, &run->vips);
     capacity_watch_start(&run->capacity_watch, run->flow_reader, &run->vips, &run->counters);
     share_watch_start(&run->share_watch, &run->loop, &run->vips);
     run->self_test = self_test_open(&run->loop, &run->vips, run->trials, &run->client_evidence,

@@ -1,5 +1,6 @@
-/* tenant_watch.h - counts the flows of each tenant, finds the tenants whose health probes are late,
- * and tells tenants.h. It also drives second_try_quota.h. Runs on the loop.
+/* tenant_watch.h - counts each tenant's flows, and its elements in the kernel's sets of the second
+ * try (waiting_targets.h), finds the tenants whose health probes are late, and tells tenants.h.
+ * Runs on the loop, and reads flows and sets in a thread of the flow reader.
  *
  * Flows are counted only while the conntrack table is over half full, or a tenant is over its
  * quota. Only assured flows count: the kernel evicts the others for new flows, and a flood of
@@ -10,17 +11,25 @@
 #ifndef LBSTATE_TRAFFIC_TENANT_WATCH_H
 #define LBSTATE_TRAFFIC_TENANT_WATCH_H
 
-#include "traffic/control/tenants/second_try_quota.h"
 #include "traffic/control/vip/vips.h"
 #include "traffic/dataplane/flows/flow_reader.h"
+#include "traffic/dataplane/nat/waiting_targets.h"
+
+/* Private. During a count, the worker thread owns the members. */
+struct second_try_count {
+    struct flow_reader_request request;
+    struct buffer
+        addresses;        /* Of struct counted: the tenants' listen and pool addresses, sorted. */
+    enum waiting_set set; /* The set that is being read. */
+    size_t n_used[WAITING_SETS][2]; /* All elements of each set, for IPv4 and IPv6. */
+};
 
 /* All members are private. */
 struct tenant_watch {
     const struct vips *vips;
-    struct tenants *tenants;
     struct flow_reader *reader;
     struct flow_poller poller;
-    struct second_try_quota second_try_quota;
+    struct second_try_count tries;
     size_t table_size;
     size_t alarming_flows; /* With this many flows in the table, the next count starts at once. */
     bool is_trimming;      /* REQUEST is the second pass of a count, which deletes flows. */
@@ -33,9 +42,8 @@ struct tenant_watch {
     size_t n_deleted;
 };
 
-/* Watches until READER has closed. WATCH must last as long. Borrows VIPS, and TENANTS, which is a
- * member of VIPS. */
+/* Watches until READER has closed. WATCH must last as long. Borrows VIPS. */
 void tenant_watch_start(struct tenant_watch *watch, struct flow_reader *reader,
-                        const struct vips *vips, struct tenants *tenants);
+                        const struct vips *vips);
 
 #endif
