@@ -1,10 +1,12 @@
 #include "traffic/control/health/reach.h"
 
+#include "base/xalloc.h"
 #include "rules/traffic/failover.h"
 #include "traffic/control/health/health_report.h"
 
 #include <netinet/in.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -17,7 +19,42 @@
 #define BARRED_US        UINT64_C(5000000)
 #define BARRED_STEPS_MAX 4
 
+/* A standby probe's timeout to connect. It ends before the kernel repeats the SYN: a repeated SYN
+ * might reach a target that has just recovered, and this node would wrongly seem better than the
+ * holder. */
+#define CONNECT_MS 1000
+
+/* The timeout to connect while the holder asks for a hand-over. It ends before the holder asks for
+ * its next address, which may share this target's probes and needs a new result. */
+#define ASKED_CONNECT_MS (FAILOVER_HANDOVER_GAP_MS * 4 / 5)
+
+/* The holder notices a target's recovery within this time, as its probe repeats the SYN by then. */
+#define HOLDER_DELAY_MS 4000
+
 #define NAME_SIZE 32
+
+/* Why the standby probe begins. If the holder is probing at the same time, one pass here shows that
+ * this node does better. Otherwise a pass may only mean that the target has recovered since the
+ * holder's last probe, so several passes are required. */
+enum standby_occasion {
+    STANDBY_STORED,      /* The store has had the holder's failures for a while. */
+    STANDBY_REPORTED,    /* The holder has just reported failures, and probes again now. */
+    STANDBY_ASKED,       /* The holder has just asked to hand over, and is probing, too. */
+    STANDBY_STILL_ASKED, /* The holder's request for a hand-over is still open, but not new. */
+};
+
+struct standby_target {
+    struct probe_subscriber subscriber;
+    bool was_stored_offline; /* The target's stored status was offline when last read. */
+};
+
+/* Probes the targets of an address that another node holds, to learn whether this node would do
+ * better. The probes come from the node's own address, and change no rule. */
+struct standby_probe {
+    struct prober *prober;
+    size_t n_targets;
+    struct standby_target targets[];
+};
 
 /* Counts the active targets of one port by their state. Each pointer to an address names the first
  * target with that fault, for the text of a finding. */
@@ -63,6 +100,13 @@ struct summary {
     struct port_state without_way_back;
     struct port_state unproven;
 };
+
+/* True: the target with the index CHECK passes the standby probe. For a target that has recovered,
+ * this stays false until the holder has had time to notice that, too, so the address stays put. */
+static bool standby_probe_reaches(const struct standby_probe *standby_probe, size_t check)
+{
+    return standby_probe->targets[check].subscriber.status == CHECK_ONLINE;
+}
 
 static void add_way(struct port_state *state, const struct ip *target, enum way way, bool is_proven)
 {
@@ -329,6 +373,94 @@ static void note_loss(struct reach *reach, const struct reach_facts *facts)
     }
 }
 
+static void on_probes_change(struct probe_subscriber *subscriber, const char *reason)
+{
+    const struct reach *reach = subscriber->data;
+
+    (void)reason;
+    reach->service_routes.on_changed(reach->service_routes.data);
+}
+
+/* Returns CHECK's settings for a standby probe. A target must pass so often that the holder notices
+ * its recovery first, even with the longest default interval. Otherwise the address would move. */
+static struct check_settings settings_of(const struct service *service,
+                                         const struct service_check *check, bool is_asked)
+{
+    struct check_settings settings = service->settings[check->settings];
+    uint32_t connect_ms = probe_connect_ms(&settings);
+
+    if (settings.has_default_interval) {
+        settings.interval_ms = CHECK_OVN_INTERVAL_MS;
+    }
+    settings.n_successes = 3 + (MIN(connect_ms, HOLDER_DELAY_MS) - 1) / settings.interval_ms;
+    settings.n_failures = 1;
+    settings.prompt_ms = 0; /* No extra probes while one waits: they'd see a recovery too early. */
+    settings.connect_ms = MIN(connect_ms, is_asked ? ASKED_CONNECT_MS : CONNECT_MS);
+    return settings;
+}
+
+/* Starts probing the targets of FACTS. Call health_note_stored() first. */
+static void start_standby_probe(struct reach *reach, const struct reach_facts *facts,
+                                enum standby_occasion occasion)
+{
+    const struct health *health = facts->health;
+    const struct service *service = health->service;
+    bool is_asked = occasion == STANDBY_ASKED || occasion == STANDBY_STILL_ASKED;
+    bool is_prompt = occasion == STANDBY_ASKED || occasion == STANDBY_REPORTED;
+    struct standby_probe *standby_probe =
+        xcalloc(1, sizeof *standby_probe + service->n_checks * sizeof *standby_probe->targets);
+
+    standby_probe->prober = facts->prober;
+    standby_probe->n_targets = service->n_checks;
+    for (size_t i = 0; i < service->n_checks; i++) {
+        struct probe_subscriber *subscriber = &standby_probe->targets[i].subscriber;
+        const struct service_check *check = &service->checks[i];
+        const struct check_settings settings = settings_of(service, check, is_asked);
+        bool is_stored_offline = health_is_stored_offline(health, i);
+
+        *subscriber = (struct probe_subscriber){
+            .data = reach,
+            .destination = health_get_destination(health),
+            .expects_answer = is_asked || condition_is_offline(health->conditions[i]),
+            .on_change = on_probes_change,
+        };
+        standby_probe->targets[i].was_stored_offline = is_stored_offline;
+        prober_add(facts->prober, subscriber, check,
+                   !is_prompt && (is_asked || is_stored_offline) ? CHECK_OFFLINE : CHECK_UNKNOWN,
+                   &settings);
+        if (is_asked) {
+            prober_hurry_one(subscriber);
+        }
+    }
+    reach->standby_probe = standby_probe;
+}
+
+static void standby_probe_free(struct standby_probe *standby_probe)
+{
+    for (size_t i = 0; standby_probe != NULL && i < standby_probe->n_targets; i++) {
+        prober_remove(standby_probe->prober, &standby_probe->targets[i].subscriber);
+    }
+    free(standby_probe);
+}
+
+/* Call it after each change of the stored health. False: a target that passes the standby probe has
+ * just gone offline in the store. Its passes may be outdated, so start a new standby probe. */
+static bool standby_probe_follow_store(struct standby_probe *standby_probe,
+                                       const struct health *health)
+{
+    bool is_current = true;
+
+    for (size_t i = 0; i < standby_probe->n_targets; i++) {
+        struct standby_target *target = &standby_probe->targets[i];
+        bool is_offline = health_is_stored_offline(health, i);
+
+        is_current &=
+            !(standby_probe_reaches(standby_probe, i) && is_offline && !target->was_stored_offline);
+        target->was_stored_offline = is_offline;
+    }
+    return is_current;
+}
+
 static void stop_standby_probe(struct reach *reach)
 {
     standby_probe_free(reach->standby_probe);
@@ -373,9 +505,7 @@ static void update_standby_probe(struct reach *reach, const struct reach_facts *
     reach->has_failed &= service->n_checks > 0;
     *summary = summarize(reach, facts->health, facts->plan);
     if (reach->standby_probe == NULL && needs_standby_probe(reach, facts, summary)) {
-        reach->standby_probe =
-            standby_probe_new(facts->prober, facts->health, occasion,
-                              reach->service_routes.on_changed, reach->service_routes.data);
+        start_standby_probe(reach, facts, occasion);
     }
     reach->were_ports_up = summary->down.n_active == 0;
     reach->was_asked = facts->is_asked_to_take_over;

@@ -5,7 +5,6 @@
 #define LBSTATE_TRAFFIC_REACH_H
 
 #include "traffic/control/health/health.h"
-#include "traffic/control/health/standby_probe.h"
 #include "traffic/control/health/target_routes.h"
 #include "traffic/model/findings/findings.h"
 

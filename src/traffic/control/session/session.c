@@ -13,6 +13,10 @@
 /* Short, so that a request that waits for a dead leader is soon repeated to the new one. */
 #define LEASE_TIMEOUT_MS LEASE_INTERVAL_MS
 
+/* How long to wait for a leader before reading the local replica; longer than an election. */
+#define LEADER_WAIT_US      UINT64_C(1000000)
+#define IDENTITY_TIMEOUT_MS 1000
+
 #define HEALTH_TIMEOUT_MS 5000
 #define HEALTH_PAUSE_MS   50 /* The pause between health reports, so that changes share a batch. */
 #define HEALTH_RETRY_MS   500
@@ -117,10 +121,15 @@ static void on_lease_done(void *data, const json_t *metadata)
 {
     struct session *session = data;
     uint64_t member_id = (uint64_t)json_integer_value(json_object_get(metadata, "member_id"));
+    bool is_refused = metadata == NULL && session->lease.status != 0;
 
     session->has_lease_failed = metadata == NULL;
-    own_copy_note_lease(&session->own_copy, metadata == NULL && session->lease.status != 0);
-    vip_failover_note_lease(session->vips, metadata == NULL && session->lease.status != 0);
+    if (!is_refused) {
+        session->copy_due_us = 0;
+    } else if (session->copy_due_us == 0) {
+        session->copy_due_us = clock_monotonic_us() + LEADER_WAIT_US;
+    }
+    vip_failover_note_lease(session->vips, is_refused);
     if (member_id == 0) {
         return;
     }
@@ -289,6 +298,75 @@ static int reload(struct session *session, struct error *error)
     return follower_open(&session->follower, &session->follower_options, error);
 }
 
+static void on_identity(void *data, const json_t *metadata)
+{
+    struct session *session = data;
+    uint64_t member_id = (uint64_t)json_integer_value(json_object_get(metadata, "member_id"));
+
+    if (member_id == 0) {
+        session->copy_due_us = 0;
+    } else if (session->vips->member_id == 0) {
+        session->vips->failovers->n_members =
+            (size_t)json_integer_value(json_object_get(metadata, "members"));
+        protected_addresses_read_members(session->vips->protected_addresses, metadata);
+        catalog_set_level(&session->vips->catalog,
+                          json_integer_value(json_object_get(metadata, "level")));
+        controller_set_member(session->vips, member_id);
+    }
+}
+
+static void on_copy_event(void *data, const struct lbstate_watch_event *event)
+{
+    struct session *session = data;
+
+    if (event->type != LBSTATE_WATCH_ALL || session->vips->catalog.is_loaded) {
+        return;
+    }
+    log_event(LOG_LEVEL_INFO, "store", "No leader answers; serving from this member's own copy",
+              LOG_INTEGER("revision", event->revision));
+    controller_recheck_health(session->vips);
+    catalog_apply(&session->vips->catalog, event);
+}
+
+/* Logs only at debug level, because on_loss() warns about lbstated. */
+static void on_copy_loss(void *data, const char *reason)
+{
+    (void)data;
+    log_event(LOG_LEVEL_DEBUG, "store", "Can't read this member's own copy",
+              LOG_TEXT("reason", reason));
+}
+
+/* Lets a node serve after a start without a leader. Once lbstated has refused leases for a second,
+ * reads the member id and the records from the local replica, unless they are known. These may be
+ * old, so the node asks the other daemons whether they have an address before it answers for it. */
+static int read_own_copy(struct session *session, struct error *error)
+{
+    const struct vips *vips = session->vips;
+    struct follower_options options = session->follower_options;
+    int rv = follower_check(&session->copy_follower, error);
+
+    /* Stop watching the replica once the records are loaded. They change only under a leader, and
+     * the main watch gets those changes. */
+    if (vips->catalog.is_loaded) {
+        follower_close(&session->copy_follower);
+    }
+    if (rv != ERROR_NONE || session->copy_due_us == 0 ||
+        clock_monotonic_us() < session->copy_due_us) {
+        return rv;
+    }
+    if (vips->member_id == 0 && !session->identity.is_busy) {
+        caller_send(&session->identity);
+    }
+    if (vips->member_id == 0 || vips->catalog.is_loaded || session->has_followed_copy) {
+        return ERROR_NONE;
+    }
+    session->has_followed_copy = true;
+    options.is_local = true;
+    options.on_event = on_copy_event;
+    options.on_loss = on_copy_loss;
+    return follower_open(&session->copy_follower, &options, error);
+}
+
 int session_advance(struct session *session, struct error *error)
 {
     uint64_t due_us = CLOCK_NEVER_US;
@@ -296,7 +374,7 @@ int session_advance(struct session *session, struct error *error)
     int rv = follower_check(&session->follower, error);
 
     rv = rv != ERROR_NONE ? rv : reload(session, error);
-    rv = rv != ERROR_NONE ? rv : own_copy_advance(&session->own_copy, error);
+    rv = rv != ERROR_NONE ? rv : read_own_copy(session, error);
     rv = rv != ERROR_NONE ? rv : controller_settle(session->vips, error);
     now_us = clock_monotonic_us();
     rv = rv != ERROR_NONE ? rv : confirm(session, now_us, error);
@@ -370,6 +448,14 @@ int session_open(struct session *session, uv_loop_t *loop, const char *socket, s
                                           .quiet_until_us = quiet_until_us,
                                           .data = session,
                                           .done = on_health_done};
+    const struct caller_options identity = {.loop = loop,
+                                            .socket = socket,
+                                            .method = "GET",
+                                            .path = "/internal/traffic/member",
+                                            .timeout_ms = IDENTITY_TIMEOUT_MS,
+                                            .quiet_until_us = CLOCK_NEVER_US,
+                                            .data = session,
+                                            .done = on_identity};
     int rv;
 
     *session =
@@ -379,7 +465,7 @@ int session_open(struct session *session, uv_loop_t *loop, const char *socket, s
     uv_timer_init(loop, &session->timer);
     rv = caller_open(&session->lease, &lease, error);
     rv = rv != ERROR_NONE ? rv : caller_open(&session->health, &health, error);
-    rv = rv != ERROR_NONE ? rv : own_copy_open(&session->own_copy, loop, socket, vips, error);
+    rv = rv != ERROR_NONE ? rv : caller_open(&session->identity, &identity, error);
     return rv != ERROR_NONE ? rv : follower_open(&session->follower, &follower, error);
 }
 
@@ -389,7 +475,8 @@ void session_close(struct session *session)
         return;
     }
     follower_close(&session->follower);
-    own_copy_close(&session->own_copy);
+    follower_close(&session->copy_follower);
+    caller_close(&session->identity);
     caller_close(&session->health);
     caller_close(&session->lease);
     json_decref(session->serving);

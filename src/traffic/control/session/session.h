@@ -3,7 +3,9 @@
 #ifndef LBSTATE_TRAFFIC_SESSION_H
 #define LBSTATE_TRAFFIC_SESSION_H
 
-#include "traffic/control/session/own_copy.h"
+#include "traffic/control/session/caller.h"
+#include "traffic/control/session/follower.h"
+#include "traffic/control/vip/vips.h"
 
 #define SESSION_LEASE_PATH "/internal/traffic/lease"
 
@@ -31,7 +33,12 @@ struct session {
     struct follower_options follower_options;
     int64_t revision;  /* The revision that the watch has reached. */
     uint64_t warns_us; /* From this time on, a loss of the watch is logged. */
-    struct own_copy own_copy;
+
+    /* For a start without a leader, from the local replica. */
+    uint64_t copy_due_us; /* When to read the replica. 0: lbstated hasn't refused the last lease. */
+    struct caller identity;
+    struct follower copy_follower;
+    bool has_followed_copy;
 
     struct caller lease;
     uint64_t lease_due_us;
