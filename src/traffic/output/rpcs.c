@@ -9,17 +9,20 @@
 #include "traffic/control/copies/copies.h"
 #include "traffic/control/session/reports.h"
 #include "traffic/control/vip/vip_rules.h"
+#include "traffic/dataplane/nat/nat.h"
+#include "traffic/dataplane/netlink/sets.h"
 #include "traffic/diagnosis/ondemand/ondemand_check.h"
 #include "traffic/output/host_counts.h"
 #include "traffic/output/listing.h"
 #include "traffic/output/tally.h"
-#include "traffic/output/target_figures.h"
 #include "traffic/probes/probe_timing.h"
 
+#include <assert.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* The limit of concurrent runs of `lb check`. Each takes up to ONDEMAND_PROBES_MAX descriptors. */
 #define ONDEMAND_CHECKS_MAX 8
@@ -28,6 +31,8 @@
 #define BACKENDS_SIZE_MAX (512 * 1024)
 #define CHECKS_SIZE_MAX   (768 * 1024)
 #define TARGETS_SIZE_MAX  (960 * 1024)
+
+#define ROW_SIZE_MIN 100 /* The least size of a checked target's row in the JSON. */
 
 struct rpc {
     struct rpcs *rpcs;
@@ -180,18 +185,121 @@ static void write_checks(struct json_writer *w, const struct prober *prober,
     json_write_array_end(w);
 }
 
-/* Writes "targets", or else "targets_unknown" with the reason, so that the RPC doesn't fail. */
+/* Reads N_RESETS from the kernel: for each health check, the connections that its target has
+ * refused. That blocks, so it skips targets that won't fit the answer. */
+static int read_resets(const struct service *service, uint64_t *n_resets, struct error *error)
+{
+    size_t n_left = TARGETS_SIZE_MAX / ROW_SIZE_MIN + 1;
+    struct mnl_socket *socket = NULL;
+    int code = nfnetlink_open(&socket, error);
+
+    for (size_t i = 0; i < service->n_ports; i++) {
+        const struct service_port *port = &service->ports[i];
+
+        if (port->protocol != IPPROTO_TCP || port->continues ||
+            !service_port_is_checked(service, port)) {
+            continue;
+        }
+        for (size_t k = 0; k < port->n_targets && n_left > 0 && code == ERROR_NONE; k++, n_left--) {
+            const uint32_t check = port->targets[k].check;
+            const struct element counter = nat_reset_counter(service, &service->checks[check]);
+
+            code = sets_read_counter(socket, &counter, &n_resets[check], error);
+        }
+    }
+    nfnetlink_close(socket);
+    return code;
+}
+
+static const char *name_result(enum probe_cause cause, const struct check_settings *settings)
+{
+    if (cause == CAUSE_NONE) {
+        return "passed";
+    }
+    return probe_cause_is_role(cause, settings) ? "other role" : "failed";
+}
+
+static void add_probes(struct rpc_target *row, const struct health *health, size_t check,
+                       const uint64_t *n_resets, uint64_t asked_ms)
+{
+    const struct service *service = health->service;
+    const struct probe_history history = health_get_history(health, check);
+
+    row->is_checked = true;
+    row->second_tries = (int64_t)(n_resets[check] + health_get_n_diverted(health, check));
+    row->failed_checks = history.n_failures;
+    row->is_probed = history.started_ms != 0;
+    row->last_probe =
+        name_result(history.cause, &service->settings[service->checks[check].settings]);
+    row->last_probe_age_ms = (int64_t)(asked_ms - MIN(asked_ms, history.started_ms));
+}
+
+static uint64_t get_weight(const struct plan *plan, const struct service_port *port,
+                           const struct target *target)
+{
+    return plan_is_in_use(plan, port, target) && plan_gets_clients(plan, target)
+               ? plan_weight(plan, target)
+               : 0;
+}
+
+static void write_port(struct rpc *rpc, const struct vip *vip, const struct catalog_record *record,
+                       const struct service_port *port, const uint64_t *n_resets)
+{
+    struct json_writer *w = &rpc->writer;
+    uint64_t sum = 0;
+
+    assert(vip->health->version == record->version);
+    for (size_t i = 0; i < port->n_targets; i++) {
+        sum += get_weight(vip->plan, port, &port->targets[i]);
+    }
+    for (size_t i = 0; i < port->n_targets && w->buffer->size < TARGETS_SIZE_MAX; i++) {
+        const struct target *target = &port->targets[i];
+        const uint64_t weight = get_weight(vip->plan, port, target);
+        /* A small share is rounded up to 1, so that 0 means no new connections. */
+        const uint64_t percent = weight == 0 ? 0 : MAX((100 * weight + sum / 2) / MAX(sum, 1), 1);
+        struct rpc_target row = {.protocol = ip_protocol_name(port->protocol),
+                                 .listen_port = port->first,
+                                 .backend = record->backends[target->backend].name,
+                                 .target_port = target->port != 0 ? target->port : port->first,
+                                 .share_percent = (int64_t)percent};
+
+        if (service_check_of(vip->health->service, target) != NULL) {
+            add_probes(&row, vip->health, target->check, n_resets, rpc->asked_ms);
+        }
+        rpc_target_to_json(w, &row);
+    }
+}
+
+/* Writes "targets", each target's share of connections, second tries and probes
+ * (doc/reference/load-balancers.md). Or else writes "targets_unknown" with the reason, so that the
+ * RPC doesn't fail. */
 static void write_targets(struct rpc *rpc, const struct vip *vip,
                           const struct catalog_record *record)
 {
+    const struct service *service;
+    uint64_t *n_resets;
     struct error error;
 
     if (vip->health == NULL || vip->health->version != record->version) {
         json_write_member(&rpc->writer, "targets_unknown", "It hasn't applied the record yet");
-    } else if (target_figures_write(&rpc->writer, vip->health, vip->plan, record, rpc->asked_ms,
-                                    TARGETS_SIZE_MAX, &error) != ERROR_NONE) {
-        json_write_member(&rpc->writer, "targets_unknown", error.message);
+        return;
     }
+    service = vip->health->service;
+    n_resets = xcalloc(service->n_checks, sizeof *n_resets);
+    if (service->n_checks > 0 && read_resets(service, n_resets, &error) != ERROR_NONE) {
+        json_write_member(&rpc->writer, "targets_unknown", error.message);
+    } else {
+        json_write_key(&rpc->writer, "targets");
+        json_write_array_begin(&rpc->writer);
+        /* The list stays empty for a forward, as its targets have no backend names. */
+        for (size_t i = 0; i < service->n_ports && record->n_backends > 0; i++) {
+            if (!service->ports[i].continues) {
+                write_port(rpc, vip, record, &service->ports[i], n_resets);
+            }
+        }
+        json_write_array_end(&rpc->writer);
+    }
+    free(n_resets);
 }
 
 static void answer_backends(struct rpc *rpc, const struct vips *vips, const struct counts *counts)
