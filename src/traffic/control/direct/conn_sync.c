@@ -373,15 +373,12 @@ static void finish(uv_work_t *work, int status)
     }
 }
 
-/* Gives the round the current services, sorted. False: out of memory. */
-static bool list_services(struct conn_sync *conn_sync)
+/* Gives the round the current services, sorted. */
+static void list_services(struct conn_sync *conn_sync)
 {
     struct round *round = &conn_sync->round;
-    struct audited **services = (void *)calloc(conn_sync->versions.n_entries, sizeof *services);
+    struct audited **services = (void *)xcalloc(conn_sync->versions.n_entries, sizeof *services);
 
-    if (services == NULL) {
-        return false;
-    }
     free((void *)round->services);
     round->services = services;
     round->n_services = 0;
@@ -392,7 +389,6 @@ static bool list_services(struct conn_sync *conn_sync)
     free_retired(conn_sync);
     round->has_new_services = true;
     conn_sync->has_new_services = false;
-    return true;
 }
 
 /* Runs instead of a round without DSR services. Forgets all connections, so peers get none. */
@@ -427,9 +423,11 @@ static void advance(struct conn_sync *conn_sync)
         conn_sync_count_waiting(conn_sync) == 0 && queue_empty(&conn_sync->questions)) {
         return;
     }
-    round->reads =
-        conn_sync->must_read && (!conn_sync->has_new_services || list_services(conn_sync));
+    round->reads = conn_sync->must_read;
     conn_sync->must_read = false;
+    if (round->reads && conn_sync->has_new_services) {
+        list_services(conn_sync);
+    }
     if (round->reads && !round->has_more) {
         /* This round is sure to find only the connections from before the previous round's
          * revision. Newer rules may still be loading, or older handshakes be unfinished. */
@@ -461,12 +459,9 @@ static void advance(struct conn_sync *conn_sync)
 int conn_sync_open(uv_loop_t *loop, struct vips *vips, struct conn_sync **ret_conn_sync,
                    struct error *error)
 {
-    struct conn_sync *conn_sync = calloc(1, sizeof *conn_sync);
+    struct conn_sync *conn_sync = xcalloc(1, sizeof *conn_sync);
     const struct forwarding_observer observer = {conn_sync, on_loading, on_loaded, on_direct_rules};
 
-    if (conn_sync == NULL) {
-        return error_no_memory(error);
-    }
     if (round_init(&conn_sync->round, forwarding_observe(vips->forwarding, &observer), error) !=
         ERROR_NONE) {
         forwarding_unobserve(vips->forwarding);

@@ -34,7 +34,7 @@ struct conn_sync_visitor {
     struct queue link; /* Private. */
 };
 
-/* Call it before the first controller_settle(). Borrows VIPS. ERROR_NO_MEMORY, or as round_init(). */
+/* Call it before the first controller_settle(). Borrows VIPS. Errors: as round_init(). */
 MUST_CHECK int conn_sync_open(uv_loop_t *loop, struct vips *vips, struct conn_sync **ret_conn_sync,
                               struct error *error);
 

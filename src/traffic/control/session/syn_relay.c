@@ -4,6 +4,7 @@
 #include "base/hash_table.h"
 #include "base/log.h"
 #include "base/thread.h"
+#include "base/xalloc.h"
 #include "traffic/dataplane/host/syn_pause.h"
 #include "traffic/dataplane/netlink/nflog.h"
 #include "traffic/link/frame_socket.h"
@@ -230,12 +231,9 @@ static void free_relay(struct syn_relay *relay)
 int syn_relay_start(const struct paused_address *addresses, size_t n_addresses,
                     struct syn_relay **ret_relay, struct error *error)
 {
-    struct syn_relay *relay = calloc(1, sizeof *relay + n_addresses * sizeof(struct destination));
+    struct syn_relay *relay = xcalloc(1, sizeof *relay + n_addresses * sizeof(struct destination));
     int rv;
 
-    if (relay == NULL) {
-        return error_no_memory(error);
-    }
     for (size_t i = 0; i < n_addresses; i++) {
         struct destination *destination = &relay->destinations[i];
 

@@ -355,10 +355,7 @@ static struct sync_peer *get_peer(struct sync_peers *peers, int64_t id)
     if (added != NULL) {
         return added;
     }
-    added = calloc(1, sizeof *added);
-    if (added == NULL) {
-        return NULL;
-    }
+    added = xcalloc(1, sizeof *added);
     options.path = added->path;
     options.data = added;
     if (caller_open(&added->caller, &options, &error) != ERROR_NONE) {
