@@ -403,11 +403,6 @@ void link_close(struct link *link, void (*closed)(void *data), void *data)
     }
 }
 
-void link_forget_routes(struct link *link)
-{
-    segments_clear_routes(&link->segments);
-}
-
 void link_set_extra_failover_ms(struct link *link, unsigned extra_failover_ms)
 {
     link->segments.extra_failover_ms = extra_failover_ms;
@@ -437,15 +432,14 @@ const char *link_find_excused_fault(const struct link *link, const struct ip *ad
 int link_check_route(struct link *link, const struct ip_subnet *route, const char *parent,
                      struct error *error)
 {
-    const char *name = parent == NULL ? "" : parent;
-    int code = link_check_interface(link, route, name, error);
+    int code = link_check_interface(link, route, parent, error);
     const struct interface *interface;
 
     if (code != ERROR_NONE) {
         return code;
     }
-    interface = interfaces_find(link->interfaces, route, name);
-    segments_add_route(&link->segments, interface, route, name);
+    interface = interfaces_find(link->interfaces, route, parent);
+    segments_add_route(&link->segments, interface, route, parent);
     if (segments_fault(&link->segments, interface->index) == SEGMENT_CUT_OFF) {
         return error_set(error, ERROR_UNAVAILABLE,
                          "The interface %s has a carrier, but is cut off from the other members: "
@@ -467,20 +461,10 @@ bool link_check_backends(struct link *link, int index)
     return is_cut_off;
 }
 
-void link_write_segments(const struct link *link, struct json_writer *w)
-{
-    segments_write(&link->segments, w);
-}
-
 void link_judge(struct link *link, const char *name, enum split_status verdict,
                 const struct ip *hint)
 {
     segments_judge(&link->segments, name, verdict, hint);
-}
-
-void link_expect_neighbour(struct link *link, int index, const struct ip *address)
-{
-    segments_expect(&link->segments, index, address);
 }
 
 int link_check_interface(const struct link *link, const struct ip_subnet *route, const char *parent,
@@ -610,19 +594,9 @@ bool link_request_handover(struct link *link, const struct ip *address, int inde
            send_private(link, interfaces_get(link->interfaces, index), frame);
 }
 
-void link_send_failure_report(struct link *link, const struct ip *address, int index,
-                              uint8_t protocol, uint16_t port)
+void link_send_report(struct link *link, int index, const struct frame *report)
 {
-    const struct frame frame = {
-        .kind = FRAME_FAILURE_REPORT, .address = *address, .protocol = protocol, .port = port};
-
-    send_private(link, get_ethernet(link, index), frame);
-}
-
-void link_send_report(struct link *link, const struct interface *interface,
-                      const struct frame *report)
-{
-    send_private(link, interface, *report);
+    send_private(link, get_ethernet(link, index), *report);
 }
 
 void link_send_single_target(struct link *link, const struct ip *address, int index,
@@ -659,11 +633,6 @@ void link_set_speaker(struct link *link, const struct speaker *speaker)
 void link_observe(struct link *link, struct pinged **pinged, const struct ping_order *order)
 {
     pings_set(&link->pings, link->interfaces, pinged, order);
-}
-
-void link_unobserve(struct pinged *pinged)
-{
-    pings_remove(pinged);
 }
 
 bool link_get_silence(const struct link *link, const struct pinged *pinged,

@@ -79,15 +79,14 @@ MUST_CHECK int link_open(const struct link_options *options, struct link **ret_l
                          struct error *error);
 void link_close(struct link *link, void (*closed)(void *data), void *data);
 
-/* In the functions below, PARENT is the name of an interface. If it is NULL, the interface is the
- * one that has an address in the same subnet. */
+/* In the functions below, PARENT is the name of an interface. If it is "", the interface is the
+ * one that has an address in the same subnet. With an ADDRESS, NULL means the same. */
 
 /* Checks that ROUTE has an interface that is up, has a carrier, forwards its family, and lacks the
- * fault SEGMENT_CUT_OFF. The node sends hellos there, until link_forget_routes(). The errors are
+ * fault SEGMENT_CUT_OFF. The node sends hellos there, until segments_clear_routes(). The errors are
  * those of interfaces_check(). */
 MUST_CHECK int link_check_route(struct link *link, const struct ip_subnet *route,
                                 const char *parent, struct error *error);
-void link_forget_routes(struct link *link);
 
 /* A lease lists the daemons that have answered a hello within FAILOVER_SILENT_MS plus this time. */
 void link_set_extra_failover_ms(struct link *link, unsigned extra_failover_ms);
@@ -97,7 +96,7 @@ void link_set_extra_failover_ms(struct link *link, unsigned extra_failover_ms);
 void link_excuse_forwarding(struct link *link, bool for_ipv4, bool for_ipv6);
 
 /* Returns a message if IP forwarding is off on the interface of ADDRESS, and the node accepts that
- * (link_excuse_forwarding()). Otherwise returns NULL. PARENT may be "". */
+ * (link_excuse_forwarding()). Otherwise returns NULL. */
 const char *link_find_excused_fault(const struct link *link, const struct ip *address,
                                     const char *parent);
 
@@ -119,33 +118,22 @@ struct segments *link_get_segments(struct link *link);
  * SEGMENT_CUT_OFF. */
 bool link_check_backends(struct link *link, int index);
 
-/* link_write_segments() writes whom this node hears on each link, as the array "links" of a lease.
- * link_judge() stores the leader's reply: whether the link with NAME works (segments_judge()). */
-void link_write_segments(const struct link *link, struct json_writer *w);
+/* Stores the leader's reply: whether the link with NAME works (segments_judge()). */
 void link_judge(struct link *link, const char *name, enum split_status verdict,
                 const struct ip *hint);
 
-/* Returns the working interface of ROUTE, or NULL. The result is valid until the loop goes on. */
-const struct interface *link_find_interface(const struct link *link, const struct ip_subnet *route,
-                                            const char *parent);
-
-/* As link_find_interface(), but for a single ADDRESS. A PARENT of "" means the same as NULL. */
+/* Returns the working interface of ADDRESS, or NULL. The result is valid until the loop goes on. */
 const struct interface *link_find_place(const struct link *link, const struct ip *address,
                                         const char *parent);
 
-/* See interfaces_locate() and interfaces_next(). The results are valid until the loop goes on. */
+/* See interfaces_locate(). The result is valid until the loop goes on. */
 const struct interface *link_locate(const struct link *link, const struct ip_subnet *subnet,
                                     const char *parent);
-const struct interface *link_next_interface(const struct link *link,
-                                            const struct interface *previous);
-
-/* Adds ADDRESS to the machines that are asked to test the link of INDEX (segments_expect()). */
-void link_expect_neighbour(struct link *link, int index, const struct ip *address);
 
 /* Returns the interface with INDEX, or NULL. The result is valid until the loop goes on. */
 const struct interface *link_get_interface(const struct link *link, int index);
 
-/* Returns this node's address on the link of ADDRESS (interfaces_find_own()). PARENT may be "". */
+/* Returns this node's address on the link of ADDRESS (interfaces_find_own()). */
 struct ip link_find_own_address(const struct link *link, const struct ip *address,
                                 const char *parent);
 
@@ -197,13 +185,8 @@ bool link_is_unverified(struct link *link, const struct ip *address);
 bool link_request_handover(struct link *link, const struct ip *address, int index,
                            bool needs_gateway);
 
-/* Sends a FRAME_FAILURE_REPORT on the interface with INDEX, if that exists and is Ethernet. */
-void link_send_failure_report(struct link *link, const struct ip *address, int index,
-                              uint8_t protocol, uint16_t port);
-
-/* Sends REPORT, a FRAME_ROUTER_REPORT or a FRAME_MOVE_REPORT. INTERFACE is Ethernet. */
-void link_send_report(struct link *link, const struct interface *interface,
-                      const struct frame *report);
+/* Sends REPORT, a FRAME_*_REPORT, on the interface with INDEX, if that exists and is Ethernet. */
+void link_send_report(struct link *link, int index, const struct frame *report);
 
 /* Sends a FRAME_SINGLE_TARGET on the interface with INDEX, if that exists and is Ethernet. */
 void link_send_single_target(struct link *link, const struct ip *address, int index,
@@ -225,11 +208,8 @@ static inline bool link_is_confirmed(const struct link *link)
 void link_set_speaker(struct link *link, const struct speaker *speaker);
 
 /* Pings ORDER's address regularly, to learn whether its holder is alive. *PINGED is NULL in the
- * first call, which sets it. Later calls update it from ORDER. The link owns *PINGED. */
+ * first call, which sets it. Later calls update it from ORDER. The link owns *PINGED, until pings_remove(). */
 void link_observe(struct link *link, struct pinged **pinged, const struct ping_order *order);
-
-/* Stops the pings, and frees PINGED, which may be NULL. */
-void link_unobserve(struct pinged *pinged);
 
 /* Gets for how long the pings have gone unanswered. Time in which the node couldn't send them
  * doesn't count. False: PINGED is NULL, or has no working interface. */

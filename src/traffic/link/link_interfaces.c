@@ -1,30 +1,18 @@
 /* The functions of link.h that only read the interfaces. */
 #include "traffic/link/link.h"
 
-const struct interface *link_find_interface(const struct link *link, const struct ip_subnet *route,
-                                            const char *parent)
-{
-    return interfaces_find(link_get_interfaces(link), route, parent == NULL ? "" : parent);
-}
-
 const struct interface *link_find_place(const struct link *link, const struct ip *address,
                                         const char *parent)
 {
     const struct ip_subnet host = ip_host_subnet(address);
 
-    return link_find_interface(link, &host, parent);
+    return interfaces_find(link_get_interfaces(link), &host, parent == NULL ? "" : parent);
 }
 
 const struct interface *link_locate(const struct link *link, const struct ip_subnet *subnet,
                                     const char *parent)
 {
     return interfaces_locate(link_get_interfaces(link), subnet, parent);
-}
-
-const struct interface *link_next_interface(const struct link *link,
-                                            const struct interface *previous)
-{
-    return interfaces_next(link_get_interfaces(link), previous);
 }
 
 const struct interface *link_get_interface(const struct link *link, int index)

@@ -50,14 +50,16 @@ struct silence {
 void pings_init(struct pings *pings);
 void pings_close(struct pings *pings);
 
-/* These implement link_observe(), link_unobserve(), link_get_silence() and link_get_heard_us().
+/* These implement link_observe(), link_get_silence() and link_get_heard_us().
  * pings_get_silence() returns false if the address has no working interface. */
 void pings_set(struct pings *pings, const struct interfaces *interfaces, struct pinged **pinged,
                const struct ping_order *order);
-void pings_remove(struct pinged *pinged);
 bool pings_get_silence(const struct pings *pings, const struct pinged *pinged,
                        struct silence *ret_silence);
 uint64_t pings_get_heard_us(const struct pings *pings, uint64_t member_id);
+
+/* Stops the pings, and frees PINGED, which may be NULL. */
+void pings_remove(struct pinged *pinged);
 
 /* Finds the interface of each address again. Call it after the interfaces have changed. */
 void pings_locate(struct pings *pings, const struct interfaces *interfaces);

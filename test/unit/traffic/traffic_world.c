@@ -194,15 +194,6 @@ int link_check_route(struct link *link, const struct ip_subnet *route, const cha
                            world.route_fault);
 }
 
-const struct interface *link_find_interface(const struct link *link, const struct ip_subnet *route,
-                                            const char *parent)
-{
-    (void)link;
-    (void)route;
-    (void)parent;
-    return NULL;
-}
-
 const struct interface *link_find_place(const struct link *link, const struct ip *address,
                                         const char *parent)
 {
@@ -218,13 +209,16 @@ const struct interface *link_find_place(const struct link *link, const struct ip
 const struct interface *link_locate(const struct link *link, const struct ip_subnet *subnet,
                                     const char *parent)
 {
-    return link_find_interface(link, subnet, parent);
+    (void)link;
+    (void)subnet;
+    (void)parent;
+    return NULL;
 }
 
-const struct interface *link_next_interface(const struct link *link,
-                                            const struct interface *previous)
+const struct interface *interfaces_next(const struct interfaces *interfaces,
+                                        const struct interface *previous)
 {
-    (void)link;
+    (void)interfaces;
     (void)previous;
     return NULL;
 }
@@ -361,14 +355,14 @@ int sockets_find_server(uint8_t protocol, const struct probe_target *target, boo
     return ERROR_NONE;
 }
 
-void link_forget_routes(struct link *link)
+void segments_clear_routes(struct segments *segments)
 {
-    (void)link;
+    (void)segments;
 }
 
-void link_write_segments(const struct link *link, struct json_writer *w)
+void segments_write(const struct segments *segments, struct json_writer *w)
 {
-    (void)link;
+    (void)segments;
     json_write_array_begin(w);
     json_write_array_end(w);
 }
@@ -505,11 +499,10 @@ void link_repeat(struct link *link, const struct ip *address)
     note("repeat", address, NULL);
 }
 
-void link_send_report(struct link *link, const struct interface *interface,
-                      const struct frame *report)
+void link_send_report(struct link *link, int index, const struct frame *report)
 {
     (void)link;
-    (void)interface;
+    (void)index;
     (void)report;
 }
 
@@ -563,7 +556,7 @@ void link_observe(struct link *link, struct pinged **pinged, const struct ping_o
                   order->restarts ? " anew" : "", order->is_next ? " next" : "");
 }
 
-void link_unobserve(struct pinged *pinged)
+void pings_remove(struct pinged *pinged)
 {
     if (pinged != NULL) {
         buffer_printf(&world.transcript, "observe %" PRIu64 " no more\n", pinged->member_id);

@@ -214,7 +214,7 @@ void liveness_settle(struct liveness *liveness, struct link *link)
         struct liveness_group *group = *at;
 
         if (group->n_addresses == 0) {
-            link_unobserve(group->pinged);
+            pings_remove(group->pinged);
             *at = group->next;
             free(group);
         } else {

@@ -104,7 +104,7 @@ void target_routes_expect_gateway(struct target_routes *target_routes, int famil
     struct hop hop = route_lookup_find_default(target_routes->route_lookup, family);
 
     if (hop.gateway.family != 0 && hop.interface.index == index) {
-        link_expect_neighbour(target_routes->link, (int)index, &hop.gateway);
+        segments_expect(link_get_segments(target_routes->link), (int)index, &hop.gateway);
     }
 }
 
@@ -118,7 +118,8 @@ static uint8_t find_way(struct target_routes *target_routes, const struct servic
         look_up(target_routes, target, &service->address, is_checked ? 0 : listen_interface);
 
     if (memo->way == WAY_USUAL && memo->interface == listen_interface) {
-        link_expect_neighbour(target_routes->link, (int)listen_interface, &memo->next_hop);
+        segments_expect(link_get_segments(target_routes->link), (int)listen_interface,
+                        &memo->next_hop);
     }
     if (service->is_direct && memo->way == WAY_USUAL && ip_compare(&memo->next_hop, target) != 0) {
         return WAY_ROUTED;

@@ -300,8 +300,8 @@ static void send_report(struct vip *vip, uint64_t now_us)
     vip->reaction->report_us =
         now_us + MAX(REPORT_GAP_US, vip->vips->reactions->n * REPORT_GAP_PER_ADDRESS_US);
     interface = link_find_place(vip->vips->link, &vip->address, route->parent);
-    if (interface != NULL && interface->is_ethernet) {
-        link_send_report(vip->vips->link, interface,
+    if (interface != NULL) {
+        link_send_report(vip->vips->link, interface->index,
                          &(struct frame){.kind = FRAME_MOVE_REPORT,
                                          .address = vip->address,
                                          .protocol = vip->reaction->protocol,

@@ -141,7 +141,7 @@ uint64_t reports_write_lease(const struct vips *vips, const char *phase, struct 
         write_staged(vips, &w);
     }
     json_write_key(&w, "links");
-    link_write_segments(vips->link, &w);
+    segments_write(link_get_segments(vips->link), &w);
     findings_write(vips->findings, &w);
     advertisement_write(vips, &w);
     json_write_integer_member(&w, "revision", vips->catalog.revision);

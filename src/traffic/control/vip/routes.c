@@ -91,7 +91,8 @@ static int check_bgp_route(const struct check *check, const struct route *route,
                          route->subnet.address.family);
     }
     for (size_t i = 0; (name = get_uplink(check->uplinks, route, i)) != NULL; i++) {
-        const struct interface *interface = link_find_interface(check->link, &route->subnet, name);
+        const struct interface *interface =
+            interfaces_find(link_get_interfaces(check->link), &route->subnet, name);
 
         if (interface == NULL) {
             continue;
@@ -153,7 +154,7 @@ static int check_whole_route(const struct check *check, const struct ip_subnet *
 int routes_check_link(struct link *link, const struct route *route, struct error *error)
 {
     return route->is_notify ? link_check_interface(link, &route->subnet, route->parent, error)
-                            : link_check_route(link, &route->subnet, route_parent(route), error);
+                            : link_check_route(link, &route->subnet, route->parent, error);
 }
 
 static void check_route(void *data, const struct route *route)
@@ -208,7 +209,7 @@ bool routes_check(struct routes *routes, const struct catalog *catalog, struct l
         .uplinks = routes->uplinks,
         .protected_addresses = protected_addresses};
 
-    link_forget_routes(link);
+    segments_clear_routes(link_get_segments(link));
     catalog_visit_routes(catalog, check_route, &check);
     routes_close(routes);
     *routes = check.after;
@@ -274,7 +275,7 @@ void routes_find_bridges(const struct routes *routes, const struct link *link, s
 
     HASH_TABLE_FOR_EACH(const struct checked_route, i, &routes->checked, entry) {
         for (size_t k = 0; (name = get_parent(routes->uplinks, &i->route, k)) != NULL; k++) {
-            bridges_add(out, link_find_interface(link, &i->route.subnet, name));
+            bridges_add(out, interfaces_find(link_get_interfaces(link), &i->route.subnet, name));
         }
     }
 }
@@ -298,7 +299,7 @@ void routes_find_entrances(const struct routes *routes, const struct link *link,
     const struct interface *interface = NULL;
 
     routes_find_parents(routes, link, out);
-    while ((interface = link_next_interface(link, interface)) != NULL) {
+    while ((interface = interfaces_next(link_get_interfaces(link), interface)) != NULL) {
         if (entrances_may_be_uplink(interface)) {
             entrances_add(out, interface);
         }

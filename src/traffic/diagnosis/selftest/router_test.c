@@ -344,6 +344,6 @@ bool router_test_report(const struct client_sources *clients, const struct vip *
     if (front == NULL || !front->is_ethernet || vip->is_bgp) {
         return passes;
     }
-    link_send_report(vip->vips->link, front, &frame);
+    link_send_report(vip->vips->link, front->index, &frame);
     return true;
 }

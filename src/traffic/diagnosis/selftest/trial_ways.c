@@ -102,18 +102,18 @@ enum trial_obstacle trial_ways_find(const struct vip *vip, unsigned turn, struct
 
 void trial_ways_report_failure(const struct vip *vip, uint8_t protocol, uint16_t port)
 {
+    const struct frame report = {
+        .kind = FRAME_FAILURE_REPORT, .address = vip->address, .protocol = protocol, .port = port};
     struct uplink_router routers[UPLINK_ROUTERS_MAX];
     struct link *link = vip->vips->link;
     size_t n = vip->is_bgp ? list_routers(vip, routers) : 0;
 
     if (vip->failover->monitored.group != NULL) {
-        link_send_failure_report(link, &vip->address, vip->failover->monitored.group->key.interface,
-                                 protocol, port);
+        link_send_report(link, vip->failover->monitored.group->key.interface, &report);
     }
     for (size_t i = 0; i < n; i++) {
         if (i == 0 || routers[i].interface != routers[i - 1].interface) {
-            link_send_failure_report(link, &vip->address, (int)routers[i].interface, protocol,
-                                     port);
+            link_send_report(link, (int)routers[i].interface, &report);
         }
     }
 }

@@ -17,16 +17,22 @@ static struct interface interfaces[END] = {
 static struct findings *findings;
 static struct arena arena;
 
-const struct interface *link_get_interface(const struct link *link, int index)
+const struct interfaces *link_get_interfaces(const struct link *link)
 {
     (void)link;
+    return NULL;
+}
+
+const struct interface *interfaces_get(const struct interfaces *all, int index)
+{
+    (void)all;
     return index >= ETH0 && index < END ? &interfaces[index] : NULL;
 }
 
-const struct interface *link_next_interface(const struct link *link,
-                                            const struct interface *previous)
+const struct interface *interfaces_next(const struct interfaces *all,
+                                        const struct interface *previous)
 {
-    return link_get_interface(link, previous == NULL ? ETH0 : previous->index + 1);
+    return interfaces_get(all, previous == NULL ? ETH0 : previous->index + 1);
 }
 
 /* Returns the cause of the warning for a network on PARENT, or "". */

@@ -92,7 +92,7 @@ bool segments_is_isolated(const struct segments *segments, int interface)
     return false;
 }
 
-void link_expect_neighbour(struct link *link, int index, const struct ip *address)
+void segments_expect(struct segments *segments, int index, const struct ip *address)
 {
 }
 

@@ -126,7 +126,9 @@ static const char *check(const struct node *node, const char *route, const char 
     struct ip_subnet subnet;
 
     assert_true(ip_subnet_parse(route, &subnet));
-    return link_check_route(node->link, &subnet, parent, &error) == 0 ? "" : error.message;
+    return link_check_route(node->link, &subnet, parent == NULL ? "" : parent, &error) == 0
+               ? ""
+               : error.message;
 }
 
 static bool works(const struct node *node)
@@ -460,7 +462,7 @@ static void counts_only_real_silence(void **state)
 
     b.machine.is_frozen = false;
     WIRE_WAIT(silence_ms(&a, 4) == 0 && silence_ms(&a, 6) == 0);
-    link_unobserve(a.pinged[6]);
+    pings_remove(a.pinged[6]);
     assert_int_equal(link_get_heard_us(a.link, 6), 0);
     wire_do(&lan, "ip link set pa down");
     WIRE_WAIT(!link_get_silence(a.link, a.pinged[4], &silence));
