@@ -1,7 +1,6 @@
 #include "traffic/dataplane/samples/transfers.h"
 
 #include "traffic/dataplane/direct/direct.h"
-#include "traffic/dataplane/netlink/nflog.h"
 #include "traffic/dataplane/netlink/sets.h"
 #include "traffic/net/ip_packet.h"
 
@@ -15,11 +14,6 @@
 #include <string.h>
 
 static_assert(TRANSFER_SEGMENTS_MAX < TRANSFERS_LOGGED_MAX, "The rules must log enough");
-
-int transfers_listen(struct mnl_socket **ret_socket, struct error *error)
-{
-    return nflog_listen(TRANSFERS_GROUP, ret_socket, error);
-}
 
 bool transfers_parse(const struct nlmsghdr *message, struct followed_segment *ret_followed)
 {

@@ -39,10 +39,7 @@ struct followed_segment {
     struct transfer_segment segment;
 };
 
-/* Opens the NFLOG socket. ERROR_FORBIDDEN may mean that another program has TRANSFERS_GROUP. */
-MUST_CHECK int transfers_listen(struct mnl_socket **ret_socket, struct error *error);
-
-/* Parses a MESSAGE from the socket of transfers_listen(). Returns false if it has no segment. */
+/* Parses a MESSAGE from the NFLOG group TRANSFERS_GROUP. Returns false if it has no segment. */
 bool transfers_parse(const struct nlmsghdr *message, struct followed_segment *ret_followed);
 
 /* Gets the backend to which the kernel translates a flow. ERROR_NOT_FOUND: there is no flow. */

@@ -186,7 +186,7 @@ void transfer_watch_start(struct transfer_watch *watch, uv_loop_t *loop, const s
 
     *watch = (struct transfer_watch){0};
     rv = nfnetlink_open(&watch->socket, &error);
-    rv = rv != ERROR_NONE ? rv : transfers_listen(&watch->listener, &error);
+    rv = rv != ERROR_NONE ? rv : nflog_listen(TRANSFERS_GROUP, &watch->listener, &error);
     if (rv == ERROR_NONE &&
         uv_poll_init(loop, &watch->poll, mnl_socket_get_fd(watch->listener)) != 0) {
         rv = error_set(&error, ERROR_IO, "The loop can't watch a netlink socket");
