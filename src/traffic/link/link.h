@@ -80,7 +80,7 @@ MUST_CHECK int link_open(const struct link_options *options, struct link **ret_l
 void link_close(struct link *link, void (*closed)(void *data), void *data);
 
 /* In the functions below, PARENT is the name of an interface. If it is "", the interface is the
- * one that has an address in the same subnet. With an ADDRESS, NULL means the same. */
+ * one that has an address in the same subnet. */
 
 /* Checks that ROUTE has an interface that is up, has a carrier, forwards its family, and lacks the
  * fault SEGMENT_CUT_OFF. The node sends hellos there, until segments_clear_routes(). The errors are

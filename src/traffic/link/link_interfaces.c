@@ -6,7 +6,7 @@ const struct interface *link_find_place(const struct link *link, const struct ip
 {
     const struct ip_subnet host = ip_host_subnet(address);
 
-    return interfaces_find(link_get_interfaces(link), &host, parent == NULL ? "" : parent);
+    return interfaces_find(link_get_interfaces(link), &host, parent);
 }
 
 const struct interface *link_locate(const struct link *link, const struct ip_subnet *subnet,

@@ -21,7 +21,7 @@ struct pinged;
 struct ping_order {
     uint64_t member_id; /* The expected holder. Above INT64_MAX: unknown, so any may answer. */
     struct ip address;
-    const char *parent; /* The name of the interface. NULL: chosen by subnet. */
+    const char *parent; /* The name of the interface. "": chosen by subnet. */
     bool is_quick;      /* Ping every PINGS_QUICK_MS, if at most one node would stand in earlier. */
     bool is_taken;      /* This node stands in for some of the member's addresses. */
     bool restarts;      /* Reset the measured silence: the member has just claimed the address. */

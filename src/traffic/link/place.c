@@ -4,7 +4,7 @@
 
 void place_set_parent(struct place *place, const char *parent)
 {
-    snprintf(place->parent, sizeof place->parent, "%s", parent == NULL ? "" : parent);
+    snprintf(place->parent, sizeof place->parent, "%s", parent);
 }
 
 bool place_locate(struct place *place, const struct interfaces *interfaces)

@@ -22,7 +22,7 @@ struct outlet {
                  bool is_paced);
 };
 
-/* Sets the interface's name. With NULL, the interface in the address's subnet is used. */
+/* Sets the interface's name. With "", the interface in the address's subnet is used. */
 void place_set_parent(struct place *place, const char *parent);
 
 /* Finds the interface. To be called after each change of the place or of INTERFACES. True: the

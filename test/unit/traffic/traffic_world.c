@@ -374,7 +374,7 @@ void link_start_acd(struct link *link, const struct ip *address, const char *par
         return;
     }
     world.is_blocked = is_new;
-    note(is_new ? "try" : "guard", address, parent);
+    note(is_new ? "try" : "guard", address, parent[0] == '\0' ? NULL : parent);
 }
 
 void link_set_acd_terms(struct link *link, const struct ip *address, struct acd_terms terms)
@@ -473,16 +473,16 @@ void link_hold(struct link *link, const struct ip *address, const char *parent,
 
     (void)link;
     if (held != NULL && held->is_stand_in == terms.is_stand_in &&
-        strcmp(held->parent, parent == NULL ? "" : parent) == 0) {
+        strcmp(held->parent, parent) == 0) {
         return;
     }
     held = held != NULL ? held : find_held(&(struct ip){0});
     assert_non_null(held);
     *held = (struct held){.address = *address, .is_stand_in = terms.is_stand_in};
-    snprintf(held->parent, sizeof held->parent, "%s", parent == NULL ? "" : parent);
+    snprintf(held->parent, sizeof held->parent, "%s", parent);
     buffer_append_string(&world.transcript, terms.is_urgent ? "at once " : "");
     buffer_append_string(&world.transcript, terms.is_pulled ? "pulled " : "");
-    note(terms.is_stand_in ? "stand in" : "answer", address, parent);
+    note(terms.is_stand_in ? "stand in" : "answer", address, parent[0] == '\0' ? NULL : parent);
 }
 
 void link_release(struct link *link, const struct ip *address)
@@ -540,8 +540,8 @@ void link_observe(struct link *link, struct pinged **pinged, const struct ping_o
     if (*pinged == NULL) {
         *pinged = malloc(sizeof **pinged);
         assert_non_null(*pinged);
-        **pinged =
-            (struct pinged){world.pinged, order->member_id, order->parent != NULL, order->is_taken};
+        **pinged = (struct pinged){world.pinged, order->member_id, order->parent[0] != '\0',
+                                   order->is_taken};
         world.pinged = *pinged;
     }
     world.pings_all = order->is_taken;

@@ -27,7 +27,7 @@ static void answer(struct vip *vip, const struct route *route)
     if (vip->failover->is_handed_over) {
         terms.predecessor = vip->failover->handover.requester;
     }
-    link_hold(vips->link, &vip->address, route_parent(route), terms);
+    link_hold(vips->link, &vip->address, route->parent, terms);
     enter_answering(vip, link_is_unverified(vips->link, &vip->address));
 }
 

@@ -185,7 +185,7 @@ static void observe(struct liveness_group *group, struct link *link)
     const struct route *first = &facts->route;
     const struct ping_order order = {.member_id = group->key.member_id,
                                      .address = first->subnet.address,
-                                     .parent = route_parent(first),
+                                     .parent = first->parent,
                                      .is_quick = group->n_quick > 0,
                                      .is_taken = group->n_taken > 0,
                                      .restarts = group->restarts,

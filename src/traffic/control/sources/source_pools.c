@@ -170,11 +170,11 @@ static void claim(struct pool_address *source, const struct source_pool_facts *f
     struct link *link = vip->vips->link;
     struct link_report report;
 
-    link_start_acd(link, &source->address, route_parent(route), true);
+    link_start_acd(link, &source->address, route->parent, true);
     link_inspect(link, &source->address, &report);
     if (report.is_free && report.conflict[0] == '\0' && report.interface[0] != '\0') {
         link_hold(
-            link, &source->address, route_parent(route),
+            link, &source->address, route->parent,
             (struct claim_terms){.is_stand_in = !vip->is_assigned, .is_pulled = facts->is_pulled});
         source->state = SOURCE_CLAIMED;
         return;
@@ -438,8 +438,8 @@ void source_pools_resume(struct vip *vip, const struct route *route)
         return;
     }
     QUEUE_FOR_EACH(struct pool_address, source, &vip->source_pool->addresses, link) {
-        link_start_acd(vip->vips->link, &source->address, route_parent(route), false);
-        link_hold(vip->vips->link, &source->address, route_parent(route),
+        link_start_acd(vip->vips->link, &source->address, route->parent, false);
+        link_hold(vip->vips->link, &source->address, route->parent,
                   (struct claim_terms){.is_announced = true});
         source->state = SOURCE_CLAIMED;
     }

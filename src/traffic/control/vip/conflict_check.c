@@ -87,7 +87,7 @@ void conflict_check_update(struct conflict_check *check, struct link *link,
         }
     } else {
         if (!check->has_acd || strcmp(check->parent, route->parent) != 0) {
-            link_start_acd(link, address, route_parent(route),
+            link_start_acd(link, address, route->parent,
                            check->terms.gives_way || !was_served(check, link));
         }
         link_set_acd_terms(link, address, check->terms);

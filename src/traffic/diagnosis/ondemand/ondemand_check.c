@@ -338,7 +338,7 @@ int ondemand_check_start(const struct ondemand_check_options *options,
     }
     e->lookup = (struct lookup){.data = e, .done = on_looked_up, .only_locates = e->is_bgp};
     link_look_up(vips->link, &e->lookup, &options->address,
-                 route == NULL ? NULL : route_parent(routes_resolve(&vips->routes, route)));
+                 route == NULL ? "" : routes_resolve(&vips->routes, route)->parent);
     if (vip != NULL && record != NULL) {
         start_probes(e, vip, record);
     }

@@ -112,7 +112,7 @@ static bool seems_own_address(const struct vip *vip)
     const struct route *route = NULL;
 
     catalog_find(&vip->vips->catalog, &vip->address, &route);
-    return vip->conflict_check.terms.is_local && route != NULL && route_parent(route) == NULL &&
+    return vip->conflict_check.terms.is_local && route != NULL && route->parent[0] == '\0' &&
            !interfaces_have_other_around(link_get_interfaces(vip->vips->link), &vip->address);
 }
 

@@ -568,7 +568,7 @@ static void test_link(struct self_test *test, uint64_t now_us)
         link->is_looking = true;
         link->lookup = (struct lookup){.data = test, .done = on_looked_up, .is_routine = true};
         link_look_up(test->vips->link, &link->lookup, &link->address,
-                     route_parent(&subject.vip->failover->monitored.facts.route));
+                     subject.vip->failover->monitored.facts.route.parent);
     }
 }
 

@@ -93,9 +93,4 @@ void catalog_visit_routes(const struct catalog *catalog,
  * or 0. The result changes only with ROUTES_CHANGED. */
 unsigned catalog_get_extra_failover_ms(const struct catalog *catalog);
 
-static inline const char *route_parent(const struct route *route)
-{
-    return route->parent[0] == '\0' ? NULL : route->parent;
-}
-
 #endif

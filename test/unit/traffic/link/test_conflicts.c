@@ -81,8 +81,8 @@ static void probes_cope_with_a_dead_link(void **state)
 
     (void)state;
     conflicts.outlet.send = send_only_ipv4;
-    conflicts_add(&conflicts, interfaces, &both[1], NULL, true, now_us);
-    conflicts_add(&conflicts, interfaces, &both[0], NULL, true, now_us);
+    conflicts_add(&conflicts, interfaces, &both[1], "", true, now_us);
+    conflicts_add(&conflicts, interfaces, &both[0], "", true, now_us);
     blocked = conflicts_find(&conflicts, &both[0]);
     answer.interface = blocked->place.interface->index;
     answer.frame.sender = (struct mac){{2, 0, 0, 0, 0, 1}};
@@ -120,7 +120,7 @@ static uint64_t measure_release_ms(bool has_daemon, unsigned n_answers)
 
     conflicts.outlet.send = send_only_ipv4;
     conflicts.confirmed_until_us = CLOCK_NEVER_US;
-    conflicts_add(&conflicts, interfaces, &route.address, NULL, true, now_us);
+    conflicts_add(&conflicts, interfaces, &route.address, "", true, now_us);
     blocked = conflicts_find(&conflicts, &route.address);
     answer.interface = blocked->place.interface->index;
     segments_add_route(&segments, blocked->place.interface, &route, "");
@@ -144,7 +144,7 @@ static const struct acd *add_giving_way(void)
 
     conflicts.outlet.send = send_only_ipv4;
     conflicts.confirmed_until_us = CLOCK_NEVER_US;
-    conflicts_add(&conflicts, interfaces, &address, NULL, true, now_us);
+    conflicts_add(&conflicts, interfaces, &address, "", true, now_us);
     conflicts_set_terms(&conflicts, &address, (struct acd_terms){.gives_way = true}, now_us);
     run_until(now_us + 3 * TURN_US);
     assert_true(conflicts_find(&conflicts, &address)->is_free);
@@ -228,7 +228,7 @@ static void addresses_that_awaited_the_link_dont_await_the_pace(void **state)
 
     (void)state;
     conflicts.outlet.send = refuse_paced_probes;
-    conflicts_add(&conflicts, interfaces, &route.address, NULL, true, now_us);
+    conflicts_add(&conflicts, interfaces, &route.address, "", true, now_us);
     waiting = conflicts_find(&conflicts, &route.address);
     segments_add_route(&segments, waiting->place.interface, &route, "");
     segments_hear(&segments, waiting->place.interface, &heard, &conflicts.outlet);
@@ -268,7 +268,7 @@ static void conflicts_end_although_the_pace_is_used_up(void **state)
     conflicts.confirmed_until_us = CLOCK_NEVER_US;
     for (size_t i = 0; i < 3; i++) {
         assert_true(ip_next(&answer.frame.address, &answer.frame.address));
-        conflicts_add(&conflicts, interfaces, &answer.frame.address, NULL, true, now_us);
+        conflicts_add(&conflicts, interfaces, &answer.frame.address, "", true, now_us);
         blocked[i] = conflicts_find(&conflicts, &answer.frame.address);
         answer.interface = blocked[i]->place.interface->index;
         conflicts_hear(&conflicts, &answer, false, now_us);
@@ -341,7 +341,7 @@ static void probe_many_beside_requests_on(const char *name, enum knowledge knowl
         }
     }
     for (unsigned i = 0; i < N_MANY; i++) {
-        conflicts_add(&conflicts, interfaces, &address, NULL, true, now_us);
+        conflicts_add(&conflicts, interfaces, &address, "", true, now_us);
         last = conflicts_find(&conflicts, &address);
         assert_true(ip_next(&address, &address));
     }

@@ -126,14 +126,12 @@ static const char *check(const struct node *node, const char *route, const char 
     struct ip_subnet subnet;
 
     assert_true(ip_subnet_parse(route, &subnet));
-    return link_check_route(node->link, &subnet, parent == NULL ? "" : parent, &error) == 0
-               ? ""
-               : error.message;
+    return link_check_route(node->link, &subnet, parent, &error) == 0 ? "" : error.message;
 }
 
 static bool works(const struct node *node)
 {
-    return check(node, IPV4 "/28", NULL)[0] == '\0' && check(node, IPV6 "/124", NULL)[0] == '\0';
+    return check(node, IPV4 "/28", "")[0] == '\0' && check(node, IPV6 "/124", "")[0] == '\0';
 }
 
 static void on_announcing(void *data, const struct ip *address)
@@ -200,13 +198,14 @@ static void hold(const struct node *node, bool is_confirmed)
     const struct ip both[] = {wire_ip(IPV4), wire_ip(IPV6)};
 
     link_confirm(node->link, is_confirmed ? CLOCK_NEVER_US : 0);
-    link_hold(node->link, &both[0], NULL, (struct claim_terms){0});
-    link_hold(node->link, &both[1], NULL, (struct claim_terms){0});
+    link_hold(node->link, &both[0], "", (struct claim_terms){0});
+    link_hold(node->link, &both[1], "", (struct claim_terms){0});
 }
 
 static void observe(struct node *node, uint64_t member_id, const char *text)
 {
-    const struct ping_order order = {.member_id = member_id, .address = wire_ip(text)};
+    const struct ping_order order = {
+        .member_id = member_id, .address = wire_ip(text), .parent = ""};
 
     link_observe(node->link, &node->pinged[member_id], &order);
 }
@@ -260,8 +259,8 @@ static void says_what_a_route_lacks(void **state)
     assert_true(link_is_own_address(a.link, &own));
     assert_false(link_is_own_address(a.link, &other));
     assert_string_equal(check(&a, "192.0.2.0/28", "eth0"), "");
-    assert_non_null(strstr(check(&a, "192.0.2.0/28", NULL), "contains 192.0.2.0/28"));
-    assert_non_null(strstr(check(&a, "198.18.0.0/15", NULL), "contains 198.18.0.0/15"));
+    assert_non_null(strstr(check(&a, "192.0.2.0/28", ""), "contains 192.0.2.0/28"));
+    assert_non_null(strstr(check(&a, "198.18.0.0/15", ""), "contains 198.18.0.0/15"));
     assert_string_equal(check(&a, IPV4 "/28", "eth1"), "There is no interface eth1");
     assert_non_null(strstr(check(&a, IPV4 "/28", "enx00e04c680001.5"), "unset its vlan"));
     assert_non_null(strstr(check(&a, IPV4 "/28", "lo"), "not an Ethernet interface"));
@@ -269,14 +268,14 @@ static void says_what_a_route_lacks(void **state)
     wire_do(&a.machine,
             "cd /proc/sys/net;"
             "echo 0 | tee ipv6/conf/all/forwarding ipv4/conf/eth0/forwarding >/dev/null");
-    WIRE_WAIT(strstr(check(&a, IPV4 "/28", NULL), "eth0 does not forward IPv4") != NULL);
-    WIRE_WAIT(strstr(check(&a, IPV6 "/124", NULL), "eth0 does not forward IPv6") != NULL);
+    WIRE_WAIT(strstr(check(&a, IPV4 "/28", ""), "eth0 does not forward IPv4") != NULL);
+    WIRE_WAIT(strstr(check(&a, IPV6 "/124", ""), "eth0 does not forward IPv6") != NULL);
     a.n_changes = 0;
     wire_do(&lan, "ip link set pa down");
-    WIRE_WAIT(strstr(check(&a, IPV4 "/28", NULL), "eth0 has no carrier") != NULL);
+    WIRE_WAIT(strstr(check(&a, IPV4 "/28", ""), "eth0 has no carrier") != NULL);
     assert_true(a.n_changes > 0);
     wire_do(&a.machine, "ip link set eth0 down");
-    WIRE_WAIT(strstr(check(&a, IPV4 "/28", NULL), "eth0 is down") != NULL);
+    WIRE_WAIT(strstr(check(&a, IPV4 "/28", ""), "eth0 is down") != NULL);
 }
 
 static void answers_a_real_neighbour(void **state)
@@ -442,10 +441,12 @@ static void counts_only_real_silence(void **state)
     wire_run_for(0);
     a.n_pings_to_all = 0;
     link_observe(a.link, &a.pinged[4],
-                 &(struct ping_order){.member_id = 4, .address = wire_ip(IPV6), .is_next = true});
+                 &(struct ping_order){
+                     .member_id = 4, .address = wire_ip(IPV6), .parent = "", .is_next = true});
     wire_run_for(300);
     link_observe(a.link, &a.pinged[4],
-                 &(struct ping_order){.member_id = 4, .address = wire_ip(IPV4), .is_next = true});
+                 &(struct ping_order){
+                     .member_id = 4, .address = wire_ip(IPV4), .parent = "", .is_next = true});
     assert_int_equal(a.n_pings_to_all, 0);
 
     b.machine.is_frozen = true;
@@ -478,7 +479,7 @@ static struct lookup look_up(const struct node *node, const char *text)
     const struct ip address = wire_ip(text);
     struct lookup lookup = {.done = on_looked_up};
 
-    link_look_up(node->link, &lookup, &address, NULL);
+    link_look_up(node->link, &lookup, &address, "");
     WIRE_WAIT(lookup.done == NULL);
     return lookup;
 }
@@ -506,7 +507,7 @@ static void acd(const struct node *node, const char *text, bool is_new)
 {
     const struct ip address = wire_ip(text);
 
-    link_start_acd(node->link, &address, NULL, is_new);
+    link_start_acd(node->link, &address, "", is_new);
 }
 
 static bool reports(const struct node *node, const char *text, bool is_free, const char *conflict)
@@ -618,7 +619,8 @@ static void hears_a_holder_that_gets_only_public_pings(void **state)
 /* Only a ping to all makes such a holder announce its addresses, to which the stand-in yields. */
 static void a_stand_in_pings_all_for_a_holder_without_private_frames(void **state)
 {
-    const struct ping_order order = {.member_id = 4, .address = wire_ip(IPV4), .is_taken = true};
+    const struct ping_order order = {
+        .member_id = 4, .address = wire_ip(IPV4), .parent = "", .is_taken = true};
 
     (void)state;
     n_public_pings = n_public_pings_to_all = 0;
@@ -644,7 +646,7 @@ static void a_holder_with_another_history_has_newer_records(void **state)
     (void)state;
     link_set_speaker(a.link, &(struct speaker){.history = 1, .member_id = 1, .revision = 9});
     link_set_speaker(b.link, &(struct speaker){.history = 2, .member_id = 4, .revision = 1});
-    assert_string_equal(check(&a, IPV4 "/32", NULL), "");
+    assert_string_equal(check(&a, IPV4 "/32", ""), "");
     hold(&b, true);
     observe(&a, 4, IPV4);
     WIRE_WAIT(is_behind());
@@ -659,7 +661,7 @@ static void announces_thousands_of_addresses(void **state)
     (void)state;
     link_confirm(a.link, CLOCK_NEVER_US);
     for (unsigned i = 0; i < 2 * N_MANY; i++) {
-        link_hold(a.link, &both[i % 2], NULL, (struct claim_terms){0});
+        link_hold(a.link, &both[i % 2], "", (struct claim_terms){0});
         assert_true(ip_next(&both[i % 2], &both[i % 2]));
     }
     WIRE_WAIT(n_announced == 2 * N_MANY);
