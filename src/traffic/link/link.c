@@ -373,18 +373,13 @@ int link_open(const struct link_options *options, struct link **ret_link, struct
 static void on_handle_closed(uv_handle_t *handle)
 {
     struct link *link = handle->data;
-    void (*closed)(void *data) = link->closed;
-    void *data = link->closed_data;
 
     if (--link->n_handles == 0) {
         link_free(link);
-        if (closed != NULL) {
-            closed(data);
-        }
     }
 }
 
-void link_close(struct link *link, void (*closed)(void *data), void *data)
+void link_close(struct link *link)
 {
     uv_handle_t *handles[] = {
         (uv_handle_t *)&link->reload_timer,     (uv_handle_t *)&link->burst_timer,
@@ -394,8 +389,6 @@ void link_close(struct link *link, void (*closed)(void *data), void *data)
     };
 
     link->is_closing = true;
-    link->closed = closed;
-    link->closed_data = data;
     for (size_t i = 0; i < sizeof handles / sizeof *handles; i++) {
         if (handles[i]->data != NULL) {
             uv_close(handles[i], on_handle_closed);
@@ -459,12 +452,6 @@ bool link_check_backends(struct link *link, int index)
         segments_add_backends(&link->segments, interface, subnet);
     }
     return is_cut_off;
-}
-
-void link_judge(struct link *link, const char *name, enum split_status verdict,
-                const struct ip *hint)
-{
-    segments_judge(&link->segments, name, verdict, hint);
 }
 
 int link_check_interface(const struct link *link, const struct ip_subnet *route, const char *parent,

@@ -77,7 +77,9 @@ struct link_report {
 /* Opens the sockets. ERROR_FORBIDDEN: no CAP_NET_RAW. ERROR_IO, ERROR_NO_MEMORY: a call failed. */
 MUST_CHECK int link_open(const struct link_options *options, struct link **ret_link,
                          struct error *error);
-void link_close(struct link *link, void (*closed)(void *data), void *data);
+
+/* The loop must run afterwards, to free the memory. */
+void link_close(struct link *link);
 
 /* In the functions below, PARENT is the name of an interface. If it is "", the interface is the
  * one that has an address in the same subnet. */
@@ -117,10 +119,6 @@ struct segments *link_get_segments(struct link *link);
 /* Starts hellos on the interface with INDEX, which leads to backends. True: its link has the fault
  * SEGMENT_CUT_OFF. */
 bool link_check_backends(struct link *link, int index);
-
-/* Stores the leader's reply: whether the link with NAME works (segments_judge()). */
-void link_judge(struct link *link, const char *name, enum split_status verdict,
-                const struct ip *hint);
 
 /* Returns the working interface of ADDRESS, or NULL. The result is valid until the loop goes on. */
 const struct interface *link_find_place(const struct link *link, const struct ip *address,

@@ -40,8 +40,6 @@ struct link {
     unsigned n_handles;
 
     bool is_closing;
-    void (*closed)(void *data);
-    void *closed_data;
 };
 
 /* Limits the rate of warnings, because any host or a broken interface could cause one per frame. */

@@ -372,13 +372,11 @@ static void start_check(struct rpc *rpc, enum ondemand_check_kind kind)
                                                    .writer = &rpc->writer,
                                                    .data = rpc,
                                                    .done = on_checked};
-    struct error error;
 
     if (rpcs->n_checks == ONDEMAND_CHECKS_MAX) {
         refuse(rpc, RPC_CODE_BUSY, "Its lbtrafficd runs too many checks");
-    } else if (ondemand_check_start(&options, &rpc->ondemand_check, &error) != ERROR_NONE) {
-        refuse(rpc, RPC_CODE_BUSY, error.message);
     } else {
+        rpc->ondemand_check = ondemand_check_start(&options);
         rpcs->n_checks++;
         queue_push(&rpcs->examined, &rpc->link);
     }

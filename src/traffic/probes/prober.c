@@ -10,8 +10,6 @@
 struct prober {
     struct probe_scheduler scheduler; /* First, so that on_closed() can cast its pointer. */
     struct hash_table probes;         /* Each struct probe, by its struct probe_key. */
-    void (*closed)(void *data);
-    void *closed_data;
 };
 
 uint32_t prober_get_interval_ms(const struct prober *prober, const struct check_settings *settings)
@@ -172,21 +170,12 @@ struct prober *prober_open(uv_loop_t *loop)
 
 static void on_closed(struct probe_scheduler *scheduler)
 {
-    struct prober *prober = (struct prober *)scheduler;
-    void (*closed)(void *data) = prober->closed;
-    void *data = prober->closed_data;
-
-    free(prober);
-    if (closed != NULL) {
-        closed(data);
-    }
+    free((struct prober *)scheduler);
 }
 
-void prober_close(struct prober *prober, void (*closed)(void *data), void *data)
+void prober_close(struct prober *prober)
 {
     assert(prober->probes.n_entries == 0);
-    prober->closed = closed;
-    prober->closed_data = data;
     hash_table_close(&prober->probes);
     probe_scheduler_close(&prober->scheduler, on_closed);
 }

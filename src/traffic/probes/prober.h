@@ -19,8 +19,8 @@ struct prober;
 
 struct prober *prober_open(uv_loop_t *loop);
 
-/* Frees PROBER, which must have no subscribers, and then calls CLOSED, which may be NULL. */
-void prober_close(struct prober *prober, void (*closed)(void *data), void *data);
+/* PROBER must have no subscribers. The loop must run afterwards, to free the memory. */
+void prober_close(struct prober *prober);
 
 /* True: the listen address ADDRESS may be a source of probes. False: the node has
  * PROBER_SOURCES_MAX other sources, or TENANT has used up its quota (usage_counts_bound()). */

@@ -228,11 +228,10 @@ int forwarding_open(const struct forwarding_options *options, struct forwarding 
     return ERROR_NONE;
 }
 
-void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data), void *data)
+void forwarding_close(struct forwarding *forwarding)
 {
     (void)forwarding;
     wakeup_cancel(&own()->commit);
-    closed(data);
 }
 
 void forwarding_set(struct forwarding *forwarding, const struct plan *plan)

@@ -296,17 +296,11 @@ static void open_module(void)
     assert_int_equal(forwarding_open(&options, &fixture.forwarding, &error), ERROR_NONE);
 }
 
-static void on_closed(void *data)
-{
-    (void)data;
-    fixture.forwarding = NULL;
-}
-
 static void close_module(void)
 {
-    forwarding_close(fixture.forwarding, on_closed, NULL);
-    uv_run(&fixture.loop, UV_RUN_DEFAULT);
-    assert_null(fixture.forwarding);
+    forwarding_close(fixture.forwarding);
+    fixture.forwarding = NULL;
+    assert_int_equal(uv_run(&fixture.loop, UV_RUN_DEFAULT), 0);
 }
 
 /* The state is the family. */

@@ -65,10 +65,9 @@ void forwarding_distrust_adopted(struct forwarding *forwarding)
     (void)forwarding;
 }
 
-void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data), void *data)
+void forwarding_close(struct forwarding *forwarding)
 {
     (void)forwarding;
-    closed(data);
 }
 
 /* The line has a character for each check: unknown, online or offline. */
@@ -171,7 +170,7 @@ int link_open(const struct link_options *options, struct link **ret_link, struct
     return ERROR_NONE;
 }
 
-void link_close(struct link *link, void (*closed)(void *data), void *data)
+void link_close(struct link *link)
 {
     (void)link;
     while (world.pinged != NULL) {
@@ -180,7 +179,6 @@ void link_close(struct link *link, void (*closed)(void *data), void *data)
         world.pinged = pinged->next;
         free(pinged);
     }
-    closed(data);
 }
 
 int link_check_route(struct link *link, const struct ip_subnet *route, const char *parent,
@@ -578,11 +576,10 @@ struct prober *prober_open(uv_loop_t *loop)
     return (void *)&world;
 }
 
-void prober_close(struct prober *prober, void (*closed)(void *data), void *data)
+void prober_close(struct prober *prober)
 {
     (void)prober;
     assert_true(queue_empty(&world.subscribers));
-    closed(data);
 }
 
 bool prober_takes_source(const struct prober *prober, uint64_t tenant, const struct ip *address)

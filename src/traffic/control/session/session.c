@@ -82,9 +82,9 @@ static void take_verdicts(struct link *link, const json_t *verdicts)
         struct ip address;
 
         if (name != NULL) {
-            link_judge(link, name,
-                       split_status_parse(json_string_value(json_object_get(item, "verdict"))),
-                       hint != NULL && ip_parse(hint, &address) ? &address : NULL);
+            segments_judge(link_get_segments(link), name,
+                           split_status_parse(json_string_value(json_object_get(item, "verdict"))),
+                           hint != NULL && ip_parse(hint, &address) ? &address : NULL);
         }
     }
 }

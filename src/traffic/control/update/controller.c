@@ -270,12 +270,6 @@ int controller_open(struct vips *vips, uv_loop_t *loop, const struct host_view *
     return rv;
 }
 
-/* Nothing to do: each module frees itself while the loop runs to its end. */
-static void on_closed(void *data)
-{
-    (void)data;
-}
-
 void controller_part(struct vips *vips)
 {
     if (vips->link == NULL) {
@@ -302,13 +296,13 @@ void controller_close(struct vips *vips)
     target_routes_close(vips->target_routes);
     second_try_close(vips->second_try);
     if (vips->prober != NULL) {
-        prober_close(vips->prober, on_closed, NULL);
+        prober_close(vips->prober);
     }
     if (vips->link != NULL) {
-        link_close(vips->link, on_closed, NULL);
+        link_close(vips->link);
     }
     if (vips->forwarding != NULL) {
-        forwarding_close(vips->forwarding, on_closed, NULL);
+        forwarding_close(vips->forwarding);
     }
 }
 

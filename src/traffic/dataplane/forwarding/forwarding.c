@@ -81,8 +81,6 @@ struct forwarding {
 
     bool is_closing;
     unsigned n_open; /* The handles and requests, and FLOW_READER: all must end first. */
-    void (*closed)(void *data);
-    void *closed_data;
 };
 
 static void start_job(struct forwarding *forwarding);
@@ -102,14 +100,9 @@ static void destroy(struct forwarding *forwarding)
 static void release(void *data)
 {
     struct forwarding *forwarding = data;
-    void (*closed)(void *data) = forwarding->closed;
-    void *closed_data = forwarding->closed_data;
 
     if (--forwarding->n_open == 0) {
         destroy(forwarding);
-        if (closed != NULL) {
-            closed(closed_data);
-        }
     }
 }
 
@@ -349,11 +342,9 @@ void forwarding_distrust_adopted(struct forwarding *forwarding)
     forwarding->trusts_adopted = false;
 }
 
-void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data), void *data)
+void forwarding_close(struct forwarding *forwarding)
 {
     forwarding->is_closing = true;
-    forwarding->closed = closed;
-    forwarding->closed_data = data;
     uv_close((uv_handle_t *)&forwarding->timer, on_handle_closed);
     uv_close((uv_handle_t *)&forwarding->events, on_handle_closed);
     flow_reader_close(forwarding->flow_reader, release, forwarding);

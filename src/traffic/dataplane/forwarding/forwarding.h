@@ -73,9 +73,9 @@ const struct timeouts *forwarding_get_timeouts(const struct forwarding *forwardi
  * ends that within RULESET_ALIVE_S. Call it when another machine has one of the addresses. */
 void forwarding_distrust_adopted(struct forwarding *forwarding);
 
-/* Closes FORWARDING, and later calls CLOSED, but no other callback. The rules stay in the kernel;
+/* No callback follows, and the loop frees FORWARDING later. The rules stay in the kernel;
  * the IPsec policies of barriers.h are removed. */
-void forwarding_close(struct forwarding *forwarding, void (*closed)(void *data), void *data);
+void forwarding_close(struct forwarding *forwarding);
 
 /* These functions queue a change for the next commit. The module takes a reference to PLAN. Only
  * held addresses are translated. A new address isn't held, and one without a plan can't be held. */

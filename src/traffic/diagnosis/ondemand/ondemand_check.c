@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/free_on_close.h"
+#include "base/xalloc.h"
 #include "entity/rpc_body.mapper.h"
 #include "traffic/control/bgp/advertisement.h"
 #include "traffic/control/failover/vip_failover.h"
@@ -300,19 +301,15 @@ static void start_probes(struct ondemand_check *e, const struct vip *vip,
     }
 }
 
-int ondemand_check_start(const struct ondemand_check_options *options,
-                         struct ondemand_check **ret_ondemand_check, struct error *error)
+struct ondemand_check *ondemand_check_start(const struct ondemand_check_options *options)
 {
     const struct vips *vips = options->vips;
     const struct vip *vip = vips_find(vips, &options->address);
     const struct route *route;
     const struct catalog_record *record = catalog_find(&vips->catalog, &options->address, &route);
-    struct ondemand_check *e = calloc(1, sizeof *e);
+    struct ondemand_check *e = xcalloc(1, sizeof *e);
     const char *remedy;
 
-    if (e == NULL) {
-        return error_no_memory(error);
-    }
     e->options = *options;
     e->revision = record == NULL ? 0 : record->revision;
     e->is_bgp = vip != NULL && vip->is_bgp;
@@ -342,8 +339,7 @@ int ondemand_check_start(const struct ondemand_check_options *options,
     if (vip != NULL && record != NULL) {
         start_probes(e, vip, record);
     }
-    *ret_ondemand_check = e;
-    return ERROR_NONE;
+    return e;
 }
 
 void ondemand_check_cancel(struct ondemand_check *ondemand_check)

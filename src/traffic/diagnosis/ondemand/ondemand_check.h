@@ -31,10 +31,8 @@ struct ondemand_check_options {
     void (*done)(void *data);
 };
 
-/* Starts a check. OPTIONS is copied, and what it points to is borrowed. ERROR_NO_MEMORY. */
-MUST_CHECK int ondemand_check_start(const struct ondemand_check_options *options,
-                                    struct ondemand_check **ret_ondemand_check,
-                                    struct error *error);
+/* Starts a check. OPTIONS is copied, and what it points to is borrowed. */
+struct ondemand_check *ondemand_check_start(const struct ondemand_check_options *options);
 
 /* Ends a running check without calling its DONE. The loop frees the memory later. */
 void ondemand_check_cancel(struct ondemand_check *ondemand_check);

@@ -146,7 +146,7 @@ static int tear_down(void **state)
     service_unref(record.service);
     findings_free(of);
     findings_free(host);
-    prober_close(facts.prober, ignore, NULL);
+    prober_close(facts.prober);
     buffer_close(&world.transcript);
     return 0;
 }

@@ -183,8 +183,8 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     (void)state;
-    link_close(a.link, NULL, NULL);
-    link_close(b.link, NULL, NULL);
+    link_close(a.link);
+    link_close(b.link);
     for (size_t i = 0; i < N_PACKET_SOCKETS; i++) {
         uv_close((uv_handle_t *)&sniffers[i], NULL);
         close(sniffer_fds[i]);

@@ -203,7 +203,7 @@ int tear_down(void **state)
 {
     (void)state;
     remove_all();
-    prober_close(prober, NULL, NULL);
+    prober_close(prober);
     uv_walk(&peer.loop, stop_serving, NULL);
     close(mute_fds[0]);
     close(mute_fds[1]);
