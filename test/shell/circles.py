@@ -1,6 +1,6 @@
 """The files of a folder of src/ must not call each other in a circle, and a subfolder may include
-only the neighbours that its README names. In lbtrafficd, no include goes upwards, and each member of
-struct vip and struct vips is written only by the folders that its comment names.
+only the neighbours that its README names. In lbtrafficd, no include goes upwards, and each member
+of struct vip and struct vips is written only by the folders that its comment names.
 
 Run it in a build folder. A file calls another one if its object needs a symbol of the other's."""
 import collections

@@ -1,4 +1,4 @@
-"""Which flows src/traffic/dataplane/flows/flow_hints.h names, with a daemon's rules in the real kernel."""
+"""Which flows flow_hints.h names, with a daemon's rules in the real kernel."""
 import collections
 import contextlib
 import re

@@ -362,7 +362,7 @@ int link_open(const struct link_options *options, struct link **ret_link, struct
         code = start_poll(link, &link->polls[i], link->fds[i], on_frames, error);
     }
     if (code != ERROR_NONE) {
-        link_close(link, NULL, NULL);
+        link_close(link);
         return code;
     }
     uv_timer_start(&link->turn_timer, on_tick, PINGS_INTERVAL_MS, 0);

@@ -84,7 +84,7 @@ static bool is_outdated(const struct vip *vip, const struct vip_facts *facts)
     if (vip_stands_in(vip) && vip_facts_give_way(vip, facts)) {
         return true;
     }
-    return vip->health != NULL &&
+    return vip->health != NULL && vip->plan != NULL &&
            (facts->is_probed != vip_facts_need_probes(vip, facts) ||
             vip->health->is_staged != vip_is_held_back(vip) ||
             (vip->is_held &&
