@@ -586,14 +586,6 @@ void link_send_report(struct link *link, int index, const struct frame *report)
     send_private(link, get_ethernet(link, index), *report);
 }
 
-void link_send_single_target(struct link *link, const struct ip *address, int index,
-                             const struct single_target *choice)
-{
-    send_private(
-        link, get_ethernet(link, index),
-        (struct frame){.kind = FRAME_SINGLE_TARGET, .address = *address, .choice = *choice});
-}
-
 void link_confirm(struct link *link, uint64_t until_us)
 {
     link->conflicts.confirmed_until_us = until_us;

@@ -183,12 +183,9 @@ bool link_is_unverified(struct link *link, const struct ip *address);
 bool link_request_handover(struct link *link, const struct ip *address, int index,
                            bool needs_gateway);
 
-/* Sends REPORT, a FRAME_*_REPORT, on the interface with INDEX, if that exists and is Ethernet. */
+/* Sends REPORT, a FRAME_*_REPORT or FRAME_SINGLE_TARGET, on the interface with INDEX, if that exists
+ * and is Ethernet. */
 void link_send_report(struct link *link, int index, const struct frame *report);
-
-/* Sends a FRAME_SINGLE_TARGET on the interface with INDEX, if that exists and is Ethernet. */
-void link_send_single_target(struct link *link, const struct ip *address, int index,
-                             const struct single_target *choice);
 
 /* Call it when the leader has confirmed this node's addresses until UNTIL_US (monotonic). After a
  * gap in the confirmations they are announced again: a neighbour may remember another holder. */

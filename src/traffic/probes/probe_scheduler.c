@@ -584,14 +584,12 @@ static void on_closed(uv_handle_t *handle)
     struct probe_scheduler *scheduler = handle->data;
 
     if (--scheduler->n_closing == 0) {
-        scheduler->closed(scheduler);
+        free(scheduler);
     }
 }
 
-void probe_scheduler_close(struct probe_scheduler *scheduler,
-                           void (*closed)(struct probe_scheduler *scheduler))
+void probe_scheduler_close(struct probe_scheduler *scheduler)
 {
-    scheduler->closed = closed;
     hash_table_close(&scheduler->probe_groups);
     probe_queues_close(&scheduler->tools.queues);
     probe_tools_close(&scheduler->tools);

@@ -19,7 +19,6 @@ struct probe_scheduler {
     uv_timer_t timer;  /* Starts queued probes, and updates the subscribers of those in NEWS. */
     struct alarms alarms;
     uint64_t next_warning_ms;
-    void (*closed)(struct probe_scheduler *scheduler);
     unsigned n_closing;
 };
 
@@ -56,9 +55,8 @@ struct probe {
 /* SCHEDULER must be zeroed. */
 void probe_scheduler_init(struct probe_scheduler *scheduler, uv_loop_t *loop);
 
-/* All probes must have been freed. CLOSED may free SCHEDULER. */
-void probe_scheduler_close(struct probe_scheduler *scheduler,
-                           void (*closed)(struct probe_scheduler *scheduler));
+/* All probes must have been freed. The loop frees SCHEDULER later, with free(). */
+void probe_scheduler_close(struct probe_scheduler *scheduler);
 
 /* Begins to probe a target whose status so far is STATUS, at once if that is CHECK_UNKNOWN. The
  * probe takes over the caller's reference to KEY's settings. */

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 struct prober {
-    struct probe_scheduler scheduler; /* First, so that on_closed() can cast its pointer. */
+    struct probe_scheduler scheduler; /* First, so that its close frees the prober. */
     struct hash_table probes;         /* Each struct probe, by its struct probe_key. */
 };
 
@@ -168,14 +168,9 @@ struct prober *prober_open(uv_loop_t *loop)
     return prober;
 }
 
-static void on_closed(struct probe_scheduler *scheduler)
-{
-    free((struct prober *)scheduler);
-}
-
 void prober_close(struct prober *prober)
 {
     assert(prober->probes.n_entries == 0);
     hash_table_close(&prober->probes);
-    probe_scheduler_close(&prober->scheduler, on_closed);
+    probe_scheduler_close(&prober->scheduler);
 }

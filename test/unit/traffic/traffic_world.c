@@ -504,15 +504,6 @@ void link_send_report(struct link *link, int index, const struct frame *report)
     (void)report;
 }
 
-void link_send_single_target(struct link *link, const struct ip *address, int index,
-                             const struct single_target *choice)
-{
-    (void)link;
-    (void)address;
-    (void)index;
-    (void)choice;
-}
-
 void link_confirm(struct link *link, uint64_t until_us)
 {
     (void)link;

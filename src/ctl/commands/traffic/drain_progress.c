@@ -134,15 +134,15 @@ bool drain_progress_read(struct traffic_reader *reader, const struct traffic_sta
 }
 
 void drain_progress_read_status(struct ctl *ctl, const struct traffic_status *status,
-                                json_t *backends)
+                                json_t *marked)
 {
     const uint64_t deadline_us = drain_progress_deadline_us(ctl);
     struct traffic_reader reader = {
         .ctl = ctl, .collection = "load-balancers", .is_own_view = status->own_view};
     bool can_read = true;
 
-    for (size_t i = 0; i < json_array_size(backends); i++) {
-        json_t *backends = xalloc_check(json_pack("[O]", json_array_get(backends, i)));
+    for (size_t i = 0; i < json_array_size(marked); i++) {
+        json_t *backends = xalloc_check(json_pack("[O]", json_array_get(marked, i)));
 
         reader.project = status->inactive[i].place.project;
         reader.network = status->inactive[i].place.network;

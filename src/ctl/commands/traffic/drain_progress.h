@@ -22,9 +22,9 @@ uint64_t drain_progress_deadline_us(const struct ctl *ctl);
 bool drain_progress_read(struct traffic_reader *reader, const struct traffic_status *status,
                          json_t *backends, uint64_t deadline_us);
 
-/* The same for BACKENDS, which are those of the first items of the list "inactive" of STATUS. */
+/* The same for MARKED, the backends of the first items of the list "inactive" of STATUS. */
 void drain_progress_read_status(struct ctl *ctl, const struct traffic_status *status,
-                                json_t *backends);
+                                json_t *marked);
 
 /* Makes those of the array BACKENDS that have the state drain "draining" without a count. */
 void drain_progress_doubt(json_t *backends);

@@ -619,8 +619,10 @@ const struct port_choice *single_target_sync_get_choices(const struct vip *vip,
 static size_t tell(const struct vip_single_ports *own)
 {
     for (size_t i = 0; i < own->n_ports; i++) {
-        link_send_single_target(own->vip->vips->link, &own->vip->address, own->interface,
-                                &own->ports[i].single.choice);
+        link_send_report(own->vip->vips->link, own->interface,
+                         &(struct frame){.kind = FRAME_SINGLE_TARGET,
+                                         .address = own->vip->address,
+                                         .choice = own->ports[i].single.choice});
     }
     return own->n_ports;
 }

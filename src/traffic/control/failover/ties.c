@@ -129,7 +129,7 @@ struct tie_facts ties_get(const struct vip *vip, tie_describer *describe)
     return tie != NULL ? ties->facts[tie->first - ties->groups.all] : describe(vip);
 }
 
-static void tell_fault(const struct vip *vip, bool is_faulty)
+void ties_tell_fault(const struct vip *vip, bool is_faulty)
 {
     const struct vips_options *options = &vip->vips->options;
 
@@ -146,13 +146,8 @@ void ties_set_fault(const struct vip *vip, bool is_faulty)
     ties->n_faulty = ties->n_faulty - vip->failover->is_faulty + is_faulty;
     vip->failover->is_faulty = is_faulty;
     if (ties->groups.n == 0) {
-        tell_fault(vip, is_faulty);
+        ties_tell_fault(vip, is_faulty);
     }
-}
-
-void ties_clear_fault(const struct vip *vip)
-{
-    tell_fault(vip, false);
 }
 
 static struct tie_facts describe_fault(const struct vip *vip)
@@ -166,7 +161,7 @@ void ties_tell_faults(const struct vips *vips)
         vips->failovers->ties.must_tell_faults = false;
         ties_gather(vips, describe_fault);
         HASH_TABLE_FOR_EACH(const struct vip, vip, &vips->table, entry) {
-            tell_fault(vip, ties_get(vip, describe_fault).is_faulty);
+            ties_tell_fault(vip, ties_get(vip, describe_fault).is_faulty);
         }
     }
 }

@@ -54,8 +54,8 @@ void ties_follow_records(struct vips *vips);
 /* Says whether VIP itself has a fault. Call it in each update. */
 void ties_set_fault(const struct vip *vip, bool is_faulty);
 
-/* Tells on_fault that VIP has none. Call it when its record is gone, after its last update. */
-void ties_clear_fault(const struct vip *vip);
+/* Calls on_fault for VIP. Call it with false when its record is gone, after its last update. */
+void ties_tell_fault(const struct vip *vip, bool is_faulty);
 
 /* Calls on_fault for each VIP, if a fault of some group may have changed. */
 void ties_tell_faults(const struct vips *vips);

@@ -102,7 +102,7 @@ void vip_update(struct vip *vip)
     tell_host(vip, vip->plan != NULL && facts.has_interface ? facts.route->parent : NULL);
     if (facts.record == NULL) {
         source_pools_give_up(vip->vips, &vip->address);
-        ties_clear_fault(vip);
+        ties_tell_fault(vip, false);
         vip_remove(vip);
     } else if (is_outdated(vip, &facts)) {
         vips_mark(vip);
