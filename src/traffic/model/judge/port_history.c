@@ -285,10 +285,13 @@ struct port_summary port_history_summarize(const struct port_history *history)
     for (size_t i = 0; i < n_settled; i++) {
         count_usual(&summary.usual, &answers->outcomes[i]);
     }
-    /* The time of a fault doesn't count, so that the port stays public as in is_public(). */
-    for (unsigned i = 0; i < summary.clients.n && fault_us != 0 && fault_us < history->failed_us;
-         i++) {
-        summary.clients.all[i].new_until_us += history->failed_us - fault_us;
+    /* The time of a fault without a new client doesn't count, so that the port stays public as in
+     * is_public(). The first client is the newest. */
+    for (unsigned i = 0; i < summary.clients.n && fault_us != 0; i++) {
+        const uint64_t until_us = MAX(fault_us + NEW_US, answers->clients.all[0].new_until_us);
+
+        summary.clients.all[i].new_until_us +=
+            MAX(history->failed_us + NEW_US, until_us) - until_us;
     }
     return summary;
 }

@@ -189,6 +189,21 @@ static void a_node_that_serves_too_keeps_its_clients_and_faults(void **state)
     assert_int_equal(judge_port(&history, PHASE_ANSWER, now_us).level, VERDICT_FAULT);
 }
 
+/* One backend fails for two hours, while the other one serves a new client each second. */
+static void a_fault_beside_new_clients_prolongs_no_summary(void **state)
+{
+    struct port_summary summary;
+
+    (void)state;
+    run(OUTCOME_SERVED, OUTCOME_SERVED, 10);
+    for (unsigned i = 0; i < 7200; i++) {
+        assert_true(run(OUTCOME_ABANDONED, OUTCOME_SERVED, 1).level != VERDICT_NONE || i < 60);
+        add(OUTCOME_SERVED, 100 + i, 2, now_us);
+    }
+    summary = port_history_summarize(&history);
+    assert_in_range(summary.clients.all[0].new_until_us, now_us, now_us + 60 * SECOND_US);
+}
+
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, begin, begin)
 
 int main(void)
@@ -203,6 +218,7 @@ int main(void)
         TEST(a_port_is_expected_to_answer_for_an_hour),
         TEST(a_summary_passes_through_several_nodes),
         TEST(a_node_that_serves_too_keeps_its_clients_and_faults),
+        TEST(a_fault_beside_new_clients_prolongs_no_summary),
     };
 
     return cmocka_run_group_tests_name("port_history", tests, NULL, NULL);
