@@ -67,7 +67,8 @@ static void forget_losses(struct host_path *host_path, struct host_path_vip *ent
     free(entry->losses);
     entry->losses = NULL;
     entry->unrouted = (struct unrouted_clients){0};
-    entry->one_target = (struct target_loss){0};
+    free(entry->target_losses);
+    entry->target_losses = NULL;
     answered_ports_drop_streaks(host_path->ports, &entry->vip->address, CLOCK_NEVER_US);
 }
 
@@ -152,18 +153,20 @@ static void explain_losses(struct search *search)
     }
 }
 
-static void explain_target_loss(struct search *search)
+static void explain_target_losses(struct search *search)
 {
-    struct target_loss *one = &search->entry->one_target;
-    struct obstacle obstacle;
+    for (size_t i = 0; search->entry->target_losses != NULL && i < TARGET_LOSSES_MAX; i++) {
+        struct target_loss *one = &search->entry->target_losses[i];
+        struct obstacle obstacle;
 
-    if (one->loss.kind != LOSS_ANSWERS || !loss_is_certain(&one->loss, search->now_us)) {
-        return;
-    }
-    if (obstacles_explain_target(&search->scene, one->port_index, &one->target, &obstacle)) {
-        offer(search, &obstacle);
-    } else {
-        *one = (struct target_loss){0};
+        if (one->loss.kind != LOSS_ANSWERS || !loss_is_certain(&one->loss, search->now_us)) {
+            continue;
+        }
+        if (obstacles_explain_target(&search->scene, one->port_index, &one->target, &obstacle)) {
+            offer(search, &obstacle);
+        } else {
+            *one = (struct target_loss){0};
+        }
     }
 }
 
@@ -278,7 +281,7 @@ static void explain_traces(struct search *search)
         explain_losses(search);
         explain_verdicts(search, false);
     }
-    explain_target_loss(search);
+    explain_target_losses(search);
     explain_verdicts(search, true);
     name_unrouted_clients(search);
 }

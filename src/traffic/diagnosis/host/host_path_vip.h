@@ -7,6 +7,15 @@
 #include "traffic/diagnosis/host/losses.h"
 #include "traffic/diagnosis/ports/answered_ports.h"
 
+#define TARGET_LOSSES_MAX 8
+
+/* A target whose answers this host loses, while the port's other targets may work. */
+struct target_loss {
+    size_t port_index;
+    struct ip target;
+    struct loss loss; /* Its kind is LOSS_ANSWERS, or the entry is free. */
+};
+
 struct host_path_vip {
     struct host_path *owner;
     const struct vip *vip;
@@ -28,12 +37,7 @@ struct host_path_vip {
     struct loss *losses; /* One for each port index (plan.h); NULL until a client comes. */
     uint64_t losses_epoch;
     struct unrouted_clients unrouted;
-    /* One target whose answers this host loses, while the port's other targets may work. */
-    struct target_loss {
-        size_t port_index;
-        struct ip target;
-        struct loss loss; /* Its kind is LOSS_ANSWERS, or the entry is free. */
-    } one_target;
+    struct target_loss *target_losses; /* TARGET_LOSSES_MAX of them; NULL until a target fails. */
 
     /* True if this node must not hold the address, as its clients failed (UNFIT_LOSS) at the port
      * UNFIT_PORT_INDEX. Without clients it can't see a repair, so it tries again after BACKOFF. */

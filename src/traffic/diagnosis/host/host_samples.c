@@ -151,18 +151,30 @@ static void tell_of_refusal(const struct vip *vip, size_t port_index, const stru
     }
 }
 
-/* Follows KEY's target if this host loses its answers, unless it follows another one already. */
+/* Follows KEY's target if this host loses its answers, unless it follows too many already. */
 static void add_target_loss(struct reading *reading, size_t port_index, const struct trace *key,
                             unsigned stages)
 {
-    struct target_loss *one = &reading->entry->one_target;
+    struct host_path_vip *entry = reading->entry;
+    struct target_loss *own = NULL;
 
-    if (one->loss.kind != LOSS_ANSWERS || reading->now_us - one->loss.last_us > LOSS_MEMORY_US) {
-        *one = (struct target_loss){.port_index = port_index, .target = key->target};
+    if (entry->target_losses == NULL && !trace_has(stages, TRACE_DELIVERED)) {
+        entry->target_losses = xcalloc(TARGET_LOSSES_MAX, sizeof *own);
     }
-    if (one->port_index == port_index && ip_compare(&one->target, &key->target) == 0) {
-        loss_add_sample(&one->loss, key->protocol, stages, reading->now_us);
-        reading->is_stale |= one->loss.n_samples >= LOSS_SAMPLES;
+    for (size_t i = 0; entry->target_losses != NULL && i < TARGET_LOSSES_MAX; i++) {
+        struct target_loss *one = &entry->target_losses[i];
+
+        if (one->loss.kind != LOSS_ANSWERS ||
+            reading->now_us - one->loss.last_us > LOSS_MEMORY_US) {
+            *one = (struct target_loss){.port_index = port_index, .target = key->target};
+            own = own != NULL ? own : one;
+        } else if (one->port_index == port_index && ip_compare(&one->target, &key->target) == 0) {
+            own = one;
+        }
+    }
+    if (own != NULL) {
+        loss_add_sample(&own->loss, key->protocol, stages, reading->now_us);
+        reading->is_stale |= own->loss.n_samples >= LOSS_SAMPLES;
     }
 }
 
