@@ -1,6 +1,7 @@
-#include "traffic/control/failover/answers.h"
-
+/* Has the link answer ARP or NDP for the addresses that this node should have, and keeps their states
+ * in line with that. A part of vip_failover.h. */
 #include "traffic/control/failover/vip_failover.h"
+
 #include "traffic/control/sources/source_pools.h"
 
 #include <string.h>

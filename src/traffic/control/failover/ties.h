@@ -8,7 +8,7 @@
 
 /* Facts about one address. For a group, each is true if it holds for any of the addresses. */
 struct tie_facts {
-    bool is_tied;    /* The address is in a group. ties_get() sets this. */
+    bool is_tied;    /* The address is in a group. ties_gather() sets this. */
     bool is_refused; /* This node can't serve the address. */
     bool is_unfit;   /* This node is unfit for the address, for a reason other than its gateway. */
     bool lacks_gateway; /* This node is unfit for the address, because of its gateway. */

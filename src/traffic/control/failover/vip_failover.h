@@ -164,4 +164,16 @@ void vip_failover_note_serving(struct vips *vips, uint64_t id);
  * shows what each member has done meanwhile. */
 void vip_failover_note_gap(struct vips *vips);
 
+/* -- Answering ARP or NDP (answers.c) ----------------------------------------- */
+
+/* Chooses the state of a VIP that this node should have: fault, staged, probing, or an answering
+ * state. IS_READY: the node could serve its clients now, on the link of ROUTE. */
+void answers_update(struct vip *vip, const struct route *route, bool is_ready);
+
+/* Answers for an address that the previous lbtrafficd held, until its record comes. */
+void answers_resume(struct vip *vip);
+
+/* Enters or leaves VIP_UNVERIFIED. Call it from the link's on_verification_changed(). */
+void answers_follow_link(struct vip *vip, bool is_unverified);
+
 #endif

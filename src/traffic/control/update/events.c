@@ -3,7 +3,6 @@
 #include "traffic/control/balance/single_target_sync.h"
 #include "traffic/control/bgp/advertisement.h"
 #include "traffic/control/copies/copies.h"
-#include "traffic/control/failover/answers.h"
 #include "traffic/control/failover/vip_failover.h"
 #include "traffic/control/floating/floats.h"
 #include "traffic/control/floating/vip_subnets.h"

@@ -1,9 +1,8 @@
 /* The third phase of an update: the kernel gets the plan, and then the clients. */
-#include "traffic/control/update/vip_phases.h"
+#include "traffic/control/update/vip_update.h"
 
 #include "base/clock.h"
 #include "traffic/control/bgp/advertisement.h"
-#include "traffic/control/failover/answers.h"
 #include "traffic/control/failover/vip_failover.h"
 #include "traffic/control/floating/floats.h"
 #include "traffic/control/floating/vip_subnets.h"

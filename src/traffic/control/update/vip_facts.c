@@ -1,4 +1,5 @@
-#include "traffic/control/update/vip_phases.h"
+/* Finds the record and the interface of an address, and whether this node may serve it. */
+#include "traffic/control/update/vip_update.h"
 
 #include "rules/keys/mode.h"
 #include "traffic/control/failover/vip_failover.h"

@@ -1,5 +1,5 @@
 /* The second phase of an update: the plan follows from the state of the subjects. */
-#include "traffic/control/update/vip_phases.h"
+#include "traffic/control/update/vip_update.h"
 
 #include "traffic/control/balance/single_target_sync.h"
 #include "traffic/control/bgp/advertisement.h"

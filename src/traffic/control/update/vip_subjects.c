@@ -1,5 +1,5 @@
 /* The first phase of an update: the subjects follow the facts. */
-#include "traffic/control/update/vip_phases.h"
+#include "traffic/control/update/vip_update.h"
 
 #include "base/log.h"
 #include "base/xalloc.h"

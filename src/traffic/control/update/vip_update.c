@@ -8,7 +8,6 @@
 #include "traffic/control/floating/vip_subnets.h"
 #include "traffic/control/reactions/reactions.h"
 #include "traffic/control/sources/source_pools.h"
-#include "traffic/control/update/vip_phases.h"
 #include "traffic/control/vip/report_lists.h"
 #include "traffic/control/vip/vip_rules.h"
 

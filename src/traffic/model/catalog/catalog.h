@@ -37,7 +37,7 @@ struct catalog {
     void (*on_changed)(void *data, const struct ip *address);
 
     bool is_loaded;      /* The watch has delivered all records at least once. */
-    bool routes_changed; /* The networks' routes need a new check. vips.c clears the flag. */
+    bool routes_changed; /* The networks' routes need a new check. controller.c clears the flag. */
     int64_t revision;    /* The revision of the last event. */
     /* The newest revision of any record on a bgp-routes network. Other nodes compare their revision
      * with it, to learn that their records are outdated. */
