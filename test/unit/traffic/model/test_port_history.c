@@ -189,17 +189,20 @@ static void a_node_that_serves_too_keeps_its_clients_and_faults(void **state)
     assert_int_equal(judge_port(&history, PHASE_ANSWER, now_us).level, VERDICT_FAULT);
 }
 
-/* One backend fails for two hours, while the other one serves a new client each second. */
+/* One backend accepts nobody for two hours, while the other one serves a new client each second. */
 static void a_fault_beside_new_clients_prolongs_no_summary(void **state)
 {
     struct port_summary summary;
 
     (void)state;
-    run(OUTCOME_SERVED, OUTCOME_SERVED, 10);
     for (unsigned i = 0; i < 7200; i++) {
-        assert_true(run(OUTCOME_ABANDONED, OUTCOME_SERVED, 1).level != VERDICT_NONE || i < 60);
+        now_us += SECOND_US;
+        add(OUTCOME_CONNECTED, 1 + i % 3, 2, now_us);
+        add(i < 10 ? OUTCOME_CONNECTED : OUTCOME_NOT_ACCEPTED, 1 + i % 3, 1, now_us);
         add(OUTCOME_SERVED, 100 + i, 2, now_us);
+        (void)judge_port(&history, PHASE_HANDSHAKE, now_us);
     }
+    assert_in_range(history.phases[PHASE_HANDSHAKE].fault_us, 1, now_us - HISTORY_US);
     summary = port_history_summarize(&history);
     assert_in_range(summary.clients.all[0].new_until_us, now_us, now_us + 60 * SECOND_US);
 }
