@@ -70,9 +70,10 @@ void pings_init(struct pings *pings)
 
 void pings_close(struct pings *pings)
 {
-    QUEUE_FOR_EACH_POP(struct pinged, i, &pings->all, link) {
+    QUEUE_FOR_EACH_SAFE(struct pinged, i, &pings->all, link) {
         free(i);
     }
+    queue_init(&pings->all);
 }
 
 /* Forgets the holder's MAC and echo replies, because another machine may answer from now on. */

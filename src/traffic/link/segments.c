@@ -77,9 +77,10 @@ void segments_init(struct segments *segments)
 
 void segments_close(struct segments *segments)
 {
-    QUEUE_FOR_EACH_POP(struct segment, i, &segments->all, link) {
+    QUEUE_FOR_EACH_SAFE(struct segment, i, &segments->all, link) {
         free(i);
     }
+    queue_init(&segments->all);
 }
 
 static struct segment *find(const struct segments *segments, int index)

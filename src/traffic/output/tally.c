@@ -38,7 +38,7 @@ static void add_counts(struct tally *tallies, struct buffer *all, const struct c
 
     buffer_sort(all, sizeof *pairs, compare_pairs);
     buffer_unique(all, sizeof *pairs, compare_pairs);
-    for (size_t i = 0; i < all->size / sizeof *pairs; i++) {
+    for (size_t i = 0; pairs != NULL && i < all->size / sizeof *pairs; i++) {
         first = first->count == pairs[i].count ? first : &pairs[i];
         if (first->is_left_out == pairs[i].is_left_out) {
             tallies[pairs[i].backend].n_open += counts->all[pairs[i].count].n_open;

@@ -461,14 +461,17 @@ static void report(struct vip *vip, const struct catalog_record *record, const s
     const struct advertisement *own = vip->advertisement;
     const bool is_holder = record != NULL && vip->is_assigned;
     struct findings *findings = vip->findings;
-    const struct service_check *check;
-    const struct ip *target;
+    const struct service_check *check = find_dissent(vip, record);
+    const struct ip *target =
+        is_holder && record->is_whole && record->service != NULL && route != NULL
+            ? find_covered_target(vip->vips, record->service, &route->subnet)
+            : NULL;
 
     if (is_hidden(vip, record)) {
         findings_set(findings, OWNER_ADVERTISEMENT, CODE_OFFER_HIDDEN_BY_LO, NULL);
     } else if (advertisement_closes_missed(vip, record)) {
         findings_set(findings, OWNER_ADVERTISEMENT, CODE_OFFER_RESETS_CONNECTIONS, NULL);
-    } else if ((check = find_dissent(vip, record)) != NULL) {
+    } else if (check != NULL) {
         findings_set(findings, OWNER_ADVERTISEMENT, CODE_BACKEND_FAILS_ONLY_HERE,
                      FIELDS(.backend = &check->address, .port_number = check->first));
     } else if (own->missing_backends.is_behind && own->rank == OFFER_STANDBY) {
@@ -476,8 +479,7 @@ static void report(struct vip *vip, const struct catalog_record *record, const s
     } else if (record != NULL && is_withdrawn(vip)) {
         findings_set(findings, OWNER_ADVERTISEMENT,
                      record->is_whole ? CODE_ROUTE_WITHDRAWN : CODE_OFFER_WITHDRAWN, NULL);
-    } else if (is_holder && record->is_whole && record->service != NULL && route != NULL &&
-               (target = find_covered_target(vip->vips, record->service, &route->subnet)) != NULL) {
+    } else if (target != NULL) {
         /* VIP is still served: a narrower route may reach the backend, and refusing VIP would end
          * the whole route. */
         findings_set(findings, OWNER_ADVERTISEMENT, CODE_BACKEND_IN_WHOLE_ROUTE,

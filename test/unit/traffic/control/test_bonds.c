@@ -4,7 +4,7 @@
 
 enum { ETH0 = 1, ETH1, BOND, VLAN, BRIDGE, BRIDGE_VLAN, GUEST, OTHER, END };
 
-static struct interface interfaces[END] = {
+static struct interface known[END] = {
     [ETH0] = {.name = "eth0", .master = BOND},
     [ETH1] = {.name = "eth1", .master = BOND},
     [BOND] = {.name = "bond0", .is_bond = true},
@@ -23,16 +23,16 @@ const struct interfaces *link_get_interfaces(const struct link *link)
     return NULL;
 }
 
-const struct interface *interfaces_get(const struct interfaces *all, int index)
+const struct interface *interfaces_get(const struct interfaces *interfaces, int index)
 {
-    (void)all;
-    return index >= ETH0 && index < END ? &interfaces[index] : NULL;
+    (void)interfaces;
+    return index >= ETH0 && index < END ? &known[index] : NULL;
 }
 
-const struct interface *interfaces_next(const struct interfaces *all,
+const struct interface *interfaces_next(const struct interfaces *interfaces,
                                         const struct interface *previous)
 {
-    return interfaces_get(all, previous == NULL ? ETH0 : previous->index + 1);
+    return interfaces_get(interfaces, previous == NULL ? ETH0 : previous->index + 1);
 }
 
 /* Returns the cause of the warning for a network on PARENT, or "". */
@@ -44,7 +44,7 @@ static const char *check(int parent)
     struct lease lease;
     struct error error;
 
-    entrances_add(&parents, &interfaces[parent]);
+    entrances_add(&parents, &known[parent]);
     bonds_check(findings, NULL, &parents);
     json_writer_init(&w, &body, false);
     json_write_object_begin(&w);
@@ -65,17 +65,17 @@ static void a_dead_link_below_a_network_is_named(void **state)
     (void)state;
     findings = findings_new(NULL, NULL);
     for (int i = ETH0; i < END; i++) {
-        interfaces[i].index = i;
-        interfaces[i].is_up = true;
-        interfaces[i].has_carrier = i != GUEST;
+        known[i].index = i;
+        known[i].is_up = true;
+        known[i].has_carrier = i != GUEST;
     }
     for (int parent = BOND; parent <= BRIDGE_VLAN; parent++) {
-        interfaces[ETH1].has_carrier = false;
+        known[ETH1].has_carrier = false;
         assert_string_equal(check(parent), "The link eth1 of the bond bond0 has no carrier");
-        interfaces[ETH1].has_carrier = true;
+        known[ETH1].has_carrier = true;
         assert_string_equal(check(parent), "");
     }
-    interfaces[ETH0].is_up = interfaces[ETH0].has_carrier = false;
+    known[ETH0].is_up = known[ETH0].has_carrier = false;
     assert_string_equal(check(BOND), "The link eth0 of the bond bond0 is down");
     assert_string_equal(check(OTHER), "");
     findings_free(findings);
