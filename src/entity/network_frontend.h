@@ -16,6 +16,7 @@
 //generate-database:mapper json -e network_load_balancer_backend versions=1.0,2.0 *
 //generate-database:mapper json -e network_load_balancer_port versions=1.0,2.0 *
 //generate-database:mapper json -e network_forward_port versions=1.0,2.0 *
+//generate-database:mapper json -e backend_resource versions=2.0 *
 //generate-database:mapper client -e network_load_balancer_backend backend fields=7
 //generate-database:mapper client -e network_load_balancer_port load_balancer_port fields=4
 //generate-database:mapper client -e network_forward_port forward_port fields=6
@@ -109,6 +110,19 @@ struct network_load_balancer_backend {
     enum backend_state state; //db: since=2.0 values=active,drain,off default=active
     /* It gets connections only while no other backend of its port is usable. */
     bool backup; //db: since=2.0 omitempty=yes
+    /* Seconds of its lease (rules/records/backend_lease.h). 0: it has none. */
+    int64_t ttl; //db: schema=9 range=0..86400
+    /* The fingerprint of the certificate for registration that may change it; else "". */
+    const char *registered_by; //db: schema=9 max=64
+};
+
+/* A backend by itself, as .../backends/NAME of /2.0 has it. */
+struct backend_resource {
+    struct network_load_balancer_backend backend; //db: embed=yes
+    const char **ports;                           /* That lead to it, such as "tcp:80,443". */
+    size_t n_ports;
+    /* A checksum of the other members, so that a change of another backend breaks no condition. */
+    int64_t revision; //db: readonly=yes
 };
 
 struct network_load_balancer_port {

@@ -589,6 +589,18 @@ CREATE TABLE client_certificates_projects (
 ) WITHOUT ROWID;
 CREATE INDEX client_certificates_projects_project ON client_certificates_projects (project_id);
 
+-- The load balancers that have had backends with a lease (src/records/frontends/lease_index.h). The
+-- revisions of the record from first_revision to last_revision differ only in such backends.
+CREATE TABLE networks_load_balancers_leases (
+    id INTEGER PRIMARY KEY NOT NULL,
+    n_leases INTEGER NOT NULL,
+    first_revision INTEGER NOT NULL,
+    last_revision INTEGER NOT NULL,
+    FOREIGN KEY (id) REFERENCES networks_load_balancers (id) ON DELETE CASCADE ON UPDATE CASCADE
+);
+CREATE INDEX networks_load_balancers_leases_used ON networks_load_balancers_leases (id, n_leases)
+    WHERE n_leases > 0;
+
 INSERT INTO projects (id, name, description, revision) VALUES (1, 'default', 'Default Incus project', 0);
 INSERT INTO projects_config (project_id, key, value) VALUES
     (1, 'features.images', 'true'),

@@ -36,6 +36,8 @@
 /* traffic_problems. Every leader reads all fields of a lease, and keeps no behaviour switched off. */
 #define SCHEMA_WITH_LEASES 8
 
+#define SCHEMA_WITH_BACKEND_LEASES 9 /* networks_load_balancers_leases */
+
 /* That of release 0.6.0. */
 #define SCHEMA_OF_PREVIOUS_RELEASE 8
 
