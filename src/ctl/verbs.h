@@ -144,6 +144,7 @@ extern const struct verb verb_root;
 
 /* The verbs of each kind; see verbs_load_balancer.c and others. */
 extern const struct verb verbs_address[];
+extern const struct verb verbs_backend[];
 extern const struct verb verbs_cluster[];
 extern const struct verb verbs_config[];
 extern const struct verb verbs_forward[];
