@@ -6,6 +6,7 @@
 #ifndef LBSTATE_API_API_H
 #define LBSTATE_API_API_H
 
+#include "api/renewal_limit.h"
 #include "api/watch/event_sockets.h"
 #include "api/events.h"
 #include "api/host.h"
@@ -17,6 +18,7 @@
 #include "base/observer.h"
 #include "cluster/cluster.h"
 #include "http/http.h"
+#include "records/backends/overdue_leases.h"
 #include "rules/records/etag.h"
 #include "rules/records/rights.h"
 #include "store/change_reader.h"
@@ -36,7 +38,9 @@ struct answer;
 struct answer_cache;
 struct answer_item;
 struct assigner;
+struct expirer;
 struct https;
+struct lease_table;
 struct listing;
 struct offline_cache;
 struct recorder;
@@ -86,10 +90,14 @@ struct api {
     struct change_reader change_log; /* See api_change_log(). */
     struct assigner *assigner;       /* Set by assigner_open(); may be NULL. */
     struct recorder *recorder;       /* Set by recorder_open(); may be NULL. */
-    struct trust *trust;             /* Set by trust_open(); may be NULL. */
-    struct https *https;             /* Set by https_open(); may be NULL. */
-    struct rpcs *rpcs;               /* Set by rpcs_open(); may be NULL. */
-    struct listing *listings;        /* The lists of connections that wait for the members. */
+    struct expirer *expirer;         /* This and the next are set by expirer_open(); may be NULL. */
+    struct lease_table *backend_leases; /* Only the transactions of writes may use it. */
+    struct overdue_leases overdue;      /* As the expirer has last found them. */
+    struct renewal_limit renewals;
+    struct trust *trust;      /* Set by trust_open(); may be NULL. */
+    struct https *https;      /* Set by https_open(); may be NULL. */
+    struct rpcs *rpcs;        /* Set by rpcs_open(); may be NULL. */
+    struct listing *listings; /* The lists of connections that wait for the members. */
     /* The members that didn't answer when they were last asked for their lease; 0: a free slot. */
     int64_t silent_ids[MEMBERS_MAX];
     struct events events;
@@ -132,6 +140,7 @@ enum api_caller {
     CALLER_METRICS = 1 << 8,       /* A GET with a certificate for metrics. */
     CALLER_STRANGER = 1 << 9,      /* A GET without a trusted certificate. */
     CALLER_APPLICANT = 1 << 10,    /* A write without a certificate that may write. */
+    CALLER_REGISTRANT = 1 << 11,   /* A write with a certificate for registration. */
 };
 
 /* A request in progress; lives in the arena of the HTTP request. */

@@ -7,6 +7,7 @@
 #include "entity/client_certificate.mapper.h"
 #include "rules/records/body.h"
 #include "rules/records/project.h"
+#include "store/schema.h"
 
 #include <openssl/crypto.h>
 
@@ -96,6 +97,9 @@ static int prepare(struct api_call *call, struct store_request *request, struct 
     }
     if (body->certificate[0] != '\0') {
         return error_set(error, ERROR_INVALID, "Can't use certificate if token is requested");
+    }
+    if (certificate_has_additions(body)) {
+        call->min_schema = SCHEMA_WITH_BACKEND_LEASES;
     }
     t->request.now_s = clock_wall_s();
     t->request.token_hash = t->hash;

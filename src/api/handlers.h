@@ -101,6 +101,11 @@ void handle_traffic_partner_served_get(struct api_call *call);
 void handle_traffic_partners_get(struct api_call *call);
 void handle_traffic_partner_flows_get(struct api_call *call);
 
+/* records/backend_call.c */
+void handle_backend_get(struct api_call *call);
+void handle_backend_put(struct api_call *call); /* Also PATCH. */
+void handle_backend_delete(struct api_call *call);
+
 /* traffic/listing.c */
 void handle_load_balancer_connections_get(struct api_call *call);
 void handle_forward_connections_get(struct api_call *call);

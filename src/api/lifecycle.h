@@ -5,6 +5,9 @@
 #include "api/api.h"
 #include "api/requestor.h"
 
+/* The action of each change of a backend. */
+#define LOAD_BALANCER_UPDATED "network-load-balancer-updated"
+
 /* What a write did. */
 struct lifecycle_change {
     const char *action; /* "network-created"; NULL: the write has no event. */

@@ -9,6 +9,9 @@
 #include "api/user.h"
 #include "http/http.h"
 
+/* The protocol of a change that the leader makes by itself. */
+#define REQUESTOR_DAEMON "daemon"
+
 struct requestor {
     char username[USER_NAME_SIZE]; /* With "tls" the fingerprint; "": there is no certificate. */
     const char *protocol; /* As in Incus: "unix", "tls", or "cluster" for a member's own request. */

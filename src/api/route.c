@@ -105,6 +105,9 @@ enum api_caller route_caller(const struct rights *rights, bool is_get)
     if (rights_are_all(rights)) {
         return CALLER_REMOTE_ADMIN;
     }
+    if (!is_get && rights->type == RIGHTS_REGISTRATION) {
+        return CALLER_REGISTRANT;
+    }
     if (!is_get) {
         return rights->type == RIGHTS_CLIENT ? CALLER_TENANT : CALLER_APPLICANT;
     }
@@ -126,6 +129,8 @@ int route_check(const struct route *route, const struct rights *rights, bool is_
     if (route == NULL || (route->callers & CALLER_REMOTE_ADMIN) != 0) {
         if (rights->type == RIGHTS_READ_ONLY && (!is_get || !rights->is_restricted)) {
             reason = "Certificate is read-only";
+        } else if (rights->type == RIGHTS_REGISTRATION && !is_get) {
+            reason = "Certificate can only register backends";
         } else if (rights->type >= RIGHTS_READ_ONLY) {
             reason = "Certificate is restricted";
         }

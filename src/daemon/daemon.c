@@ -2,6 +2,7 @@
 
 #include "api/api.h"
 #include "api/dispatch.h"
+#include "api/expirer.h"
 #include "api/https.h"
 #include "api/read_listener.h"
 #include "api/records/text_cache.h"
@@ -265,6 +266,9 @@ static int start(struct daemon *d, const struct daemon_settings *settings, struc
     }
     if (rv == ERROR_NONE) {
         rv = recorder_open(&d->api, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = expirer_open(&d->api, error);
     }
     if (rv == ERROR_NONE) {
         rv = rpcs_open(&d->api, error);

@@ -1,4 +1,5 @@
 /* Stops the parts of the daemon, for good or for a restart. Each step starts the next one. */
+#include "api/expirer.h"
 #include "api/https.h"
 #include "api/traffic/assigner.h"
 #include "api/traffic/recorder.h"
@@ -129,11 +130,18 @@ static void on_recorder_closed(void *data)
     assigner_close(&d->api, on_assigner_closed, d);
 }
 
-static void on_events_stopped(void *data)
+static void on_expirer_closed(void *data)
 {
     struct daemon *d = data;
 
     recorder_close(&d->api, on_recorder_closed, d);
+}
+
+static void on_events_stopped(void *data)
+{
+    struct daemon *d = data;
+
+    expirer_close(&d->api, on_expirer_closed, d);
 }
 
 /* Subscribers to events are disconnected after the last change was answered, so that they

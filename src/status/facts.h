@@ -79,6 +79,9 @@ struct status_store {
     int64_t now_s;
     int64_t server_certificate_end_s;
     int64_t client_certificate_end_s; /* The earliest one. */
+    /* The load balancers that keep backends whose leases have ended. */
+    const struct held_address *overdue;
+    size_t n_overdue;
 };
 
 struct status_facts {

@@ -182,10 +182,21 @@ static void check_certificates(struct problem_search *search)
               CODE_CLIENT_CERTIFICATE_EXPIRED);
 }
 
+static void check_leases(struct problem_search *search)
+{
+    const struct status_store *store = search->facts->store;
+
+    for (size_t i = 0; i < store->n_overdue; i++) {
+        search_add_place(search, search_add(search, CODE_BACKENDS_OVERDUE, NULL, NULL),
+                         &store->overdue[i]);
+    }
+}
+
 void problem_cluster_check(struct problem_search *search)
 {
     check_members(search);
     check_votes(search);
     check_size(search);
     check_certificates(search);
+    check_leases(search);
 }

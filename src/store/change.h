@@ -67,8 +67,8 @@ static inline bool change_is_problem(const struct change *change)
 
 #define CHANGE_REASON_MARK "reason"
 
-/* Returns a change that gives REASON to the changes of holders that follow it in its revision, up to the
- * next such change. "": they have none. Without a name and a record, release 0.6.0 passes over it. */
+/* Returns a change that gives REASON to the changes of holders and load balancers that follow it in its
+ * revision, up to the next such change. "": they have none. Without a name and a record, release 0.6.0 passes over it. */
 static inline struct change change_of_reason(const char *reason)
 {
     return (struct change){

@@ -147,10 +147,15 @@ static const char *find_quota(const struct store_tx *tx, const struct change_ent
     struct changes changes = entry->changes;
     struct change first;
 
-    return tx->is_rationed && tx->db->schema >= SCHEMA_WITH_QUOTAS && entry->events_size > 0 &&
-                   change_next(&changes, &first)
-               ? first.project
-               : NULL;
+    if (!tx->is_rationed || tx->db->schema < SCHEMA_WITH_QUOTAS || entry->events_size == 0) {
+        return NULL;
+    }
+    while (change_next(&changes, &first)) {
+        if (change_get_reason(&first) == NULL) {
+            return first.project;
+        }
+    }
+    return NULL;
 }
 
 static int add_entry(struct store_tx *tx, struct error *error)

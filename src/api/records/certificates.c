@@ -78,6 +78,11 @@ static const char *body_name(const struct store_request *request)
     return ((const struct store_certificate_request *)request)->certificate.fingerprint;
 }
 
+static bool has_additions(const struct store_request *request)
+{
+    return certificate_has_additions(&((const struct store_certificate_request *)request)->body);
+}
+
 static const struct certificate_record *record_at(const struct store_request *done, size_t i)
 {
     return &((const struct store_certificate_request *)done)->found[i].record;
@@ -138,6 +143,7 @@ const struct collection api_certificates = {
     .new_request = new_request,
     .read_record = read_record,
     .body_name = body_name,
+    .has_additions = has_additions,
     .view = view,
     .v1 = {.read_body = read_body,
            .count = count,

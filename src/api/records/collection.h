@@ -94,6 +94,10 @@ struct collection {
     /* Returns the config in the body. NULL if none of its keys needs a schema. */
     const struct string_map *(*body_config)(const struct store_request *request);
 
+    /* True: the previous release doesn't know something in the body that READ_RECORD or the READ_BODY of
+     * /1.0 has read. May be NULL. */
+    bool (*has_additions)(const struct store_request *request);
+
     /* DONE is the request of a finished get. */
     struct record_view (*view)(const struct store_request *done);
     struct collection_v1 v1;
@@ -101,6 +105,9 @@ struct collection {
 
 extern const struct collection api_settings, api_cluster_groups, api_certificates, api_projects,
     api_networks;
+
+/* One backend. Its kind is that of its load balancer, because a write is an update of that record. */
+extern const struct collection api_backends;
 
 /* True: a restricted client may change records of KIND in its projects (rules/records/tenant.h). */
 #define RECORD_IS_FOR_TENANTS(KIND)                                                                \

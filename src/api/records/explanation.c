@@ -35,7 +35,7 @@ static int keep_record(struct explainer *explainer, const struct record_op *op,
     struct json_writer w;
 
     json_writer_init(&w, &text, false);
-    record_v2_write(&w, op->collection->kind, view->object);
+    record_op_write(&w, op, view);
     return keep_buffer(explainer, &text, ret_text, error);
 }
 
@@ -47,7 +47,7 @@ static int keep_after(struct explainer *explainer, const struct record_op *op,
     struct change change;
     int rv;
 
-    if (change_next(&changes, &change) && change.record[0] != '\0') {
+    if (op->ref.backend == NULL && change_next(&changes, &change) && change.record[0] != '\0') {
         return keep(explainer, change.record, strlen(change.record), ret_text, error);
     }
     rv = record_op_find(op, tx, &view, error);

@@ -31,7 +31,7 @@ static struct store_request *new_request(const struct record_op *op, struct aren
     f->request.listen_address = op->ref.name;
     f->request.owner = op->ref.owner;
     f->request.adopts = op->ref.adopts;
-    f->request.checks_empty_keys = op->type == RECORD_OP_APPLY;
+    f->request.is_from_file = op->type == RECORD_OP_APPLY;
     f->request.body = &f->body;
     f->request.patch = op->type == RECORD_OP_PATCH;
     f->request.is_exact = op->type == RECORD_OP_RESTORE;
@@ -86,7 +86,7 @@ static struct record_view view(const struct store_request *done)
         .create = {#word "_create", store_frontend_create, "network-" name "-created"},            \
         .update = {#word "_update", store_frontend_update, "network-" name "-updated"},            \
         .delete = {#word "_delete", store_frontend_delete, "network-" name "-deleted"},            \
-        .apply = store_frontend_apply,                                                             \
+        .apply = store_frontend_update,                                                            \
         .restore = store_frontend_restore,                                                         \
         .new_request = new_request,                                                                \
         .body_offset = offsetof(struct frontend_call, body),                                       \

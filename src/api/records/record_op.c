@@ -3,6 +3,7 @@
 #include "api/client_release.h"
 #include "api/url.h"
 #include "base/crc32.h"
+#include "entity/network_frontend.mapper.h"
 #include "records/frontends/frontends.h"
 #include "rules/keys/additions.h"
 #include "rules/records/project.h"
@@ -155,8 +156,8 @@ int record_op_prepare(struct record_op *op, json_t *record, struct arena *arena,
                       struct error *error)
 {
     const struct collection *collection = op->collection;
-    const bool is_named =
-        op->ref.name != NULL && record_entity(collection->kind)->name_field != NULL;
+    const bool is_named = op->ref.name != NULL && op->ref.backend == NULL &&
+                          record_entity(collection->kind)->name_field != NULL;
     int rv;
 
     op->request = collection->new_request(op, arena);
@@ -201,8 +202,12 @@ static void *body_of(const struct record_op *op)
 static bool has_additions(const struct record_op *op)
 {
     const struct store_frontend_request *r = (const struct store_frontend_request *)op->request;
-    const struct json_change sent = body_sent(record_entity(op->collection->kind), body_of(op));
+    struct json_change sent;
 
+    if (op->collection->has_additions != NULL) {
+        return op->collection->has_additions(op->request);
+    }
+    sent = body_sent(record_entity(op->collection->kind), body_of(op));
     return (sent.type != NULL &&
             json_type_find_newer(sent.type, sent.object, SCHEMA_OF_PREVIOUS_RELEASE) != NULL) ||
            (op->collection->body_config != NULL &&
@@ -216,7 +221,8 @@ void record_op_require_schema(const struct record_op *op, struct api_call *call)
     if ((op->type == RECORD_OP_CREATE && op->ref.owner != NULL) || op->ref.adopts) {
         call->min_schema = MAX(call->min_schema, SCHEMA_WITH_OWNED_CREATE);
     }
-    if (record_op_has_body(op) && has_additions(op)) {
+    /* The previous release has no operations on backends, although it can read what most of them store. */
+    if (op->ref.backend != NULL || (record_op_has_body(op) && has_additions(op))) {
         call->has_additions = true;
     }
 }
@@ -224,7 +230,7 @@ void record_op_require_schema(const struct record_op *op, struct api_call *call)
 void record_op_suit_client(const struct record_op *op, const struct http_request *http)
 {
     assert(!op->is_v1);
-    if (record_op_has_body(op)) {
+    if (record_op_has_body(op) && op->collection->read_record == NULL) {
         body_set_client_schema(record_entity(op->collection->kind), body_of(op),
                                client_release_schema(http));
     }
@@ -249,6 +255,16 @@ int record_op_check_rights(const struct record_op *op, const struct store_tx *tx
     return error_in_field(error, "%s", op->type == RECORD_OP_RESTORE ? "op" : "kind");
 }
 
+void record_op_write(struct json_writer *w, const struct record_op *op,
+                     const struct record_view *view)
+{
+    if (op->ref.backend != NULL) {
+        backend_resource_v2_0_to_json(w, view->object);
+    } else {
+        record_v2_write(w, op->collection->kind, view->object);
+    }
+}
+
 static int make_up_revision(const struct record_op *op, struct record_view *view,
                             struct error *error)
 {
@@ -257,7 +273,7 @@ static int make_up_revision(const struct record_op *op, struct record_view *view
     int rv;
 
     json_writer_init(&w, &text, false);
-    record_v2_write(&w, op->collection->kind, view->object);
+    record_op_write(&w, op, view);
     rv = buffer_failed(&text) ? error_no_memory(error) : ERROR_NONE;
     view->revision = (int64_t)crc32_add(0, text.data, text.size) + 1;
     buffer_close(&text);

@@ -34,9 +34,10 @@ struct record_ref {
     const char *project; /* As requested; unused for a project. */
     const char *network; /* Of a load balancer or forward. */
     const char *name;
-    const char *owner; /* That a create or a restore gives it (records/owners.h); NULL: none. */
-    bool adopts;       /* For an apply: a stored record without an owner gets OWNER. */
-    bool is_checked;   /* Only in a plan: an earlier plan had this change, and its warnings. */
+    const char *backend; /* For api_backends, whose NAME is the listen address; else NULL. */
+    const char *owner;   /* That a create or a restore gives it (records/owners.h); NULL: none. */
+    bool adopts;         /* For an apply: a stored record without an owner gets OWNER. */
+    bool is_checked;     /* Only in a plan: an earlier plan had this change, and its warnings. */
 };
 
 struct record_op {
@@ -124,6 +125,10 @@ MUST_CHECK int record_op_check_rights(const struct record_op *op, const struct s
  * checksum of the record, and never 0. Errors of the collection's get. */
 MUST_CHECK int record_op_find(const struct record_op *op, struct store_tx *tx,
                               struct record_view *ret_view, struct error *error);
+
+/* Writes the object of VIEW, a result of record_op_find(), as /2.0 has it. */
+void record_op_write(struct json_writer *w, const struct record_op *op,
+                     const struct record_view *view);
 
 /* Applies OP, logs its event and adds its note. For a check, an apply and a restore, CURRENT is the
  * result of record_op_find(), or NULL if there is no such record. Errors of the collection's step.

@@ -2,10 +2,12 @@
 #include "api/handlers.h"
 
 #include "api/query.h"
+#include "api/records/backends.h"
 #include "api/records/explanation.h"
 #include "api/records/transaction_body.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
+#include "records/frontends/lease_index.h"
 #include "rules/text.h"
 #include "store/tx_steps.h"
 
@@ -18,6 +20,7 @@ struct transaction {
     struct store_request base; /* Its result is the notes of the operations. */
     struct transaction_body body;
     struct lifecycle_origin origin;
+    struct lease_table *leases;
     struct explanation
         *explanations; /* One for each operation if the body explains; in base.arena. */
 };
@@ -51,9 +54,10 @@ static int check_precondition(const struct transaction_op *t, const struct recor
 {
     if (view == NULL) {
         /* The step of another change reports the missing record. */
-        bool must_exist = t->op.type == RECORD_OP_CHECK
-                              ? t->if_revision != IF_REVISION_ABSENT
-                              : record_op_is_for_files(&t->op) && t->if_revision > 0;
+        const bool may_create = record_op_is_for_files(&t->op) ||
+                                (t->op.ref.backend != NULL && t->op.type == RECORD_OP_UPDATE);
+        bool must_exist = t->op.type == RECORD_OP_CHECK ? t->if_revision != IF_REVISION_ABSENT
+                                                        : may_create && t->if_revision > 0;
 
         if (!must_exist) {
             return ERROR_NONE;
@@ -67,6 +71,21 @@ static int check_precondition(const struct transaction_op *t, const struct recor
     }
     error_set(error, ERROR_PRECONDITION, "The record has revision %" PRId64, view->revision);
     return error_in_field(error, "if_revision");
+}
+
+/* As check_precondition() for a record that exists. An apply leaves leased backends alone, so their
+ * changes don't count for it. */
+static int check_revision(struct store_tx *tx, const struct transaction_op *t,
+                          const struct record_view *view, struct error *error)
+{
+    bool is_same = false;
+    int rv = ERROR_NONE;
+
+    if (t->op.type == RECORD_OP_APPLY && t->op.collection->kind == RECORD_LOAD_BALANCER &&
+        t->if_revision > 0 && t->if_revision != view->revision) {
+        rv = lease_index_is_same_since(tx, view->object, t->if_revision, &is_same, error);
+    }
+    return rv != ERROR_NONE || is_same ? rv : check_precondition(t, view, error);
 }
 
 /* Reads the record as it is before the operation, if the operation, its precondition, the limits or
@@ -93,7 +112,7 @@ static int inspect(struct run *run, const struct transaction_op *t, struct recor
         return locate_error(error);
     }
     run->steps.n_config_keys += is_check ? 0 : view->n_config_rows;
-    return check_precondition(t, view, error);
+    return check_revision(run->tx, t, view, error);
 }
 
 static const struct record_view *if_found(const struct record_view *view)
@@ -213,6 +232,9 @@ static int run_transaction(struct store_request *request, struct store_tx *tx, s
     if (rv == ERROR_NONE && t->body.is_dry_run) {
         rv = store_steps_undo(&run.steps, tx, error);
     }
+    for (size_t i = 0; rv == ERROR_NONE && !t->body.is_dry_run && i < t->body.n_ops; i++) {
+        rv = backend_op_renew(&t->body.ops[i].op, t->leases, error);
+    }
     return record_run_end(&run.records, request, tx, rv, error);
 }
 
@@ -222,13 +244,17 @@ static int run_transaction(struct store_request *request, struct store_tx *tx, s
 static void write_result(struct json_writer *w, const struct record_op *op,
                          const struct record_result *result, const struct explanation *explanation)
 {
+    const bool is_backend = op->collection == &api_backends;
     enum record_kind kind = op->collection->kind;
 
     json_write_object_begin(w);
-    json_write_member(w, "kind", record_kind_name(kind));
+    json_write_member(w, "kind", is_backend ? "backend" : record_kind_name(kind));
     json_write_member(w, "project", result->project);
     json_write_member(w, "network", kind == RECORD_NETWORK ? result->name : op->ref.network);
-    json_write_member(w, "name", result->name);
+    if (is_backend) {
+        json_write_member(w, "load_balancer", result->name);
+    }
+    json_write_member(w, "name", is_backend ? op->ref.backend : result->name);
     json_write_bool_member(w, "changed", result->is_changed);
     if (explanation != NULL) {
         explanation_write(w, explanation);
@@ -282,6 +308,7 @@ void handle_transactions_post(struct api_call *call)
 {
     struct transaction *t = api_alloc(call, sizeof *t);
     struct http_request *http = call->http;
+    size_t n_renewals = 0;
     struct error error;
 
     if (t == NULL) {
@@ -297,8 +324,14 @@ void handle_transactions_post(struct api_call *call)
         if (t->body.ops[i].refusal == NULL) {
             record_op_require_schema(&t->body.ops[i].op, call);
             record_op_suit_client(&t->body.ops[i].op, http);
+            n_renewals += backend_op_renews(&t->body.ops[i].op);
         }
     }
+    if (renewal_limit_admit(call, n_renewals, &error) != ERROR_NONE) {
+        response_error(call, &error);
+        return;
+    }
+    t->leases = call->api->backend_leases;
     lifecycle_get_origin(call, &t->origin);
     api_submit(call, &t->base, "transaction", t->body.is_dry_run ? &dry_run : &real_run);
 }

@@ -91,6 +91,12 @@ static int read_type_and_kind(json_t *object, struct record_op *op, struct error
                       error);
     }
     op->type = (enum record_op_type)type;
+    if (field_is(object, "kind", "backend")) {
+        op->collection = &api_backends;
+        return op->type == RECORD_OP_CREATE || record_op_is_for_files(op)
+                   ? refuse("op", "expected update, patch, delete or check for a backend", error)
+                   : ERROR_NONE;
+    }
     for (enum record_kind kind = 0; kind < RECORD_N_NUMBERS; kind++) {
         if (api_collections[kind] != NULL && field_is(object, "kind", record_kind_name(kind)) &&
             (record_kind_is_watched(kind) || record_op_is_for_files(op))) {
@@ -103,6 +109,17 @@ static int read_type_and_kind(json_t *object, struct record_op *op, struct error
                       ? "expected server, cluster-group, certificate, " KINDS_WITH_CALLS_TEXT
                       : "expected " KINDS_WITH_CALLS_TEXT,
                   error);
+}
+
+/* REF has the backend's name, and gets that of its load balancer. */
+static int read_backend_ref(json_t *object, struct arena *arena, struct record_ref *ref,
+                            struct error *error)
+{
+    int rv;
+
+    ref->backend = ref->name;
+    rv = read_text(object, "load_balancer", arena, &ref->name, error);
+    return rv == ERROR_NONE && ref->name == NULL ? refuse("load_balancer", "missing", error) : rv;
 }
 
 static int read_ref(json_t *object, struct arena *arena, struct record_op *op, struct error *error)
@@ -123,7 +140,12 @@ static int read_ref(json_t *object, struct arena *arena, struct record_op *op, s
     if (rv == ERROR_NONE && ref->network == NULL && record_kind_is_frontend(op->collection->kind)) {
         return refuse("network", "missing", error);
     }
-    return rv;
+    if (rv == ERROR_NONE && op->collection == &api_backends) {
+        return read_backend_ref(object, arena, ref, error);
+    }
+    return rv == ERROR_NONE && json_object_get(object, "load_balancer") != NULL
+               ? refuse("load_balancer", "only a backend is in a load balancer", error)
+               : rv;
 }
 
 /* A project and a network may repeat their own names, as results and the lines of a watch do. */
@@ -291,7 +313,8 @@ static int read_op(json_t *object, const char *project, bool explains, struct ar
                    struct transaction_op *t, struct error *error)
 {
     int rv = check_object(
-        object, "op kind project network name if_revision owner adopt checked record", error);
+        object, "op kind project network load_balancer name if_revision owner adopt checked record",
+        error);
 
     if (rv == ERROR_NONE) {
         rv = read_type_and_kind(object, &t->op, error);

@@ -194,6 +194,7 @@ static void on_roster(struct api_call *call)
         return;
     }
     r->round->found.size = store_size(r->api->store);
+    r->round->found.overdue = r->api->overdue;
     store_request_init(request);
     request->kind = STORE_READ_LOCAL;
     request->name = "traffic_problems_read";

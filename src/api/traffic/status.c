@@ -240,6 +240,7 @@ static void on_roster(struct api_call *call)
         return;
     }
     r->found.size = store_size(call->api->store);
+    r->found.overdue = call->api->overdue;
     api_submit(call, &r->found.summary.base, "traffic_status", &type);
 }
 

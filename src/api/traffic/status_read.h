@@ -3,6 +3,7 @@
 #define LBSTATE_API_TRAFFIC_STATUS_READ_H
 
 #include "api/traffic/roster.h"
+#include "records/backends/overdue_leases.h"
 #include "records/traffic/traffic_summary.h"
 #include "status/problems.h"
 
@@ -12,6 +13,7 @@ struct problems_request {
     /* Inputs. */
     struct roster roster;
     struct store_size size;
+    struct overdue_leases overdue;
     size_t n_wanted_places; /* See struct status_facts. */
     bool is_own_view;       /* No leader has answered. */
     bool

@@ -1,5 +1,6 @@
 #include "api/watch/history_item.h"
 
+#include "api/requestor.h"
 #include "base/json_read.h"
 #include "base/json_tree.h"
 #include "base/record_diff.h"
@@ -82,7 +83,7 @@ static void begin_item(struct json_writer *w, const struct history_author *autho
     json_write_object_begin(w);
     json_write_integer_member(w, "revision", author->revision);
     write_time(w, author);
-    if (author->event == NULL) {
+    if (author->event == NULL || strcmp(text_of(requestor, "protocol"), REQUESTOR_DAEMON) == 0) {
         json_write_member(w, "by", "daemon");
     } else {
         json_write_member(w, "by", "user");

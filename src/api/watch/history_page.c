@@ -93,9 +93,11 @@ static int add_change(struct search *s, struct entry_search *e, const struct cha
                       struct error *error)
 {
     const size_t size = s->w->buffer->size;
-    /* A reason may quote the firewall or the programs of a node. */
-    const bool has_reason = change->type != CHANGE_UNWATCHED && change->kind == RECORD_HOLDER &&
-                            !rights_are_restricted(s->filter.rights);
+    /* The reason of a move may quote the firewall or the programs of a node. */
+    const bool has_reason =
+        change->type != CHANGE_UNWATCHED &&
+        (change->kind == RECORD_LOAD_BALANCER ||
+         (change->kind == RECORD_HOLDER && !rights_are_restricted(s->filter.rights)));
     int rv = count(s, COMPARISON_COST * (strlen(change->record) + s->former.size), error);
 
     if (rv == ERROR_NONE) {

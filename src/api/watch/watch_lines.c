@@ -25,7 +25,9 @@ void watch_lines_mark(struct buffer *out, int64_t revision, const char *type)
     end_line(&w);
 }
 
-void watch_lines_change(struct buffer *out, int64_t revision, const struct change *change)
+/* REASON is NULL if the change has none. */
+static void add_change(struct buffer *out, int64_t revision, const struct change *change,
+                       const char *reason)
 {
     struct json_writer w;
 
@@ -34,6 +36,9 @@ void watch_lines_change(struct buffer *out, int64_t revision, const struct chang
     json_write_member(&w, "project", change->project);
     json_write_member(&w, "network", change->network);
     json_write_member(&w, "name", change->name);
+    if (reason != NULL) {
+        json_write_member(&w, "reason", reason);
+    }
     if (change->type != CHANGE_DELETE) {
         json_write_key(&w, "record");
         if (change->object != NULL) {
@@ -45,19 +50,29 @@ void watch_lines_change(struct buffer *out, int64_t revision, const struct chang
     end_line(&w);
 }
 
+void watch_lines_change(struct buffer *out, int64_t revision, const struct change *change)
+{
+    add_change(out, revision, change, NULL);
+}
+
 /* Returns false if ENTRY doesn't describe all that has changed. */
 static bool add_entry(struct buffer *out, const struct change_entry *entry,
                       const struct record_filter *filter)
 {
     struct changes rest = entry->changes;
+    const char *reason = NULL;
     struct change change;
 
     while (change_next(&rest, &change)) {
         if (change.type == CHANGE_RESET || !record_kind_exists(change.kind)) {
             return false;
         }
-        if (change.type != CHANGE_UNWATCHED && record_filter_passes(filter, &change)) {
-            watch_lines_change(out, entry->revision, &change);
+        if (change.type == CHANGE_UNWATCHED) {
+            reason = change_get_reason(&change);
+        } else if (record_filter_passes(filter, &change)) {
+            /* All clients share these lines, and the reason of a move isn't for tenants. */
+            add_change(out, entry->revision, &change,
+                       change.kind == RECORD_LOAD_BALANCER ? reason : NULL);
         }
     }
     return rest.size == 0;

@@ -107,7 +107,7 @@ static int replace(struct restore *restore, const struct frontend_record *curren
                    struct error *error)
 {
     struct frontend_record *record = &restore->record;
-    int rv = frontend_record_update(restore->tx, record, error);
+    int rv = frontend_record_update(restore->tx, current, record, error);
 
     if (rv == ERROR_NONE) {
         rv = source_pool_reservation_hold(restore->tx, &current->frontend, &record->frontend,

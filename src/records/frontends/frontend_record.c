@@ -1,5 +1,6 @@
 #include "records/frontends/frontend_record.h"
 
+#include "records/frontends/lease_index.h"
 #include "records/owners.h"
 #include "rules/keys/mode.h"
 #include "rules/keys/staged.h"
@@ -63,19 +64,29 @@ int frontend_record_create(struct store_tx *tx, struct frontend_record *record, 
     if (rv != ERROR_NONE) {
         return rv;
     }
-    return owner_set(tx, record->kind, *ret_id, NULL, *frontend_record_owner(record), error);
+    record->frontend.id = *ret_id;
+    if (record->kind == RECORD_LOAD_BALANCER) {
+        rv = lease_index_update(tx, NULL, &record->lb, error);
+    }
+    return rv != ERROR_NONE
+               ? rv
+               : owner_set(tx, record->kind, *ret_id, NULL, *frontend_record_owner(record), error);
 }
 
-int frontend_record_update(struct store_tx *tx, struct frontend_record *record, struct error *error)
+int frontend_record_update(struct store_tx *tx, const struct frontend_record *former,
+                           struct frontend_record *record, struct error *error)
 {
     const struct db_value key[] = {db_integer(record->frontend.network_id),
                                    db_text(record->frontend.listen_address)};
     int rv = store_tx_revision(tx, record_revision(record->kind, &record->frontend), error);
 
-    if (rv != ERROR_NONE) {
-        return rv;
+    if (rv == ERROR_NONE) {
+        rv = mapper_update(tx->db, entity_of(record)->mapper, key, &record->frontend, error);
     }
-    return mapper_update(tx->db, entity_of(record)->mapper, key, &record->frontend, error);
+    if (rv == ERROR_NONE && record->kind == RECORD_LOAD_BALANCER) {
+        rv = lease_index_update(tx, &former->lb, &record->lb, error);
+    }
+    return rv;
 }
 
 int frontend_record_merge(const struct frontend_body *body, bool patch, struct arena *arena,

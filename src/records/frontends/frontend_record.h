@@ -30,11 +30,12 @@ MUST_CHECK int frontend_record_exists(struct store_tx *tx, enum record_kind kind
 MUST_CHECK int frontend_record_delete(struct store_tx *tx, const struct frontend_record *record,
                                       struct error *error);
 
-/* Both functions set the record's revision to that of the request. A create also stores its owner. */
+/* Both functions set the record's revision to that of the request. A create also stores its owner,
+ * and sets its id. Further errors are those of lease_index_update(). */
 MUST_CHECK int frontend_record_create(struct store_tx *tx, struct frontend_record *record,
                                       int64_t *ret_id, struct error *error);
-MUST_CHECK int frontend_record_update(struct store_tx *tx, struct frontend_record *record,
-                                      struct error *error);
+MUST_CHECK int frontend_record_update(struct store_tx *tx, const struct frontend_record *former,
+                                      struct frontend_record *record, struct error *error);
 
 /* Applies BODY to RECORD, which is as it was read, or new and empty, and normalises the result.
  * PATCH: fields that BODY doesn't name stay. The address always stays, and so do fields that

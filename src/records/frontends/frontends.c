@@ -11,6 +11,7 @@
 #include "records/addresses/uplink.h"
 #include "rules/keys/config_key.h"
 #include "rules/keys/holder_keys.h"
+#include "rules/records/leased_backends.h"
 #include "rules/records/network.h"
 #include "rules/keys/source_pool.h"
 #include "rules/keys/staged.h"
@@ -266,6 +267,32 @@ int store_frontend_check_empty_keys(const struct store_frontend_request *r, stru
     return ERROR_NONE;
 }
 
+/* CURRENT is NULL for a new RECORD. */
+static int pass_over_leased(const struct store_frontend_request *r, struct store_tx *tx,
+                            const struct frontend_record *current, struct frontend_record *record,
+                            struct error *error)
+{
+    const char *name = NULL;
+    int rv = ERROR_NONE;
+
+    if (r->is_from_file && r->kind == RECORD_LOAD_BALANCER) {
+        rv = leased_backends_pass_over(current == NULL ? NULL : &current->lb, &record->lb,
+                                       tx->arena, &name, error);
+    }
+    if (name != NULL) {
+        const char *text = arena_printf(
+            tx->arena,
+            "Backends with a lease are left alone, such as %s. Remove them from the file",
+            TEXT_QUOTED(name));
+
+        if (text == NULL) {
+            return error_no_memory(error);
+        }
+        warnings_add(r->warnings, text);
+    }
+    return rv;
+}
+
 /* The checks have Incus' order, because the client gets the message of the first that fails. */
 static int create(struct store_frontend_request *r, struct store_tx *tx,
                   const struct store_projects *projects, const struct network *network,
@@ -279,11 +306,14 @@ static int create(struct store_frontend_request *r, struct store_tx *tx,
 
     json_type_init_added(record_entity(r->kind)->stored, NULL, &record.frontend);
     rv = frontend_address_check_network(&address, error);
-    if (rv == ERROR_NONE && r->checks_empty_keys) {
+    if (rv == ERROR_NONE && r->is_from_file) {
         rv = store_frontend_check_empty_keys(r, error);
     }
     if (rv == ERROR_NONE) {
         rv = frontend_record_merge(r->body, false, tx->arena, &record, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = pass_over_leased(r, tx, NULL, &record, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
@@ -413,56 +443,101 @@ static int keep_stage(const struct frontend_record *current, struct frontend_rec
                : error_no_memory(error);
 }
 
-static int update(const struct store_frontend_request *r, struct store_tx *tx,
-                  const struct store_projects *projects, const struct network *network,
-                  const struct frontend_record *current, bool is_apply, struct error *error)
+/* Makes RECORD from CURRENT and the body of R. */
+static int merge_update(const struct store_frontend_request *r, struct store_tx *tx,
+                        const struct frontend_record *current, struct frontend_record *record,
+                        struct error *error)
 {
-    const unsigned kept =
-        (is_apply ? BACKEND_FIELD_STATE : 0U) | (r->keeps_backups ? BACKEND_FIELD_BACKUP : 0U);
-    struct frontend_record former = *current;
-    struct frontend_record record = *current;
-    bool is_adopted = false;
-    struct ip listen;
-    int rv;
+    const unsigned kept = (r->is_from_file ? BACKEND_FIELD_STATE : 0U) |
+                          (r->keeps_backups ? BACKEND_FIELD_BACKUP : 0U);
+    const bool knows_leases = r->body->version == BODY_V2 && r->body->client_schema == 0;
+    int rv = r->is_from_file ? store_frontend_check_empty_keys(r, error) : ERROR_NONE;
 
-    rv = frontend_parse_listen_address(record_entity(r->kind)->noun,
-                                       current->frontend.listen_address, &listen, error);
-    if (rv == ERROR_NONE && r->checks_empty_keys) {
-        rv = store_frontend_check_empty_keys(r, error);
+    *record = *current;
+    if (rv == ERROR_NONE) {
+        rv = frontend_record_merge(r->body, r->patch, tx->arena, record, error);
     }
-    if (rv != ERROR_NONE) {
-        return rv;
-    }
-    rv = frontend_record_merge(r->body, r->patch, tx->arena, &record, error);
-    if (rv == ERROR_NONE && is_apply) {
-        rv = keep_stage(current, &record, r->warnings, tx->arena, error);
+    if (rv == ERROR_NONE && r->is_from_file) {
+        rv = keep_stage(current, record, r->warnings, tx->arena, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
     }
     if (kept != 0 && rules_of(r)->keep != NULL) {
-        rules_of(r)->keep(&current->frontend, &record.frontend, r->body, kept);
+        rules_of(r)->keep(&current->frontend, &record->frontend, r->body, kept);
     }
-    rv = frontend_record_validate(current, &record, &listen, network, error);
+    rv = pass_over_leased(r, tx, current, record, error);
+    if (rv == ERROR_NONE && r->kind == RECORD_LOAD_BALANCER && (r->is_from_file || !knows_leases)) {
+        rv = leased_backends_keep(&current->lb, &record->lb, tx->arena, error);
+    }
+    return rv;
+}
+
+int store_frontend_check_update(const struct store_frontend_request *r, struct store_tx *tx,
+                                const struct stored_frontend *stored,
+                                struct frontend_record *record, struct error *error)
+{
+    const struct frontend_record *current = &stored->record;
+    const struct network *network = &stored->network;
+    struct ip listen;
+    int rv = frontend_parse_listen_address(record_entity(r->kind)->noun,
+                                           current->frontend.listen_address, &listen, error);
+
     if (rv == ERROR_NONE) {
-        rv = tenant_check_frontend(tx->rights, r->kind, &current->frontend, &record.frontend,
+        rv = frontend_record_validate(current, record, &listen, network, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = tenant_check_frontend(tx->rights, r->kind, &current->frontend, &record->frontend,
                                    network, error);
     }
     if (rv == ERROR_NONE) {
-        rv = source_pool_reservation_check(&current->frontend, &record.frontend, network, projects,
-                                           error);
+        rv = source_pool_reservation_check(&current->frontend, &record->frontend, network,
+                                           &stored->projects, error);
     }
     if (rv != ERROR_NONE) {
         return rv;
     }
-    config_drop_empty(&record.frontend.config);
+    config_drop_empty(&record->frontend.config);
     if (rights_are_restricted(tx->rights)) {
-        rv = check_floating_targets(tx, network, current, &record, error);
+        rv = check_floating_targets(tx, network, current, record, error);
     }
-    if (rv == ERROR_NONE && floating_targets_concern(r->kind, &record.frontend.config) &&
+    if (rv == ERROR_NONE && floating_targets_concern(r->kind, &record->frontend.config) &&
         !floating_targets_concern(r->kind, &current->frontend.config)) {
         rv = store_blame(floating_targets_check_address(tx, r->targets, &listen, error),
                          "config." OTHER_PORTS_KEY, error);
+    }
+    return rv;
+}
+
+int store_frontend_replace(struct store_tx *tx, const struct network *network,
+                           const struct frontend_record *current, struct frontend_record *record,
+                           bool is_adopted, struct error *error)
+{
+    struct frontend_record former = *current;
+    int rv = frontend_record_update(tx, current, record, error);
+
+    if (rv == ERROR_NONE) {
+        rv = source_pool_reservation_hold(tx, &current->frontend, &record->frontend, network,
+                                          record->frontend.id, error);
+    }
+    if (rv == ERROR_NONE) {
+        rv = owner_get(tx, record->kind, record->frontend.id, tx->arena,
+                       frontend_record_owner(record), error);
+    }
+    *frontend_record_owner(&former) = is_adopted ? NULL : *frontend_record_owner(record);
+    return rv != ERROR_NONE ? rv : store_frontend_log(tx, network, &former, record, error);
+}
+
+static int update(const struct store_frontend_request *r, struct store_tx *tx,
+                  const struct stored_frontend *stored, struct error *error)
+{
+    const struct frontend_record *current = &stored->record;
+    struct frontend_record record;
+    bool is_adopted = false;
+    int rv = merge_update(r, tx, current, &record, error);
+
+    if (rv == ERROR_NONE) {
+        rv = store_frontend_check_update(r, tx, stored, &record, error);
     }
     if (rv == ERROR_NONE && r->adopts) {
         rv = owner_adopt(tx, current->kind, current->frontend.id, r->owner, &is_adopted, error);
@@ -471,48 +546,38 @@ static int update(const struct store_frontend_request *r, struct store_tx *tx,
         return rv;
     }
     target_cache_add(r->targets, r->kind, &record.frontend);
-    rv = frontend_record_update(tx, &record, error);
-    if (rv == ERROR_NONE) {
-        rv = source_pool_reservation_hold(tx, &current->frontend, &record.frontend, network,
-                                          record.frontend.id, error);
-    }
-    if (rv == ERROR_NONE) {
-        rv = owner_get(tx, r->kind, record.frontend.id, tx->arena, frontend_record_owner(&record),
-                       error);
-    }
-    *frontend_record_owner(&former) = is_adopted ? NULL : *frontend_record_owner(&record);
-    return rv != ERROR_NONE ? rv : store_frontend_log(tx, network, &former, &record, error);
+    return store_frontend_replace(tx, &stored->network, current, &record, is_adopted, error);
 }
 
-static int find_and_update(struct store_frontend_request *r, struct store_tx *tx, bool is_apply,
-                           struct error *error)
+int store_frontend_find_own(struct store_frontend_request *r, struct store_tx *tx,
+                            struct stored_frontend *ret_stored, struct error *error)
 {
-    struct store_projects projects;
-    struct frontend_record current;
-    struct network network;
-    int rv;
+    int rv = store_frontend_find_network(r, tx, &ret_stored->projects, &ret_stored->network, error);
 
-    rv = store_frontend_find_network(r, tx, &projects, &network, error);
     if (rv != ERROR_NONE) {
         return rv;
     }
-    rv = find_own_record(r, tx, &projects, &network, &current, error);
-    if (rv != ERROR_NONE) {
-        return r->patch ? rv : fail(r, "updating", error);
-    }
-    r->base.result = projects.effective.name;
-    rv = update(r, tx, &projects, &network, &current, is_apply, error);
-    return rv != ERROR_NONE ? fail(r, "updating", error) : ERROR_NONE;
+    r->base.result = ret_stored->projects.effective.name;
+    return find_own_record(r, tx, &ret_stored->projects, &ret_stored->network, &ret_stored->record,
+                           error);
 }
 
 int store_frontend_update(struct store_request *request, struct store_tx *tx, struct error *error)
 {
-    return find_and_update(from_base(request), tx, false, error);
-}
+    struct store_frontend_request *r = from_base(request);
+    struct stored_frontend stored;
+    int rv = store_frontend_find_network(r, tx, &stored.projects, &stored.network, error);
 
-int store_frontend_apply(struct store_request *request, struct store_tx *tx, struct error *error)
-{
-    return find_and_update(from_base(request), tx, true, error);
+    if (rv != ERROR_NONE) {
+        return rv;
+    }
+    rv = find_own_record(r, tx, &stored.projects, &stored.network, &stored.record, error);
+    if (rv != ERROR_NONE) {
+        return r->patch ? rv : fail(r, "updating", error);
+    }
+    request->result = stored.projects.effective.name;
+    rv = update(r, tx, &stored, error);
+    return rv != ERROR_NONE ? fail(r, "updating", error) : ERROR_NONE;
 }
 
 int store_frontend_delete(struct store_request *request, struct store_tx *tx, struct error *error)

@@ -23,10 +23,13 @@ struct store_frontend_request {
     const struct frontend_body *body; /* Create and update. */
     bool patch;                       /* Update: keep fields that the body doesn't name. */
     bool is_exact; /* Restore, and the get before it: ignore which networks the project allows. */
-    const char *owner;      /* Create and restore; NULL: none. */
-    bool adopts;            /* Apply: a record without an owner gets OWNER. */
-    bool keeps_backups;     /* Update and apply in /2.0: keep `backup` where the body lacks it. */
-    bool checks_empty_keys; /* Create and apply: refuse unknown keys also if their values are "". */
+    const char *owner;  /* Create and restore; NULL: none. */
+    bool adopts;        /* Apply: a record without an owner gets OWNER. */
+    bool keeps_backups; /* Update and apply in /2.0: keep `backup` where the body lacks it. */
+    /* Create and apply: the body is from a file. Its unknown keys are refused also if their values are "",
+     * and its leased backends are passed over. An update keeps traffic.staged, the stored leased
+     * backends, and the state of each backend that names none. */
+    bool is_from_file;
     /* Create. If it isn't NULL, the address 0.0.0.0 or :: stands for a free one. */
     struct address_cache *addresses;
     /* May be NULL. Outputs may then point into it, and are valid until its next use. */
@@ -57,13 +60,34 @@ MUST_CHECK int store_frontend_create(struct store_request *request, struct store
                                      struct error *error);
 MUST_CHECK int store_frontend_update(struct store_request *request, struct store_tx *tx,
                                      struct error *error);
-/* An update for a body of /2.0. It keeps traffic.staged, and the state of each backend that names none. */
-MUST_CHECK int store_frontend_apply(struct store_request *request, struct store_tx *tx,
-                                    struct error *error);
 MUST_CHECK int store_frontend_delete(struct store_request *request, struct store_tx *tx,
                                      struct error *error);
 
-/* -- Shared with the restore -- */
+/* -- Shared with the restore, and with the transactions on backends -- */
+
+/* A stored frontend and its parents. */
+struct stored_frontend {
+    struct store_projects projects;
+    struct network network;
+    struct frontend_record record; /* Without its owner. */
+};
+
+/* Reads the frontend of R, which is to be changed, and sets the request's result. Errors of the get. */
+MUST_CHECK int store_frontend_find_own(struct store_frontend_request *r, struct store_tx *tx,
+                                       struct stored_frontend *ret_stored, struct error *error);
+
+/* Checks that the normalised RECORD may replace STORED. Errors of the update, without their prefix. */
+MUST_CHECK int store_frontend_check_update(const struct store_frontend_request *r,
+                                           struct store_tx *tx,
+                                           const struct stored_frontend *stored,
+                                           struct frontend_record *record, struct error *error);
+
+/* Replaces CURRENT by RECORD without a check, and logs that. IS_ADOPTED: this transaction has given
+ * CURRENT its owner. Errors of frontend_record_update(). */
+MUST_CHECK int store_frontend_replace(struct store_tx *tx, const struct network *network,
+                                      const struct frontend_record *current,
+                                      struct frontend_record *record, bool is_adopted,
+                                      struct error *error);
 
 /* Finds the network of R. Errors of the list. */
 MUST_CHECK int store_frontend_find_network(const struct store_frontend_request *r,

@@ -251,6 +251,11 @@ static bool has_control_character(const char *text)
     return false;
 }
 
+bool certificate_has_additions(const struct certificate_record *record)
+{
+    return rights_type_parse(record->type) == RIGHTS_REGISTRATION;
+}
+
 int certificate_validate(const struct certificate_record *record, struct error *error)
 {
     const enum rights_type type = rights_type_parse(record->type);
@@ -265,10 +270,14 @@ int certificate_validate(const struct certificate_record *record, struct error *
         return refuse_size("description", CERTIFICATE_DESCRIPTION_SIZE_MAX, error);
     }
     if (type == RIGHTS_NONE) {
-        return refuse("type", "expected client, read-only or metrics", error);
+        return refuse("type", "expected client, read-only, registration or metrics", error);
     }
     if (type == RIGHTS_METRICS && record->restricted) {
         return refuse("restricted", "the metrics are about all projects", error);
+    }
+    if (type == RIGHTS_REGISTRATION && !record->restricted) {
+        return refuse("restricted", "a certificate for registration is limited to its projects",
+                      error);
     }
     if (record->n_projects > 0 && !record->restricted) {
         return refuse("projects",

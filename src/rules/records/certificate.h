@@ -43,6 +43,9 @@ MUST_CHECK int certificate_read_token(const char *token,
                                       char ret_hash[CERTIFICATE_FINGERPRINT_SIZE],
                                       struct error *error);
 
+/* True: the previous release doesn't know the type of RECORD. */
+bool certificate_has_additions(const struct certificate_record *record);
+
 /* Checks all of RECORD except the certificate and the fingerprint. ERROR_INVALID, with the field. */
 MUST_CHECK int certificate_validate(const struct certificate_record *record, struct error *error);
 

@@ -21,6 +21,9 @@ static bool normalise_backend(struct network_load_balancer_backend *backend,
                               const struct string_map *stored, struct arena *arena)
 {
     normalise_or_empty(&backend->name);
+    if (backend->ttl == 0 || backend->registered_by == NULL) {
+        backend->registered_by = "";
+    }
     return normalise_text(&backend->description, arena) &&
            normalise_address(&backend->target_address, arena) &&
            normalise_ports(&backend->target_port, stored, arena);

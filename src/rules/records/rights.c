@@ -8,6 +8,7 @@ static const char *const type_names[] = {
     [RIGHTS_NONE] = "",
     [RIGHTS_METRICS] = "metrics",
     [RIGHTS_READ_ONLY] = "read-only",
+    [RIGHTS_REGISTRATION] = "registration",
     [RIGHTS_CLIENT] = "client",
 };
 

@@ -16,7 +16,8 @@ enum rights_type {
     RIGHTS_NONE, /* The certificate isn't trusted, or there is none. */
     RIGHTS_METRICS,
     RIGHTS_READ_ONLY,
-    RIGHTS_CLIENT, /* Reads and writes. Unless it is restricted, it is an administrator. */
+    RIGHTS_REGISTRATION, /* Reads, and writes its own backends. It is always restricted. */
+    RIGHTS_CLIENT,       /* Reads and writes. Unless it is restricted, it is an administrator. */
 };
 
 struct rights {

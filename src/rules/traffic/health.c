@@ -130,6 +130,51 @@ bool load_balancer_port_leads_to(const struct network_load_balancer_port *port, 
     return false;
 }
 
+/* True: each port of LIST is offline in SETS, and not merely in another role. */
+static bool have_failed(const struct port_sets *sets, const char *list)
+{
+    struct port_range range;
+
+    while (port_list_next(&list, &range)) {
+        for (unsigned port = range.first; port <= range.last; port++) {
+            if (!has_port(sets->offline, port) || has_port(sets->other_role, port)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+bool backend_fails_all_checks(const struct network_load_balancer *lb,
+                              const struct network_load_balancer_backend *backend,
+                              const struct traffic_health *health)
+{
+    struct check_config checks;
+    bool is_checked = false;
+
+    if (health->n_offline == 0) {
+        return false;
+    }
+    check_config_of_map(&checks, &lb->frontend.config);
+    for (size_t i = 0; i < lb->n_ports; i++) {
+        const struct network_load_balancer_port *port = &lb->ports[i];
+        const struct check_keys *own =
+            check_config_find(&checks, port->protocol, port->listen_port, NULL);
+
+        if (check_config_is_on(&checks, own) && load_balancer_port_leads_to(port, backend->name)) {
+            struct port_sets sets = {0};
+
+            add_health(&sets, health, backend->target_address, port->protocol, own);
+            if (!have_failed(&sets, backend->target_port[0] == '\0' ? port->listen_port
+                                                                    : backend->target_port)) {
+                return false;
+            }
+            is_checked = true;
+        }
+    }
+    return is_checked;
+}
+
 /* A load balancer with its checks. */
 struct listing {
     const struct network_load_balancer *lb;

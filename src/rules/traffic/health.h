@@ -46,6 +46,11 @@ MUST_CHECK int load_balancer_health_to_json(struct json_writer *w,
                                             const struct traffic_health *health,
                                             struct error *error);
 
+/* True: BACKEND of LB has checked targets, and HEALTH says that each of them has failed. */
+bool backend_fails_all_checks(const struct network_load_balancer *lb,
+                              const struct network_load_balancer_backend *backend,
+                              const struct traffic_health *health);
+
 /* True: PORT has the backend with the name BACKEND. */
 bool load_balancer_port_leads_to(const struct network_load_balancer_port *port,
                                  const char *backend);

@@ -1,0 +1,37 @@
+"""Single backends and leases wait until no member runs the previous release."""
+from api_v2_common import equal, expect, send
+from backends_common import LAN, TRANSACTIONS, Balancer, renewing, target
+from checks import SCHEMA, await_day, await_refusal
+from cluster import CURRENT, running_cluster, wait_for
+from other_programs import build_release
+from remote_common import make_certificate
+
+
+def test_leases_wait_for_the_upgrade():
+    with running_cluster(build_release(), CURRENT) as cluster:
+        old, new = cluster.members
+        wait_for("the network", lambda: [new.call("POST", "/2.0/networks", LAN)])
+        lb = Balancer(new)
+        certificate = {"name": "web", "type": "registration", "restricted": True}
+        requests = [
+            ("PUT", lb.backend("a"), target(ttl=2)),
+            ("PUT", lb.backend("a"), target()),
+            ("PATCH", lb.url, {"backends": [target(name="a", ttl=2)]}),
+            ("POST", TRANSACTIONS, {"operations": [lb.op("update", "a", target(ttl=2))]}),
+            ("POST", "/1.0/certificates", certificate | {"token": True}),
+            ("POST", "/1.0/certificates",
+             certificate | {"certificate": make_certificate(cluster.folder, "web").pem})]
+        for leader in old, new:
+            leader.take_lead()
+            for request in requests:
+                await_refusal(new, "n1 (older version)", *request)
+        equal(lb.names(), [])
+
+        old.restart(CURRENT)
+        await_day(new)
+        wait_for("a backend", lambda: send(new, *requests[1]).status == 201)
+        equal(new.get(SCHEMA)["can_downgrade"], True)
+        expect(200, new, *requests[0])
+        equal(new.get(SCHEMA)["can_downgrade"], False)
+        with renewing(cluster.members, lb.backend("b"), target(2, ttl=2)):
+            wait_for("the expiry", lambda: lb.names() == ["b"])
