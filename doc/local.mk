@@ -77,6 +77,7 @@ nobase_dist_doc_DATA = \
 	doc/reference/incus-compatibility.md \
 	doc/reference/keys.md \
 	doc/reference/least-connections.md \
+	doc/reference/leases.md \
 	doc/reference/library.md \
 	doc/reference/limits.md \
 	doc/reference/load-balancers.md \

@@ -62,7 +62,7 @@ def test_an_abandoned_backend_expires_with_a_reason(cluster, member, lb):
         assert time.monotonic() - start >= TTL
     assert 201 not in statuses, statuses
     equal(lb.ports(), {"80,443": ["static", "alive"], "53": ["static", "alive"]})
-    equal(lb.record()["revision"], since + 1)  # So no renewal has made one.
+    equal(lb.record()["revision"], since + 1)
 
     reason = 'The lease of backend "dead" has expired'
     with member.send("GET", f"/2.0/watch?since={since}&kind=load-balancer") as response:
@@ -72,6 +72,19 @@ def test_an_abandoned_backend_expires_with_a_reason(cluster, member, lb):
                 if item["revision"] == since + 1)
     equal((item["by"], item["name"], item["reason"]), ("daemon", lb.address, reason))
     subscriber.await_events("network-load-balancer-updated", [lb.address] * 2)
+
+
+def test_a_renewal_commits_nothing(cluster, member, lb):
+    def count_commits():
+        with cluster.members[0].send("GET", "/1.0/metrics") as response:
+            return next(line.split()[1] for line in response
+                        if line.startswith(b"lbstate_store_batches_total "))
+
+    lb.add("a", ttl=LONG)
+    before = count_commits(), revision(member)
+    for sender in cluster.members * 20:
+        expect(200, sender, "PUT", lb.backend("a"), target(ttl=LONG))
+    equal((count_commits(), revision(member)), before)
 
 
 def test_all_stay_if_nobody_renews(cluster, member, lb):
@@ -157,27 +170,6 @@ def test_a_lost_majority_removes_nothing(cluster, lb):
         await_https(follower)
 
 
-def test_an_overdue_backend_goes_if_its_checks_fail(cluster, member, lb):
-    def failed(host, protocol, port, **fields):
-        return {"address": f"10.0.0.{host}", "protocol": protocol, "port": port, "last_port": port,
-                "status": "offline", "reason": "Refused", "since": 1798222646, **fields}
-
-    expect(200, member, "PATCH", lb.url, {"config": {"healthcheck": "true"}})
-    node = Node(cluster.members[0])
-    wait_for("the holder", lambda: member.get(STATUS)["unheld_addresses"] == 0)
-    lb.add("down", 1, ttl=TTL, ports=["tcp:80"])
-    lb.add("half", 2, ttl=TTL, ports=["tcp:80"])
-    lb.add("replica", 3, ttl=TTL, ports=["udp:53"])
-    lb.add("renewed", 1, ttl=LONG, ports=["tcp:80"])
-    wait_for("the warning", lambda: overdue(member) == [lb.address])
-    cluster.members[0].call("POST", HEALTH, {"reports": [
-        {"project": "default", "network": "lan", "name": lb.address, "record": {"targets": [
-            failed(1, "tcp", 80), failed(1, "tcp", 443), failed(2, "tcp", 80),
-            failed(3, "udp", 53, other_role=True)]}}]})
-    await_names(lb, "half", "replica", "renewed")
-    node.stop()
-
-
 def registrant(cluster, member, name, kind="registration", project="default"):
     certificate = make_certificate(cluster.folder, name)
     trust(member, certificate, type=kind, restricted=True, projects=[project])
@@ -246,3 +238,25 @@ def test_limits_of_a_tenant(cluster, member, lb):
     expect(412, neighbour, "POST", TRANSACTIONS, body)
     for each in full:
         expect(204, member, "DELETE", each.url)
+
+
+def test_an_overdue_backend_goes_if_its_checks_fail(cluster, member, lb):
+    """It is the last test, because the history gets the problems of its node afterwards."""
+    def failed(host, protocol, port, **fields):
+        return {"address": f"10.0.0.{host}", "protocol": protocol, "port": port, "last_port": port,
+                "status": "offline", "reason": "Refused", "since": 1798222646, **fields}
+
+    expect(200, member, "PATCH", lb.url, {"config": {"healthcheck": "true"}})
+    node = Node(cluster.members[0])
+    wait_for("the holder", lambda: member.get(STATUS)["unheld_addresses"] == 0)
+    lb.add("down", 1, ttl=TTL, ports=["tcp:80"])
+    lb.add("half", 2, ttl=TTL, ports=["tcp:80"])
+    lb.add("replica", 3, ttl=TTL, ports=["udp:53"])
+    lb.add("renewed", 1, ttl=LONG, ports=["tcp:80"])
+    wait_for("the warning", lambda: overdue(member) == [lb.address])
+    cluster.members[0].call("POST", HEALTH, {"reports": [
+        {"project": "default", "network": "lan", "name": lb.address, "record": {"targets": [
+            failed(1, "tcp", 80), failed(1, "tcp", 443), failed(2, "tcp", 80),
+            failed(3, "udp", 53, other_role=True)]}}]})
+    await_names(lb, "half", "replica", "renewed")
+    node.stop()
