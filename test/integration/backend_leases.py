@@ -74,17 +74,20 @@ def test_an_abandoned_backend_expires_with_a_reason(cluster, member, lb):
     subscriber.await_events("network-load-balancer-updated", [lb.address] * 2)
 
 
-def test_a_renewal_commits_nothing(cluster, member, lb):
-    def count_commits():
-        with cluster.members[0].send("GET", "/1.0/metrics") as response:
-            return next(line.split()[1] for line in response
-                        if line.startswith(b"lbstate_store_batches_total "))
+def test_a_renewal_writes_nothing(cluster, member, lb):
+    def measure_log():
+        """The segments of Raft's log end with zeros while they have room."""
+        return sum(len(path.read_bytes().rstrip(b"\0"))
+                   for path in cluster.members[0].state.rglob("open-*"))
 
+    empty = measure_log()
     lb.add("a", ttl=LONG)
-    before = count_commits(), revision(member)
+    size, before = measure_log(), revision(member)
     for sender in cluster.members * 20:
         expect(200, sender, "PUT", lb.backend("a"), target(ttl=LONG))
-    equal((count_commits(), revision(member)), before)
+    equal(revision(member), before)
+    # An idle leader appends an empty entry now and then.
+    assert measure_log() - size < (size - empty) / 2
 
 
 def test_all_stay_if_nobody_renews(cluster, member, lb):

@@ -117,6 +117,7 @@ def make_records(member):
 
 FRONTENDS = "(load-balancers|forwards|addresses)"
 FOR_ANYONE = r"GET (/|/1\.0|/internal/ready|/ui(/|/{})?)|POST /1\.0/certificates"
+BACKEND = r"/2\.0/networks/{}/load-balancers/{}/backends/{}"
 FOR_TENANT_READERS = "|".join([
     FOR_ANYONE,
     r"GET /1\.0/(cluster|events|network-allocations)",
@@ -125,11 +126,13 @@ FOR_TENANT_READERS = "|".join([
     r"GET /[12]\.0/networks(/{}(/state|/leases)?)?",
     r"GET /[12]\.0/networks/{}/" + FRONTENDS + r"(/{}(/state)?)?",
     r"GET /2\.0/networks/{}/(load-balancers|forwards)/{}/connections",
+    r"GET " + BACKEND,
     r"GET /ui/ports",
     r"GET /internal/traffic/networks/{}/" + FRONTENDS + "/{}",
     r"GET /internal/traffic/members/{}/(addresses/{}/backends|connections/{})"])
+FOR_REGISTRANTS = FOR_TENANT_READERS + r"|\w+ " + BACKEND
 FOR_TENANTS = "|".join([
-    FOR_TENANT_READERS,
+    FOR_REGISTRANTS,
     r"\w+ /[12]\.0/networks(/{}(/(load-balancers|forwards)(/{})?)?)?",
     r"POST /2\.0/transactions"])
 FOR_READERS = "|".join([
@@ -183,11 +186,12 @@ def member(members):
 @pytest.fixture(scope="module")
 def certificates(leader):
     certificates = {name: Certificate(leader.state.parent, name) for name in (
-        "admin", "reader", "tenant", "tenant-reader", "metrics", "unknown")}
+        "admin", "reader", "tenant", "tenant-reader", "registrant", "metrics", "unknown")}
     certificates["admin"].trust(leader)
     certificates["reader"].trust(leader, type="read-only")
     certificates["tenant"].trust(leader, "p1")
     certificates["tenant-reader"].trust(leader, "p1", type="read-only")
+    certificates["registrant"].trust(leader, "p1", type="registration")
     certificates["metrics"].trust(leader, type="metrics")
     return certificates
 
@@ -198,6 +202,7 @@ def test_each_route_admits_its_clients(member, certificates):
     assert len(routes) > 100, routes
     for kind, allowed in (("admin", FOR_ADMINISTRATORS), ("reader", FOR_READERS),
                           ("tenant", FOR_TENANTS), ("tenant-reader", FOR_TENANT_READERS),
+                          ("registrant", FOR_REGISTRANTS),
                           ("metrics", FOR_ANYONE + r"|GET /1\.0/metrics"),
                           ("unknown", FOR_ANYONE), ("none", FOR_ANYONE)):
         client = Client(member, certificates.get(kind))

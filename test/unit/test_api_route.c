@@ -96,6 +96,7 @@ static bool is_for_readers(const char *pattern)
                 "^/internal/traffic/networks/[{][}]/(load-balancers|addresses)/[{][}]$|"
                 "^/internal/traffic/members/[{][}]/addresses/[{][}]/backends$|"
                 "^/internal/traffic/members/[{][}]/connections/[{][}]$|"
+                "^/2\\.0/networks/[{][}]/load-balancers/[{][}]/backends/[{][}]$|"
                 "^/ui(/|/ports|/[{][}])?$|"
                 "^/1\\.0/network-allocations$|"
                 "^/$|^/internal/ready$|^/2\\.0/(watch|openapi\\.json|owners/[{][}])$|"

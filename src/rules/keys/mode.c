@@ -7,6 +7,7 @@
 #include "rules/keys/keep_connections.h"
 #include "rules/keys/source.h"
 #include "rules/port.h"
+#include "rules/port_backends.h"
 #include "rules/text.h"
 
 #include <sys/param.h>
@@ -49,16 +50,6 @@ static bool are_same_ports(const char *left, const char *right)
     return !has_next(&a) && !has_next(&b);
 }
 
-static bool has_backend(const struct network_load_balancer_port *port, const char *name)
-{
-    for (size_t i = 0; i < port->n_target_backend; i++) {
-        if (strcmp(port->target_backend[i], name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static int check_source(const struct string_map *config, struct error *error)
 {
     struct source_keys keys = source_read(string_map_get_or_empty(config, SOURCE_KEY),
@@ -89,7 +80,7 @@ static int check_port(const struct network_load_balancer *lb, size_t index, stru
 
         if (backend->target_port[0] != '\0' &&
             !are_same_ports(backend->target_port, port->listen_port) &&
-            has_backend(port, backend->name)) {
+            load_balancer_port_leads_to(port, backend->name)) {
             error_set(error, ERROR_INVALID,
                       DIRECT " changes no port, but backend %s has the target port %s for the "
                              "listen port %s. Let it listen on the listen port",

@@ -4,10 +4,10 @@
 #include "base/json_writer.h"
 #include "entity/network_frontend.mapper.h"
 #include "rules/port.h"
+#include "rules/port_backends.h"
 #include "rules/records/frontend.h"
 #include "rules/records/load_balancer.h"
 #include "rules/text.h"
-#include "rules/traffic/health.h"
 
 #include <assert.h>
 #include <string.h>

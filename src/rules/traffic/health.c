@@ -120,16 +120,6 @@ static bool write_ports(struct json_writer *w, const char *protocol, const char 
     return true;
 }
 
-bool load_balancer_port_leads_to(const struct network_load_balancer_port *port, const char *backend)
-{
-    for (size_t i = 0; i < port->n_target_backend; i++) {
-        if (strcmp(port->target_backend[i], backend) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* True: each port of LIST is offline in SETS, and not merely in another role. */
 static bool have_failed(const struct port_sets *sets, const char *list)
 {

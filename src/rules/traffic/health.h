@@ -6,6 +6,7 @@
 #include "base/json_writer.h"
 #include "entity/network_frontend.h"
 #include "entity/traffic.h"
+#include "rules/port_backends.h"
 
 /* Maximum number of ports in one answer, of all backends together. One backend with all ports of
  * both protocols has as many. */
@@ -50,9 +51,5 @@ MUST_CHECK int load_balancer_health_to_json(struct json_writer *w,
 bool backend_fails_all_checks(const struct network_load_balancer *lb,
                               const struct network_load_balancer_backend *backend,
                               const struct traffic_health *health);
-
-/* True: PORT has the backend with the name BACKEND. */
-bool load_balancer_port_leads_to(const struct network_load_balancer_port *port,
-                                 const char *backend);
 
 #endif

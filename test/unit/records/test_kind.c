@@ -245,6 +245,8 @@ static void assert_has(const char *text, const char *part)
 static void it_is_written_by_the_shared_transactions(void **state)
 {
     const struct store_frontend_request first = REQUEST(GADGET, .listen_address = FIRST);
+    const struct store_frontend_request applied =
+        REQUEST(GADGET, .listen_address = FIRST, .is_from_file = true);
 
     (void)state;
     assert_string_equal(create(GADGET, FIRST), "c " RECORD("0", "1,'owner':'set'"));
@@ -253,9 +255,9 @@ static void it_is_written_by_the_shared_transactions(void **state)
         "Failed creating test gadget: A test gadget for that listen address already exists");
     assert_string_equal(write_with(store_frontend_update, first, "{\"size\":10}"),
                         "Failed updating test gadget: Too large");
-    assert_string_equal(write_with(store_frontend_apply, first, "{\"size\":2}"),
+    assert_string_equal(write_with(store_frontend_update, applied, "{\"size\":2}"),
                         "u " RECORD("2", "2,'owner':'set'"));
-    assert_string_equal(write_with(store_frontend_apply, first, "{\"size\":2}"), "");
+    assert_string_equal(write_with(store_frontend_update, applied, "{\"size\":2}"), "");
     assert_string_equal(write_with(restore, first, "{\"size\":3}"), "u " RECORD("3", "3"));
     assert_string_equal(write_with(restore, first, "{\"config\":{\"colour\":\"\",\"x\":\"\"}}"),
                         "u " RECORD("0", "4"));
