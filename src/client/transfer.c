@@ -167,7 +167,8 @@ static bool set_target(struct transfer *transfer, const struct lbstate_request *
 
     buffer_append_string(&target, request->path);
     path_add_query(&target, "project", project);
-    path_add_query(&target, "target", settings->target);
+    /* API 2.0 refuses this parameter. */
+    path_add_query(&target, "target", transfer->is_v2 ? NULL : settings->target);
     text = buffer_string(&target);
     ok = text != NULL && curl_easy_setopt(transfer->easy, CURLOPT_REQUEST_TARGET, text) == CURLE_OK;
     buffer_close(&target);

@@ -251,7 +251,7 @@ static void the_worst_of_several_is_told(void **state)
     stop(&incus);
 }
 
-static void a_target_goes_with_every_request(void **state)
+static void a_target_goes_with_every_request_of_api_1(void **state)
 {
     static const char *const verbs[][10] = {
         {"network", "create", "n1"},
@@ -302,7 +302,10 @@ static void a_target_goes_with_every_request(void **state)
         }
         assert_true(fake_daemon_n_requests(incus.daemon) > n_before);
         for (size_t j = n_before; j < fake_daemon_n_requests(incus.daemon); j++) {
-            assert_non_null(strstr(fake_daemon_request(incus.daemon, j), "?target=n%202 "));
+            const char *request = fake_daemon_request(incus.daemon, j);
+
+            assert_int_equal(strstr(request, "?target=n%202 ") != NULL,
+                             strstr(request, " /1.0/") != NULL);
         }
     }
     assert_int_equal(
@@ -346,7 +349,7 @@ int main(void)
         cmocka_unit_test(json_does_not_act_on_a_terminal),
         cmocka_unit_test(one_that_fails_does_not_keep_the_others),
         cmocka_unit_test(the_worst_of_several_is_told),
-        cmocka_unit_test(a_target_goes_with_every_request),
+        cmocka_unit_test(a_target_goes_with_every_request_of_api_1),
         cmocka_unit_test(words_of_incus_are_understood),
     };
 
