@@ -107,12 +107,12 @@ void handle_backend_put(struct api_call *call); /* Also PATCH. */
 void handle_backend_delete(struct api_call *call);
 
 /* traffic/listing.c */
-void handle_load_balancer_connections_get(struct api_call *call);
-void handle_forward_connections_get(struct api_call *call);
+void handle_load_balancer_connections(struct api_call *call);
+void handle_forward_connections(struct api_call *call);
 void handle_load_balancer_move_post(struct api_call *call);
 void handle_forward_move_post(struct api_call *call);
 void handle_address_move_post(struct api_call *call);
-void handle_traffic_listing_get(struct api_call *call);
+void handle_traffic_listing(struct api_call *call);
 
 /* operation_handlers.c */
 void handle_operations_get(struct api_call *call);

@@ -6,6 +6,7 @@
 #define RPC_BACKENDS    "backends"
 #define RPC_CHECK       "check"
 #define RPC_CONNECTIONS "connections"
+#define RPC_ENDING      "ending"  /* As RPC_LISTING, but it ends the connections, too. */
 #define RPC_FLOWS       "flows"   /* Only another lbtrafficd asks this. */
 #define RPC_HEALTH      "health"  /* Only an lbstated asks this. */
 #define RPC_LISTING     "listing" /* Only an lbstated asks this. */

@@ -37,7 +37,7 @@ struct rpc_question {
     struct opt_i64 cursor; //db: omitempty=yes
     const char *copies;    //db: omitempty=yes
 
-    /* RPC_LISTING. */
+    /* RPC_LISTING and RPC_ENDING. */
     const char *network; //db: omitempty=yes
     const char *client;  //db: omitempty=yes
     const char *backend; //db: omitempty=yes

@@ -322,10 +322,12 @@ def test_connections(api, urls):
     for collection in "load-balancers", "forwards":
         records = f"/2.0/networks/lan/{collection}"
         api.call(201, "post", records, {"listen_address": "100.64.0.2"})
-        with answering(api.server, serves(row("192.0.2.1", 5))):
+        with answering(api.server, serves([*row("192.0.2.1", 5), 7])):
             found = api.call(200, "get", f"{records}/100.64.0.2/connections?project=default&limit=1"
                              "&client=192.0.2.1&backend=b1&consistency=local")
-        expect(len(found["items"]), 1)
+            ended = api.call(200, "delete", f"{records}/100.64.0.2/connections?project=default"
+                             "&client=192.0.2.1&backend=b1")
+        expect([item["age"] for item in found["items"] + ended["items"]], [7, 7])
         api.call(204, "delete", f"{records}/100.64.0.2")
 
 

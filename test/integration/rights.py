@@ -134,6 +134,7 @@ FOR_REGISTRANTS = FOR_TENANT_READERS + r"|\w+ " + BACKEND
 FOR_TENANTS = "|".join([
     FOR_REGISTRANTS,
     r"\w+ /[12]\.0/networks(/{}(/(load-balancers|forwards)(/{})?)?)?",
+    r"DELETE /2\.0/networks/{}/(load-balancers|forwards)/{}/connections",
     r"POST /2\.0/transactions"])
 FOR_READERS = "|".join([
     FOR_TENANT_READERS,

@@ -1,8 +1,10 @@
 /* listing.c - GET /2.0/networks/{}/load-balancers/{}/connections, and the same for forwards. A
  * transaction finds the record within the client's rights. Then the lbtrafficd of each member is
- * asked, because the store doesn't know a stand-in, or the nodes to which a router sends clients. */
+ * asked, because the store doesn't know a stand-in, or the nodes to which a router sends clients.
+ * DELETE takes the same way, and each lbtrafficd ends the connections that it lists. */
 #include "api/handlers.h"
 
+#include "api/lifecycle.h"
 #include "api/query.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
@@ -11,6 +13,7 @@
 #include "api/url.h"
 #include "base/clock.h"
 #include "base/json_read.h"
+#include "base/log.h"
 #include "base/traffic_rpc.h"
 #include "entity/rpc_body.mapper.h"
 #include "records/frontends/frontends.h"
@@ -32,7 +35,8 @@
 /* Another member gets this much more time than it gives its own lbtrafficd. */
 #define RELAY_MS 1500
 
-#define PARAMETERS "project consistency client backend limit"
+#define PARAMETERS_OF_DELETE "project client backend"
+#define PARAMETERS           PARAMETERS_OF_DELETE " consistency limit"
 
 #define BACKEND_SIZE_MAX 1024
 
@@ -57,6 +61,7 @@ struct listing {
     struct store_frontend_request record;
     struct api_call *call;
     struct filter filter;
+    bool ends; /* The request is a DELETE. */
     bool is_bgp;
     bool is_urgent;       /* An administrator asks. */
     struct listing *next; /* In api->listings. */
@@ -113,7 +118,7 @@ static int ask_own(struct listing *listing, void (*done)(void *data, const char 
                    struct error *error)
 {
     const struct filter *filter = &listing->filter;
-    const struct rpc_question question = {.name = RPC_LISTING,
+    const struct rpc_question question = {.name = listing->ends ? RPC_ENDING : RPC_LISTING,
                                           .address = filter->address,
                                           .project = filter->project,
                                           .network = filter->network,
@@ -140,7 +145,7 @@ static void respond(struct listing *listing)
     *link = listing->next;
     response_begin_call(call);
     rv = listing_answers_write(listing->answers, listing->n_members, listing->filter.n_max,
-                               listing->is_bgp, &call->response.json, &error);
+                               listing->is_bgp, listing->ends, &call->response.json, &error);
     for (size_t i = 0; i < listing->n_members; i++) {
         json_decref(listing->answers[i].json);
     }
@@ -212,6 +217,8 @@ static void on_member_answer(struct peer_request *done)
         answer->cause = "Its lbstated doesn't answer";
     } else if (done->status == 404) {
         answer->cause = "Its release can't list connections, so upgrade it";
+    } else if (done->status == 501) {
+        answer->cause = "Its release can't end connections, so upgrade it";
     } else if (done->status != 200) {
         answer->cause = "Its lbstated is starting, stopping or busy";
     } else {
@@ -238,7 +245,7 @@ static void ask_member(struct listing *listing, const struct directory_member *m
     request->is_open = true;
     request->base.data = request;
     request->base.member_id = member->id;
-    request->base.method = "GET";
+    request->base.method = listing->ends ? "DELETE" : "GET";
     request->base.target = listing->target.data;
     request->base.deadline_us =
         clock_monotonic_us() + (get_wait_ms(listing) + RPC_ANSWER_MS + RELAY_MS) * UINT64_C(1000);
@@ -295,6 +302,19 @@ static int prepare_questions(struct listing *listing, struct error *error)
                                               : ask_own(listing, on_own_answer, error);
 }
 
+/* The history has only changes of records. */
+static void log_ending(const struct listing *listing)
+{
+    const struct filter *filter = &listing->filter;
+    struct lifecycle_origin origin;
+
+    lifecycle_get_origin(listing->call, &origin);
+    log_event(LOG_LEVEL_INFO, "traffic", "Ending connections", LOG_TEXT("address", filter->address),
+              LOG_TEXT("client", filter->client != NULL ? filter->client : "all"),
+              LOG_TEXT("backend", filter->backend != NULL ? filter->backend : "all"),
+              LOG_TEXT("user", origin.requestor.username));
+}
+
 static void on_found(struct api_call *call, struct store_request *done)
 {
     struct listing *listing = (struct listing *)done;
@@ -319,6 +339,9 @@ static void on_found(struct api_call *call, struct store_request *done)
         buffer_close(&listing->target);
         response_error(call, &error);
         return;
+    }
+    if (listing->ends) {
+        log_ending(listing);
     }
     listing->next = call->api->listings;
     call->api->listings = listing;
@@ -349,6 +372,13 @@ static int find_record(struct store_request *request, struct store_tx *tx, struc
             error, ERROR_CONFLICT,
             "The connections are unknown, because lbtrafficd doesn't serve the network");
     }
+    /* A node that forgot such a connection would send its next packet to the same backend. */
+    if (listing->ends && mode_is_direct(string_map_get_or_empty(&record->config, MODE_KEY))) {
+        return error_set(
+            error, ERROR_CONFLICT,
+            "With " MODE_KEY
+            "=direct, single connections can't be ended. To end those of a backend, disable it");
+    }
     listing->is_bgp = network_has_bgp(&network);
     return ERROR_NONE;
 }
@@ -367,6 +397,7 @@ static struct listing *new_listing(struct api_call *call, const char *known)
         return NULL;
     }
     listing->call = call;
+    listing->ends = !call->is_get;
     return listing;
 }
 
@@ -374,7 +405,7 @@ static void list(struct api_call *call, enum record_kind kind)
 {
     static const struct request_type type = {
         .reads_records = true, .run = find_record, .finish = on_found};
-    struct listing *listing = new_listing(call, PARAMETERS);
+    struct listing *listing = new_listing(call, call->is_get ? PARAMETERS : PARAMETERS_OF_DELETE);
 
     if (listing != NULL) {
         listing->record.kind = kind;
@@ -386,12 +417,12 @@ static void list(struct api_call *call, enum record_kind kind)
     }
 }
 
-void handle_load_balancer_connections_get(struct api_call *call)
+void handle_load_balancer_connections(struct api_call *call)
 {
     list(call, RECORD_LOAD_BALANCER);
 }
 
-void handle_forward_connections_get(struct api_call *call)
+void handle_forward_connections(struct api_call *call)
 {
     list(call, RECORD_FORWARD);
 }
@@ -413,7 +444,7 @@ static void pass_on(void *data, const char *text, size_t size)
     response_send(&response, listing->call, NULL, 0);
 }
 
-void handle_traffic_listing_get(struct api_call *call)
+void handle_traffic_listing(struct api_call *call)
 {
     struct listing *listing = new_listing(call, PARAMETERS " urgent");
     struct error error;

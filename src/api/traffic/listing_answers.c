@@ -42,7 +42,8 @@ static int64_t clamp(int64_t count)
 }
 
 /* An empty list would be wrong if a member that hasn't answered serves the address. */
-static int check_answers(const struct listing_answer *answers, size_t n, struct error *error)
+static int check_answers(const struct listing_answer *answers, size_t n, bool ends,
+                         struct error *error)
 {
     struct buffer causes = {0};
     bool is_served = false;
@@ -64,7 +65,8 @@ static int check_answers(const struct listing_answer *answers, size_t n, struct 
     if (rv == ERROR_NONE && buffer_string(&causes) == NULL) {
         rv = error_no_memory(error);
     } else if (rv == ERROR_NONE && !is_served && causes.size > 0) {
-        rv = error_set(error, ERROR_UNAVAILABLE, "The connections are unknown%s", causes.data);
+        rv = error_set(error, ERROR_UNAVAILABLE, "The connections %s%s",
+                       ends ? "may still be open" : "are unknown", causes.data);
     }
     buffer_close(&causes);
     return rv;
@@ -174,10 +176,10 @@ static void write_members(const struct listing_answer *answers, size_t n, bool i
 }
 
 int listing_answers_write(const struct listing_answer *answers, size_t n, size_t limit, bool is_bgp,
-                          struct json_writer *w, struct error *error)
+                          bool ends, struct json_writer *w, struct error *error)
 {
     struct buffer buffer = {0};
-    int rv = check_answers(answers, n, error);
+    int rv = check_answers(answers, n, ends, error);
 
     for (size_t i = 0; i < n && rv == ERROR_NONE; i++) {
         rv = read_rows(&answers[i], &buffer, error);

@@ -22,10 +22,11 @@ struct listing_answer {
 void listing_answer_take(struct listing_answer *answer, json_t *json, struct arena *arena);
 
 /* Writes the response of the API, with the first LIMIT connections of the N ANSWERS. IS_BGP:
- * several members may serve the address at once.
+ * several members may serve the address at once. ENDS: they were asked to end the connections.
  * ERROR_INVALID: a member has refused a filter. ERROR_UNAVAILABLE: no member has answered that it
  * serves the address, and some haven't answered. ERROR_PROTOCOL, ERROR_NO_MEMORY. */
 MUST_CHECK int listing_answers_write(const struct listing_answer *answers, size_t n, size_t limit,
-                                     bool is_bgp, struct json_writer *w, struct error *error);
+                                     bool is_bgp, bool ends, struct json_writer *w,
+                                     struct error *error);
 
 #endif

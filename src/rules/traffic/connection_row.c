@@ -14,7 +14,8 @@ enum item {
     ITEM_SOURCE,
     ITEM_SOURCE_PORT,
     ITEM_STATE,
-    ITEM_SILENCE
+    ITEM_SILENCE,
+    ITEM_AGE /* Absent if it is unknown. */
 };
 
 static uint64_t ports_of(const struct connection_row *row)
@@ -57,6 +58,9 @@ void connection_row_write(const struct connection_row *row, struct json_writer *
     json_write_integer(w, row->source_port);
     json_write_string(w, row->state);
     json_write_integer(w, row->silence_s);
+    if (row->has_age) {
+        json_write_integer(w, row->age_s);
+    }
     json_write_array_end(w);
 }
 
@@ -105,6 +109,8 @@ bool connection_row_read(const json_t *array, struct connection_row *ret_row)
     row.source_port = (uint16_t)read_number(array, ITEM_SOURCE_PORT, UINT16_MAX, &is_valid);
     row.state = read_text(array, ITEM_STATE, &is_valid);
     row.silence_s = read_number(array, ITEM_SILENCE, UINT32_MAX, &is_valid);
+    row.has_age = json_array_size(array) > ITEM_AGE;
+    row.age_s = row.has_age ? read_number(array, ITEM_AGE, UINT32_MAX, &is_valid) : 0;
     if (!is_valid || (row.protocol != IPPROTO_TCP && row.protocol != IPPROTO_UDP)) {
         return false;
     }
@@ -127,6 +133,9 @@ void connection_row_write_members(const struct connection_row *row, struct json_
     write_address(w, &row->source);
     json_write_integer_member(w, "source_port", row->source_port);
     json_write_member(w, "state", row->state);
+    if (row->has_age) {
+        json_write_integer_member(w, "age", row->age_s);
+    }
 }
 
 bool connection_row_parse_clients(const char *text, struct ip_subnet *ret_subnet)

@@ -23,6 +23,8 @@ struct connection_row {
     const char *state;
     /* Several nodes may list a connection. The one with the lowest number serves it. */
     uint32_t silence_s;
+    bool has_age;
+    uint32_t age_s;
 };
 
 /* For qsort(): A and B are, or begin with, rows. Orders them by the client, and returns 0 for two

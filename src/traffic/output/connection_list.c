@@ -1,5 +1,6 @@
 #include "traffic/output/connection_list.h"
 
+#include "base/clock.h"
 #include "base/traffic_rpc.h"
 #include "base/xalloc.h"
 #include "traffic/dataplane/direct/direct.h"
@@ -203,14 +204,14 @@ static const char *name_state(const struct flow *flow)
     }
 }
 
-void connection_list_add_flow(struct connection_list *list, const struct flow *flow)
+bool connection_list_add_flow(struct connection_list *list, const struct flow *flow)
 {
     struct listed_connection listed;
 
     if (ip_compare(&flow->address, &list->service->address) != 0 || !flow->is_translated ||
         !flow->is_open || (flow->protocol != IPPROTO_TCP && flow->protocol != IPPROTO_UDP) ||
         !has_client(list, &flow->client)) {
-        return;
+        return false;
     }
     listed = (struct listed_connection){.row = {.protocol = flow->protocol,
                                                 .client = flow->client,
@@ -220,11 +221,15 @@ void connection_list_add_flow(struct connection_list *list, const struct flow *f
                                                 .target_port = flow->target_port,
                                                 .source = flow->source,
                                                 .source_port = flow->source_port,
-                                                .state = name_state(flow)}};
-    if (has_backend(list, &listed.row)) {
-        list->n_translated++;
-        add(list, &listed);
+                                                .state = name_state(flow)},
+                                        /* An inserted flow has the time of the move. */
+                                        .start_s = flow->is_inserted ? 0 : flow->start_s};
+    if (!has_backend(list, &listed.row)) {
+        return false;
     }
+    list->n_translated++;
+    add(list, &listed);
+    return true;
 }
 
 /* Sets the client of ROW from NOTE. False: the filter excludes it. */
@@ -254,14 +259,16 @@ void connection_list_add_entry(struct connection_list *list, const struct sync_t
         (list->host_id != 0 && note->target != list->host_id)) {
         return;
     }
-    listed = (struct listed_connection){.row = {.protocol = IPPROTO_TCP,
-                                                .client_port = ntohs(note->key.client_port),
-                                                .listen_port = ntohs(note->key.port),
-                                                .target = list->host,
-                                                .target_port = ntohs(note->key.port),
-                                                .source_port = ntohs(note->key.client_port)},
-                                        .note = *note,
-                                        .has_begun_here = entry->has_begun_here};
+    listed =
+        (struct listed_connection){.row = {.protocol = IPPROTO_TCP,
+                                           .client_port = ntohs(note->key.client_port),
+                                           .listen_port = ntohs(note->key.port),
+                                           .target = list->host,
+                                           .target_port = ntohs(note->key.port),
+                                           .source_port = ntohs(note->key.client_port)},
+                                   .note = *note,
+                                   .has_begun_here = entry->has_begun_here,
+                                   .start_s = (int64_t)note->version / SYNC_TABLE_VERSIONS_PER_S};
     if (read_client(list, note, &listed.row) && has_backend(list, &listed.row)) {
         listed.row.source = listed.row.client;
         list->n_direct++;
@@ -311,6 +318,8 @@ static void write_row(const struct connection_list *list, const struct listed_co
         row.state = silence_s < AUDIT_OPEN_S ? "established" : "idle";
         row.silence_s = (uint32_t)silence_s + (listed->has_begun_here ? 0 : OTHER_NODES_MARGIN_S);
     }
+    row.has_age = listed->start_s != 0;
+    row.age_s = (uint32_t)MAX(clock_wall_s() - listed->start_s, 0);
     connection_row_write(&row, w);
 }
 

@@ -23,6 +23,7 @@ struct listed_connection {
     struct connection_row row; /* Its backend is found when it is written. */
     struct note note;          /* Of a direct connection; otherwise zeroed. */
     bool has_begun_here;
+    int64_t start_s; /* By the wall clock; 0: unknown. */
 };
 
 struct connection_list {
@@ -55,8 +56,9 @@ MUST_CHECK int connection_list_open(struct connection_list *list,
 
 void connection_list_close(struct connection_list *list);
 
-/* These take any flow or entry of the node, and add it if it is open and matches. */
-void connection_list_add_flow(struct connection_list *list, const struct flow *flow);
+/* These take any flow or entry of the node, and add it if it is open and matches. The first
+ * returns whether it does. */
+bool connection_list_add_flow(struct connection_list *list, const struct flow *flow);
 void connection_list_add_entry(struct connection_list *list, const struct sync_table_entry *entry);
 
 /* Returns the first connections so far, sorted. The caller may set the target of a direct one that

@@ -17,6 +17,7 @@
 
 struct listing {
     struct listing_options options;
+    bool ends;
     bool is_canceled;
     struct connection_list list;
     struct conn_sync_visitor visitor;
@@ -71,8 +72,10 @@ static void visit_entry(void *data, const struct sync_table_entry *entry)
 
 static enum flow_verdict visit_flow(void *data, const struct flow *flow)
 {
-    connection_list_add_flow(&((struct listing *)data)->list, flow);
-    return FLOWS_KEEP;
+    struct listing *listing = data;
+
+    return connection_list_add_flow(&listing->list, flow) && listing->ends ? FLOWS_DELETE
+                                                                           : FLOWS_KEEP;
 }
 
 /* Gives each direct connection the time of the last packet that this node's kernel has seen. Behind
@@ -217,8 +220,9 @@ struct listing *listing_start(const struct listing_options *options,
         return NULL;
     }
     listing->options = *options;
+    listing->ends = strcmp(question->name, RPC_ENDING) == 0;
     listing->wait_ms = (uint64_t)MIN(MAX(question->wait_ms, 1), LISTING_WAIT_MS);
-    if (record->service->is_direct && conn_sync_is_active(options->conn_sync)) {
+    if (!listing->ends && record->service->is_direct && conn_sync_is_active(options->conn_sync)) {
         listing->visitor =
             (struct conn_sync_visitor){.data = listing, .visit = visit_entry, .done = on_visited};
         conn_sync_visit(options->conn_sync, &listing->visitor);

@@ -1,5 +1,6 @@
 /* listing.h - answers the RPC `listing`: the connections of one listen address that this node
- * serves. The functions and the callback run on the loop.
+ * serves. The RPC `ending` also ends the translated ones. The functions and the callback run on
+ * the loop.
  *
  * The answer is a struct rpc_listing with the array "connections" (rules/traffic/connection_row.h).
  *

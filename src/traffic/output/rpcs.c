@@ -428,7 +428,7 @@ static void begin(struct rpc *rpc)
     } else if (strcmp(question, RPC_BACKENDS) == 0 || strcmp(question, RPC_CONNECTIONS) == 0) {
         rpc->reading = (struct counters_request){.data = rpc, .done = on_counted};
         counters_read(rpcs->sources.counters, &rpc->reading);
-    } else if (strcmp(question, RPC_LISTING) == 0) {
+    } else if (strcmp(question, RPC_LISTING) == 0 || strcmp(question, RPC_ENDING) == 0) {
         start_listing(rpc);
     } else if (strcmp(question, RPC_SERVED) == 0) {
         client_evidence_write(rpcs->sources.client_evidence, &rpc->address, &rpc->writer);

@@ -55,6 +55,7 @@ static struct flow get_flow(const struct nf_conntrack *entry)
         .is_assured = (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_ASSURED) != 0,
         .is_trial = is_trial,
         .is_offloaded = (nfct_get_attr_u32(entry, ATTR_STATUS) & IPS_OFFLOAD) != 0,
+        .start_s = (uint32_t)(nfct_get_attr_u64(entry, ATTR_TIMESTAMP_START) / 1000000000),
         .left_s = nfct_get_attr_u32(entry, ATTR_TIMEOUT),
         .zone = nfct_get_attr_u16(entry, ATTR_ZONE) | nfct_get_attr_u16(entry, ATTR_ORIG_ZONE),
         .mark = nfct_get_attr_u32(entry, ATTR_MARK),

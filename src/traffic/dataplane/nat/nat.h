@@ -81,9 +81,10 @@ struct flow {
     uint16_t source_port;
     bool awaits_client; /* A TCP connection whose client hasn't completed the handshake. */
     bool is_unanswered;
-    bool is_assured; /* The kernel won't evict the flow when its table is full. */
-    bool is_trial;   /* The client port is one of the self-test's, and no TCP handshake is done. */
-    uint32_t left_s; /* The time until the flow expires. */
+    bool is_assured;  /* The kernel won't evict the flow when its table is full. */
+    bool is_trial;    /* The client port is one of the self-test's, and no TCP handshake is done. */
+    uint32_t start_s; /* By the wall clock; 0 without the sysctl nf_conntrack_timestamp. */
+    uint32_t left_s;  /* The time until the flow expires. */
     bool is_offloaded; /* The flow is in a flowtable, so packets don't renew LEFT_S. */
     bool is_admitted;  /* The client is exempt from traffic.allow (nat_admits_own_clients()). */
     uint8_t tcp_state; /* One of the kernel's TCP_CONNTRACK_*; 0 for other protocols. */

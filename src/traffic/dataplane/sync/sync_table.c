@@ -3,9 +3,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/* A note's version is the wall clock's seconds times this, to allow several changes a second. */
-#define VERSIONS_PER_S 1000
-
 void sync_table_init(struct sync_table *sync_table, uint32_t salt, uint64_t seed)
 {
     *sync_table = (struct sync_table){.salt = salt};
@@ -138,7 +135,7 @@ int sync_table_record(struct sync_table *sync_table, struct note note, int64_t w
     struct sync_table_entry *entry = sync_table_find(sync_table, &note);
     int rv;
 
-    note.version = (uint64_t)MAX(wall_s, 0) * VERSIONS_PER_S;
+    note.version = (uint64_t)MAX(wall_s, 0) * SYNC_TABLE_VERSIONS_PER_S;
     if (entry != NULL && entry->note.version >= note.version) {
         note.version = MIN(entry->note.version + 1, INT64_MAX);
     }

@@ -15,6 +15,9 @@
  * Network delay adds to SEEN_S, so nodes that echo a note would otherwise keep it from expiring. */
 #define SYNC_TABLE_NEWS_S 60
 
+/* A note's version is the wall clock's seconds times this, to allow several changes a second. */
+#define SYNC_TABLE_VERSIONS_PER_S 1000
+
 struct sync_table_entry {
     struct note note;
 
