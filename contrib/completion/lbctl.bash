@@ -96,10 +96,18 @@ _lbctl_set_keys() {
     sed -n '/^config:$/,/^[^ ]/s/^  \([a-z][^ ]*\):.*/\1/p'
 }
 
+# Succeeds if the arguments name a VIP by its address alone, so that NETWORK is left out.
+_lbctl_lacks_network() {
+    local address='^([0-9]+(\.[0-9]+){3}|.*:.*)$'
+
+    [[ $help == *"NETWORK can be left out"* && ${arguments[0]-} =~ $address ]] &&
+        ! _lbctl_values --network | grep -qxF -e "${arguments[0]}"
+}
+
 # Prints what can stand for placeholder $1.
 _lbctl_records() {
     # The commands of the record, such as `network forward`, and the arguments that name it.
-    local kind=("${path[@]:1}") names=("${arguments[@]:0:2}")
+    local kind=("${path[@]:1}") names=("${arguments[@]:0:2-n_omitted}")
 
     while ((${#kind[@]} > 0)) && [[ ${kind[-1]} != @(load-balancer|lb|forward|fwd|address) ]]; do
         unset 'kind[-1]'
@@ -128,10 +136,14 @@ _lbctl_records() {
         ;;
     NETWORK:* | NAME:network | NAME:net)
         lbctl "${connection[@]}" network list --format csv --columns n 2>/dev/null
+        if [[ $help == *"NETWORK can be left out"*" has the address."* ]]; then
+            lbctl "${connection[@]}" "${kind[@]}" list --format csv --columns l 2>/dev/null
+        fi
         ;;
     LISTEN_ADDRESS:*)
-        lbctl "${connection[@]}" "${kind[@]}" list "${arguments[0]}" --format csv --columns l 2>/dev/null
+        lbctl "${connection[@]}" "${kind[@]}" list "${arguments[@]:0:1-n_omitted}" --format csv --columns l 2>/dev/null
         ;;
+    MEMBER:*) lbctl "${connection[@]}" cluster list --format csv --columns n 2>/dev/null ;;
     ADDRESS:host)
         lbctl "${connection[@]}" host list "${scope[@]}" --format csv --columns a 2>/dev/null
         ;;
@@ -157,7 +169,7 @@ _lbctl_records() {
 }
 
 _lbctl() {
-    local cur prev words cword i word option help options commands
+    local cur prev words cword i word option help options commands n_omitted=0
     local path=(lbctl) arguments=() connection=() scope=()
 
     # Addresses have colons, at which bash would split them.
@@ -191,6 +203,7 @@ _lbctl() {
             arguments+=("$word")
         fi
     done
+    ! _lbctl_lacks_network || n_omitted=1
 
     local IFS=$'\n'
     if [[ $option == --socket || $option == --data-file ]]; then
@@ -203,7 +216,7 @@ _lbctl() {
     elif [[ -n $commands ]]; then
         _lbctl_offer "$commands"
     else
-        word=$(_lbctl_placeholder "${#arguments[@]}" <<<"$help")
+        word=$(_lbctl_placeholder $((${#arguments[@]} + n_omitted)) <<<"$help")
         if [[ $word == TOKEN && $cur == @* ]]; then
             compopt -o filenames 2>/dev/null
             COMPREPLY=($(compgen -P @ -f -- "${cur#@}"))

@@ -8,6 +8,7 @@
 #include "lbstate/watch.h"
 #include "ctl/io/duration.h"
 #include "ctl/io/xjson.h"
+#include "rules/ip.h"
 #include "rules/text.h"
 
 #include <getopt.h>
@@ -99,10 +100,11 @@ static const char *foreign_verb_hint(const char *parent, const char *word)
 static const struct {
     const char *name;
     enum option_id id;
-} abbreviations[] = {{"f", OPTION_FORMAT},  {"fo", OPTION_FORMAT},  {"for", OPTION_FORMAT},
-                     {"p", OPTION_PROJECT}, {"pr", OPTION_PROJECT}, {"pro", OPTION_PROJECT},
-                     {"r", OPTION_REMOTE},  {"re", OPTION_REQUEST}, {"re", OPTION_REMOTE},
-                     {"s", OPTION_SOCKET},  {"t", OPTION_TIMEOUT}};
+} abbreviations[] = {{"f", OPTION_FORMAT},     {"fo", OPTION_FORMAT},  {"for", OPTION_FORMAT},
+                     {"p", OPTION_PROJECT},    {"pr", OPTION_PROJECT}, {"pro", OPTION_PROJECT},
+                     {"r", OPTION_REMOTE},     {"re", OPTION_REQUEST}, {"re", OPTION_REMOTE},
+                     {"s", OPTION_SOCKET},     {"t", OPTION_TIMEOUT},  {"w", OPTION_WAIT_READY},
+                     {"wa", OPTION_WAIT_READY}};
 
 #define N_ABBREVIATIONS (sizeof abbreviations / sizeof abbreviations[0])
 
@@ -113,15 +115,20 @@ struct getopt_tables {
     enum option_id of_letter[128];
 };
 
+static struct option long_option(const char *name, enum option_id id)
+{
+    return (struct option){
+        .name = name,
+        .has_arg = option_table[id].value != NULL ? required_argument : no_argument,
+        .val = LONG_BASE + (int)id,
+    };
+}
+
 static void add_option(struct getopt_tables *tables, size_t *n, size_t *size, enum option_id id)
 {
     const struct option_info *info = &option_table[id];
 
-    tables->longs[(*n)++] = (struct option){
-        .name = info->name,
-        .has_arg = info->value != NULL ? required_argument : no_argument,
-        .val = LONG_BASE + (int)id,
-    };
+    tables->longs[(*n)++] = long_option(info->name, id);
     if (info->letter != '\0' && strchr(tables->letters, info->letter) == NULL) {
         tables->letters[(*size)++] = info->letter;
         if (info->value != NULL) {
@@ -157,12 +164,9 @@ static void make_tables(const struct verb *verb, bool f_is_format, struct getopt
         }
     }
     for (size_t i = 0; i < N_ABBREVIATIONS; i++) {
-        if (!options_everywhere[abbreviations[i].id] && !verb->options[abbreviations[i].id]) {
-            continue;
+        if (options_everywhere[abbreviations[i].id] || verb->options[abbreviations[i].id]) {
+            tables->longs[n++] = long_option(abbreviations[i].name, abbreviations[i].id);
         }
-        tables->longs[n++] = (struct option){.name = abbreviations[i].name,
-                                             .has_arg = required_argument,
-                                             .val = LONG_BASE + (int)abbreviations[i].id};
     }
 }
 
@@ -404,11 +408,18 @@ static int parse_values(struct arguments *arguments, struct lbstate_error *error
     return LBSTATE_OK;
 }
 
+bool arguments_may_lack_network(const struct arguments *arguments)
+{
+    return verb_takes_vip(arguments->verb) && arguments->n_words > 0 &&
+           arguments->n_words < arguments->verb->n_words_max &&
+           ip_parse(arguments->words[0], &(struct ip){0});
+}
+
 static int check_words(const struct arguments *arguments, struct lbstate_error *error)
 {
     const struct verb *verb = arguments->verb;
 
-    if (arguments->n_words < verb->n_words_min) {
+    if (arguments->n_words + arguments_may_lack_network(arguments) < verb->n_words_min) {
         return usage(arguments, error, "Arguments are missing. Expected: ", verb->words);
     }
     if (arguments->n_words > verb->n_words_max) {

@@ -67,6 +67,10 @@ struct arguments {
 int arguments_parse(const struct verb *root, int argc, char **argv, struct arguments *ret_arguments,
                     struct lbstate_error *error);
 
+/* True: the verb takes NETWORK LISTEN_ADDRESS, but the first word is an IP address, and one more
+ * word would fit. Then the words may be one too few until address_alone_complete(). */
+bool arguments_may_lack_network(const struct arguments *arguments);
+
 /* Returns the word at index I; NULL if there are fewer. */
 const char *arguments_word(const struct arguments *arguments, size_t i);
 

@@ -208,6 +208,10 @@ void verb_help(FILE *out, const struct verb *const *verbs, size_t n_verbs)
         print_words(out, "[OPTIONS]", strlen("[OPTIONS]"), column, USAGE_INDENT);
         fputc('\n', out);
     }
+    if (verb_takes_vip(verb)) {
+        fprintf(out, "\nNETWORK can be left out if only one network has the address%s.\n",
+                verb->creates_vip ? " in its routes" : "");
+    }
     if (memchr(verb->options, true, sizeof verb->options) != NULL) {
         fprintf(out, "\nOptions:\n");
         print_options(out, verb, verb->options, NULL);

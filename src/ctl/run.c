@@ -4,10 +4,12 @@
 #include "base/xalloc.h"
 #include "client/call.h"
 #include "client/saved.h"
+#include "ctl/address_alone.h"
 #include "ctl/args.h"
 #include "ctl/commands/projects/project_current.h"
 #include "ctl/ctl.h"
 #include "ctl/io/input_value.h"
+#include "ctl/refresh.h"
 #include "ctl/remotes.h"
 
 #include <stdlib.h>
@@ -89,22 +91,28 @@ static int open_client(struct ctl *ctl, struct lbstate_error *error)
     return rv;
 }
 
-static int run_verb(struct ctl *ctl, struct arguments *arguments, struct lbstate_error *error)
+static int run_verb(struct ctl *ctl, struct arguments *arguments, struct address_alone *alone,
+                    struct lbstate_error *error)
 {
     char *word;
     int rv = arguments->verbs[1]->no_client ? LBSTATE_OK : open_client(ctl, error);
 
     if (rv == LBSTATE_OK) {
+        rv = address_alone_complete(ctl, arguments, alone, error);
+    }
+    if (rv == LBSTATE_OK) {
         rv = input_value_take(ctl, arguments, &word, error);
     }
     if (rv == LBSTATE_OK) {
-        rv = arguments->verb->run(ctl, error);
+        rv = arguments->values[OPTION_WATCH] != NULL ? refresh_run(ctl, error)
+                                                     : arguments->verb->run(ctl, error);
         free(word);
     }
     return rv == LBSTATE_OK ? ctl_check_output(ctl, error) : rv;
 }
 
-static int run(struct ctl *ctl, struct arguments *arguments, struct lbstate_error *error)
+static int run(struct ctl *ctl, struct arguments *arguments, struct address_alone *alone,
+               struct lbstate_error *error)
 {
     if (arguments->values[OPTION_HELP] != NULL) {
         verb_help(ctl->out, arguments->verbs, arguments->n_verbs);
@@ -118,7 +126,7 @@ static int run(struct ctl *ctl, struct arguments *arguments, struct lbstate_erro
         verb_help(ctl->err, arguments->verbs, arguments->n_verbs);
         return client_fail(error, LBSTATE_INVALID, "A command is missing");
     }
-    return run_verb(ctl, arguments, error);
+    return run_verb(ctl, arguments, alone, error);
 }
 
 /* Prints the same as ctl_main() does for LBSTATE_NO_MEMORY, but needs no memory for that. */
@@ -140,6 +148,7 @@ enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
 {
     struct ctl ctl = {.in = in, .out = out, .err = err};
     struct arguments arguments;
+    struct address_alone alone = {0};
     struct lbstate_error error = {0};
     int rv;
 
@@ -147,7 +156,7 @@ enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
     rv = arguments_parse(&verb_root, argc, argv, &arguments, &error);
     if (rv == LBSTATE_OK) {
         ctl.arguments = &arguments;
-        rv = run(&ctl, &arguments, &error);
+        rv = run(&ctl, &arguments, &alone, &error);
     }
     if (rv != LBSTATE_OK) {
         fflush(out);
@@ -160,6 +169,7 @@ enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
         remotes_note_key(&ctl);
     }
     xalloc_set_end(NULL, NULL);
+    address_alone_close(&alone);
     lbstate_close(ctl.client);
     json_decref(ctl.saved);
     free(ctl.remote);

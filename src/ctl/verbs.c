@@ -117,6 +117,9 @@ const struct option_info option_table[OPTION_MAX] = {
                              "Only the backend with this name or address"},
     [OPTION_CONNECTION_LIMIT] = {"limit", 'n', "NUMBER",
                                  LIMIT_HELP(LISTING_LIMIT_MAX, LISTING_LIMIT_DEFAULT)},
+    [OPTION_END] = {"end", '\0', NULL, "End the connections that --client and --backend select"},
+    [OPTION_END_ALL] = {"all", '\0', NULL, "With --end: end all connections"},
+    [OPTION_WATCH] = {"watch", 'w', NULL, "Show it anew every 2 s, until Ctrl-C"},
     [OPTION_DATA_FILE] = {"data-file", '\0', "FILE", "Read the body from FILE (-: standard input)"},
     [OPTION_LOCAL] = {"local", '\0', NULL, "Use this member's own copy; needs no majority"},
     [OPTION_DRY_RUN] = {"dry-run", '\0', NULL, "Only show what would change"},
@@ -150,6 +153,13 @@ const struct verb *verb_find(const struct verb *parent, const char *name)
         }
     }
     return NULL;
+}
+
+bool verb_takes_vip(const struct verb *verb)
+{
+    static const char start[] = "NETWORK LISTEN_ADDRESS";
+
+    return verb->words != NULL && strncmp(verb->words, start, strlen(start)) == 0;
 }
 
 void verb_path(const struct verb *const *verbs, size_t n_verbs, char *out, size_t out_size)

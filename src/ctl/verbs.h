@@ -89,6 +89,9 @@ enum option_id {
     OPTION_ONLY_CLIENT,
     OPTION_ONLY_BACKEND,
     OPTION_CONNECTION_LIMIT,
+    OPTION_END,
+    OPTION_END_ALL,
+    OPTION_WATCH,
     OPTION_MAX
 };
 
@@ -121,6 +124,7 @@ struct verb {
     /* For verbs that run. */
     int (*run)(struct ctl *ctl, struct lbstate_error *error);
     const char *words; /* As --help shows them. */
+    bool creates_vip;  /* Its LISTEN_ADDRESS has no record yet (address_alone.h). */
     size_t n_words_min;
     size_t n_words_max; /* SIZE_MAX: any number. */
     /* Index of the first word that is key=value. 0 without TWO_WORDS: there is none. */
@@ -157,6 +161,9 @@ extern const struct verb verbs_trust[];
 
 /* Returns NULL if PARENT has no verb with that name or alias. */
 const struct verb *verb_find(const struct verb *parent, const char *name);
+
+/* True: the words of VERB begin with NETWORK LISTEN_ADDRESS. */
+bool verb_takes_vip(const struct verb *verb);
 
 /* Writes the path of verbs, "lbctl load-balancer list", to OUT. */
 void verb_path(const struct verb *const *verbs, size_t n_verbs, char *out, size_t out_size);

@@ -86,7 +86,7 @@ static const struct verb root_verbs[] = {
      .summary = "Show problems, members, holders of addresses and failed backends",
      .run = verb_status_show,
      .options = {WITH(OPTION_CHECK), WITH(OPTION_READY), WITH(OPTION_IS_MEMBER),
-                 WITH(OPTION_WAIT_READY)},
+                 WITH(OPTION_WAIT_READY), WITH(OPTION_WATCH)},
      .no_project = true,
      .words = "",
      .notes = "Long lists are shortened; --format json has up to 100 items of each. If no leader\n"

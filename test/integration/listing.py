@@ -2,6 +2,7 @@
 import concurrent.futures
 import contextlib
 import json
+import re
 import shlex
 import signal
 import subprocess
@@ -71,6 +72,68 @@ def test_formats_and_filters(members):
         equal(questions[1][1]["limit"], 200)
         equal(lbctl(n2, f"lan {VIP} -f compact -c sn --limit 4000")[0].split(),
               ["STATE", "NODE", "fin_wait", n2.name, "established", n2.name])
+
+
+def test_ages(members):
+    ages = [0, 59, 307, 11100, 2**32 - 1]
+    rows = [[*row("192.0.2.1", port), age] for port, age in enumerate(ages)]
+    n1 = members[0]
+    with answering(n1, serves(*rows, row("192.0.2.2", 1))):
+        equal([item.get("age") for item in json.loads(lbctl(n1, f"{VIP} -f json")[0])],
+              [*ages, None])
+        equal(lbctl(n1, f"{VIP} -f compact -c a")[0].split(),
+              ["AGE", "0s", "59s", "5m07s", "3h05m", "49710d06h"])
+        assert "AGE" in lbctl(n1, VIP)[0]
+        assert lbctl(n1, f"{VIP} -f csv,header")[0].partition("\n")[0].endswith(",NODE")
+    with answering(n1, serves(row("192.0.2.2", 1))):
+        assert "AGE" not in lbctl(n1, VIP)[0]
+    with answering(n1, serves([*row("192.0.2.2", 1), -1])):
+        assert "malformed connection" in lbctl(n1, VIP, 1)[1]
+
+
+def endings(*questions):
+    """A member that an earlier test didn't answer may still have that test's listings."""
+    return [each for part in questions for each in part if each["question"] == "ending"]
+
+
+def test_ending(members):
+    n1, n2, n3 = members
+    answer = serves(row("192.0.2.1", 5), translated=300)
+    with all_answering(members, STANDBY, answer, STANDBY) as questions:
+        for options in "--end", "--all", "--end --all --backend b1", "--end --all -n 1":
+            lbctl(n3, f"{VIP} {options}", 2)
+        lbctl(n3, f"{VIP} --end --backend ''", 1)
+        for query in "limit=1", "consistency=local", "client=", "clients=192.0.2.1":
+            expect(400, n3, "DELETE", f"{url()}?{query}")
+        equal(endings(*questions), [])
+        equal(lbctl(n3, f"{VIP} --end --client 192.0.2.0/24"), ("300 connections ended\n", ""))
+        equal([each["client"] for each in endings(questions[1])], ["192.0.2.0/24"])
+        equal(lbctl(n1, f"{VIP} --end --all -f csv -c c"),
+              ("192.0.2.1:5\n", "Warning: 299 more connections are ended, but not listed\n"))
+    with all_answering(members, STANDBY, serves(row("192.0.2.1", 5))):
+        out, err = lbctl(n1, f"{ROUTED} --end --all", 1)
+        assert out == "1 connection ended\n" and "Some connections may still be open" in err
+    with all_answering(members, STANDBY, STANDBY):
+        equal(lbctl(n1, f"{VIP} --end --all", 1)[1],
+              f"Error: The connections may still be open. {n3.name}: Its lbtrafficd doesn't run\n")
+
+
+def test_ending_needs_the_right_to_write(members):
+    n1 = members[0]
+    own = url(address="100.64.0.1") + "?project=p1"
+    clients = {}
+    for kind in "client", "read-only":
+        certificate = make_certificate(n1.state.parent, kind)
+        trust(n1, certificate, type=kind, restricted=True, projects=["p1"])
+        clients[kind] = Remote(n1, certificate)
+    with answering(n1, serves()) as questions:
+        expect(403, clients["read-only"], "DELETE", own)
+        expect(403, clients["client"], "DELETE", url())
+        expect(404, clients["client"], "DELETE", url() + "?project=p1")
+        equal(endings(questions), [])
+        expect(200, clients["client"], "DELETE", own)
+    assert re.search(f"Ending connections.*{Certificate(n1.state.parent, 'client').fingerprint}",
+                     n1.daemon.log.read_text())
 
 
 def test_wrong_requests(members):

@@ -37,12 +37,16 @@ lbctl_of_test='lbctl() {
     *" trust list-tokens "*) printf "%s\n" carol ;;
     *" host list --all-projects "*) printf "%s\n" 10.0.0.1 10.1.0.1 ;;
     *" host list "*) printf "%s\n" 10.0.0.1 fd00::1 ;;
-    *" lb port list ovn0 192.0.2.1 "*) printf "%s\n" tcp:80 udp:53 ;;
+    *" lb port list ovn0 192.0.2.1 "* | *" lb port list 192.0.2.1 "*) printf "%s\n" tcp:80 udp:53 ;;
+    *" cluster list "*) printf "%s\n" n1 n2 ;;
+    *" --project odd network list "*) printf "%s\n" 10.9.9.9 ;;
+    *" lb list 10.9.9.9 "*) printf "%s\n" 10.9.9.1 ;;
+    *" lb list --format "*) printf "%s\n" 192.0.2.1 198.51.100.1 ;;
     *" network list "*) printf "%s\n" ovn0 UPLINK ;;
     *" address list ovn0 "*) printf "%s\n" 198.18.0.8 ;;
     *" forward list ovn0 "* | *" net fwd list ovn0 "*) printf "%s\n" 198.18.0.7 ;;
     *" load-balancer list ovn0 "* | *" lb list ovn0 "*) printf "%s\n" 192.0.2.1 2001:db8::1 ;;
-    *" lb show ovn0 192.0.2.1 " | *" load-balancer show ovn0 192.0.2.1 ")
+    *" lb show ovn0 192.0.2.1 " | *" lb show 192.0.2.1 " | *" load-balancer show ovn0 192.0.2.1 ")
         printf "%s\n" "config:" "  healthcheck: \"true\"" "  user.team: a" "backends:" "- name: b1" \
             "  description: \"\"" "- name: \"10.0.0.1:80\"" "ports:" "- description: \"\""
         ;;
@@ -173,6 +177,18 @@ expect "user.team" lbctl lb get ovn0 192.0.2.1 u
 expect "healthcheck.timeout" lbctl lb get ovn0 192.0.2.1 healthcheck.ti
 expect "user.a" lbctl network unset ovn0 user.b ""
 expect "user.a" lbctl config unset user.b ""
+expect "n1 n2" lbctl lb move ovn0 192.0.2.1 ""
+expect "n1 n2" lbctl forward move 2001:db8::1 ""
+expect "" lbctl address move 192.0.2.1 n1 ""
+expect "ovn0 UPLINK 192.0.2.1 198.51.100.1" lbctl lb backend add ""
+expect "ovn0 UPLINK" lbctl lb create ""
+expect "" lbctl lb info 192.0.2.1 ""
+expect "198.51.100.1" lbctl lb delete 192.0.2.1 198
+expect "b1 10.0.0.1:80" lbctl lb backend drain 192.0.2.1 ""
+expect "b1 10.0.0.1:80" lbctl lb connections 192.0.2.1 --backend ""
+expect "tcp:80 udp:53" lbctl lb port remove 192.0.2.1 ""
+expect "healthcheck user.team" lbctl lb unset 192.0.2.1 ""
+expect "10.9.9.1" lbctl --project odd lb info 10.9.9.9 ""
 expect "PUT POST PATCH" lbctl query -X P
 expect "local prod" lbctl --remote ""
 expect "local prod" lbctl remote switch ""

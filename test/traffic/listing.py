@@ -7,8 +7,9 @@ import time
 
 import pytest
 
+import carried_lab
 import direct_lab
-from carried_lab import await_held
+from carried_lab import Sessions, await_held, find_unreset
 from fixture import COMMAND_PAUSE_S, FAMILIES, await_text, blocks, running_site
 from lab import TWO_CAPABILITIES, Daemon, Failure, wait_for
 from needs import require
@@ -170,6 +171,83 @@ def test_several_nodes_serve_behind_bgp(site, mode, address, keep_for_test):
         expect(site.nodes[:1])
 
 
+def list_ages(node, address):
+    return [item.get("age")
+            for item in json.loads(node.lbctl("lb", "connections", address, "-fjson"))]
+
+
+def test_ages(site, keep_for_test):
+    address = serve(site, "ipv4")
+    direct = direct_lab.serve(site, site.backends[:1], "ipv4")
+    holder = site.holder(address)
+    keep_for_test(Connections(site.client, [address], 80, 1))
+    assert list_ages(site.node, address) == [None]
+
+    holder.sysctl("net.netfilter.nf_conntrack_timestamp", 1)
+    start = int(time.time()) - 1
+    keep_for_test(Connections(site.client, [address], 80, 1))
+    keep_for_test(Connections(site.client, [direct], direct_lab.PORT, 1))
+    for each in address, direct:
+        age, = wait_for("an age", lambda: [age for age in list_ages(site.node, each)
+                                           if age is not None and age >= 2], COMMAND_PAUSE_S)
+        assert age <= time.time() - start
+
+    other = other_than(site, holder)
+    other.sysctl("net.netfilter.nf_conntrack_timestamp", 1)
+    site.node.lbctl("lb", "move", address, other.name)
+    assert list_ages(site.node, address) == [None, None]
+
+
+@pytest.mark.parametrize("family", FAMILIES)
+def test_ending_resets_both_ends(site, family):
+    b1, b2, b3 = site.backends
+    address, spared = (carried_lab.create(site, [b1, b2], family) for _ in range(2))
+    for each in address, spared:
+        await_answer(site.client, each, 80)
+    holder = site.holder(address)
+    other = other_than(site, holder)
+
+    def end(sessions, *options):
+        said = other.lbctl("lb", "connections", address, "--end", *options)
+        assert int(said.split()[0]) == len(sessions), said
+        assert find_unreset(sessions, "client", "server") == []
+
+    with Sessions(site) as sessions:
+        opened = [sessions.open(address) for _ in range(30)]
+        of_b1, of_b2 = ([each for each in opened if each.host is host] for host in (b1, b2))
+        of_spared = [sessions.open(spared)]
+        end([], "--client", getattr(b3, family))
+        end(of_b1, "--backend", "b1", "--client", getattr(site.client, family))
+        sessions.check(of_b2 + of_spared)
+
+        # No copy brings an ended connection back.
+        other.lbctl("lb", "move", address, other.name)
+        await_list(other, address, "client_port", [(each.port,) for each in of_b2])
+        end(of_b2, "--all")
+        sessions.check([*of_spared, sessions.open(address)])
+
+
+def test_ending_a_forward_s_datagrams(site):
+    address = site.free_address()
+    site.write("POST", "networks/lan/forwards",
+               {"listen_address": address, "config": {"target_address": site.backends[0].ipv4}})
+    await_answer(site.client, address, 8080)
+    with connect(site.client, address, 8080, UDP) as client:
+        exchange(client)
+        assert site.node.lbctl("forward", "connections", address, "--end", "--all", "-f", "csv",
+                               "-c", "p").split().count("udp:8080") == 1
+        await_list(site.node, address, "protocol", [], kind="forward")
+        exchange(client)
+
+
+def test_direct_connections_are_not_ended(site):
+    address = direct_lab.serve(site, site.backends[:1], "ipv4")
+    with Connections(site.client, [address], direct_lab.PORT, 1) as connections:
+        result = attempt_list(site.node, address, "--end", "--all")
+        assert result.returncode == 1 and "disable it" in result.stderr, result
+        connections.check()
+
+
 def test_the_examples(site):
     address = serve(site, "ipv4", address=VIPS["ipv4"])
     with Connections(site.client, [address], 80, 20) as connections:
@@ -177,6 +255,8 @@ def test_the_examples(site):
         found = [site.shell(site.node, script).count("established")
                  for script in scripts("List the open connections") +
                  scripts("Find a client, or the clients of a backend")]
+        ending, = scripts("End connections")
+        assert "20 connections ended" in site.shell(site.node, ending)
     assert found == [20, n_b1, 20]
 
 

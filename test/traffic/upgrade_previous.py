@@ -100,8 +100,14 @@ def test_findings_pass_between_the_releases(keep_for_test, released):
 
     def check_listing():
         for node in site.nodes:
-            node.run(current / "lbctl", "--socket", node.socket, "lb", "connections", "lan",
-                     address)
+            node.run(current / "lbctl", "--socket", node.socket, "lb", "connections", address)
+
+    def check_ending(node, *causes):
+        with Connections(site.client, [address], 80, 1) as connections:
+            result = node.attempt(current / "lbctl", "--socket", node.socket, "lb", "connections",
+                                  address, "--end", "--all")
+            assert result.returncode == 1 and all(each in result.stderr for each in causes), result
+            connections.check()
 
     code, current, local = "notify_failed", pathlib.Path.cwd(), "?consistency=local"
     site = Site(keep_for_test(running_lab(released)), 2)
@@ -117,6 +123,8 @@ def test_findings_pass_between_the_releases(keep_for_test, released):
     n1.member.take_lead()
     await_codes(n1, "", LEVEL - 1, LEVEL - 1)
     check_listing()
+    check_ending(n1, "n1: Its lbtrafficd is too old", "n2: Its release can't end connections")
+    check_ending(n2, "upgrade all members to lbstate 0.7.0")
 
     step("a new lbtrafficd sends through an old lbstated")
     restart(n2, current)

@@ -21,6 +21,12 @@
     "The holder tests its link, its rules, its forwarding and each target. Other members\n"        \
     "connect as clients. Exits with 1 if clients fail, and with 4 if that is unknown."
 
+#define NOTES_OF_CONNECTIONS                                                                       \
+    "With NAT, the age needs the sysctl net.netfilter.nf_conntrack_timestamp=1 on the nodes.\n"    \
+    "\n"                                                                                           \
+    "--end resets both ends of each TCP connection, and prints their number. With --format or\n"   \
+    "--columns it lists them instead."
+
 #define NOTES_OF_PORT                                                                              \
     "PORT is a protocol with listen ports, such as tcp:80 or udp:53,8000-8010. As in Incus,\n"     \
     "it can also be two words: tcp 80.\n"

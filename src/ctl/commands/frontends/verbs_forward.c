@@ -63,23 +63,23 @@ const struct verb verbs_forward[] = {
      .notes = NOTES_OF_CHECK,
      .example = "lbctl forward check lan 192.0.2.81"},
     {.name = "connections",
-     .summary = "List the open connections of a forward",
+     .summary = "List or end the open connections of a forward",
      .run = verb_forward_connections,
      .words = "NETWORK LISTEN_ADDRESS",
      .n_words_min = 2,
      .n_words_max = 2,
      .options = {WITH(OPTION_ONLY_CLIENT), WITH(OPTION_ONLY_BACKEND), WITH(OPTION_CONNECTION_LIMIT),
-                 WITH(OPTION_COLUMNS)},
-     .notes =
-         "Columns: c client, p listen port, t target, S the source that the target sees,\n"
-         "s state, n node. A terminal that is too narrow loses S. --backend takes the address\n"
-         "of a target.",
+                 WITH(OPTION_COLUMNS), WITH(OPTION_END), WITH(OPTION_END_ALL)},
+     .notes = "Columns: c client, p listen port, t target, S the source that the target sees,\n"
+              "s state, n node, a age. A terminal that is too narrow loses S. --backend takes the\n"
+              "address of a target.\n" NOTES_OF_CONNECTIONS,
      .example = "lbctl forward connections lan 192.0.2.81"},
     {.name = "create",
      .alias = "add",
      .summary = "Create a forward",
      .run = verb_forward_create,
      .words = "NETWORK LISTEN_ADDRESS [key=value...]",
+     .creates_vip = true,
      .n_words_min = 2,
      .n_words_max = SIZE_MAX,
      .first_pair = 2,
@@ -121,6 +121,7 @@ const struct verb verbs_forward[] = {
      .words = "NETWORK LISTEN_ADDRESS",
      .n_words_min = 2,
      .n_words_max = 2,
+     .options = {WITH(OPTION_WATCH)},
      .example = "lbctl forward info lan 192.0.2.81"},
     {.name = "list",
      .alias = "ls",

@@ -72,16 +72,17 @@ const struct verb verbs_load_balancer[] = {
      .notes = NOTES_OF_CHECK,
      .example = "lbctl lb check lan 192.0.2.80"},
     {.name = "connections",
-     .summary = "List the open connections of a load balancer",
+     .summary = "List or end the open connections of a load balancer",
      .run = verb_load_balancer_connections,
      .words = "NETWORK LISTEN_ADDRESS",
      .n_words_min = 2,
      .n_words_max = 2,
      .options = {WITH(OPTION_ONLY_CLIENT), WITH(OPTION_ONLY_BACKEND), WITH(OPTION_CONNECTION_LIMIT),
-                 WITH(OPTION_COLUMNS)},
+                 WITH(OPTION_COLUMNS), WITH(OPTION_END), WITH(OPTION_END_ALL)},
      .notes =
          "Columns: c client, p listen port, b backend, t target, S the source that the target\n"
-         "sees, s state, n node. A terminal that is too narrow loses S.",
+         "sees, s state, n node, a age. A terminal that is too narrow loses "
+         "S.\n" NOTES_OF_CONNECTIONS,
      .example = "lbctl lb connections lan 192.0.2.80\n"
                 "lbctl lb connections lan 192.0.2.80 --client 198.51.100.0/24 --backend b1"},
     {.name = "create",
@@ -89,6 +90,7 @@ const struct verb verbs_load_balancer[] = {
      .summary = "Create a load balancer",
      .run = verb_load_balancer_create,
      .words = "NETWORK LISTEN_ADDRESS [key=value...]",
+     .creates_vip = true,
      .n_words_min = 2,
      .n_words_max = SIZE_MAX,
      .first_pair = 2,
@@ -138,6 +140,7 @@ const struct verb verbs_load_balancer[] = {
      .words = "NETWORK LISTEN_ADDRESS",
      .n_words_min = 2,
      .n_words_max = 2,
+     .options = {WITH(OPTION_WATCH)},
      .example = "lbctl lb set lan 192.0.2.80 healthcheck=true\n"
                 "lbctl lb info lan 192.0.2.80"},
     {.name = "list",

@@ -371,10 +371,23 @@ static int await_status(const struct ctl *ctl, struct status_reading *status,
     }
 }
 
+static int check_options(const struct arguments *arguments, struct lbstate_error *error)
+{
+    const char *const *options = arguments->values;
+
+    if (options[OPTION_WATCH] != NULL &&
+        (options[OPTION_CHECK] != NULL || options[OPTION_READY] != NULL ||
+         options[OPTION_IS_MEMBER] != NULL || options[OPTION_WAIT_READY] != NULL)) {
+        return client_fail(error, LBSTATE_INVALID,
+                           "--watch can't be combined with --check, --ready, --member or --wait");
+    }
+    return format_record_check(arguments, error);
+}
+
 int verb_status_show(struct ctl *ctl, struct lbstate_error *error)
 {
     struct status_reading status = {0};
-    int rv = format_record_check(ctl->arguments, error);
+    int rv = check_options(ctl->arguments, error);
 
     if (rv == LBSTATE_OK) {
         rv = ctl->arguments->values[OPTION_WAIT_READY] != NULL ? await_status(ctl, &status, error)

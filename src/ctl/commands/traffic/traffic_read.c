@@ -126,15 +126,13 @@ static int read_own_copy(struct traffic_reader *reader, const char *path, json_t
     return rv;
 }
 
-/* Frees PATH. */
-static int read_path(struct traffic_reader *reader, char *path, json_t **ret_object,
-                     struct lbstate_error *error)
+int traffic_read_path(struct traffic_reader *reader, const char *path, json_t **ret_object,
+                      struct lbstate_error *error)
 {
     unsigned timeout_ms = reader->ctl->arguments->timeout_ms;
     int rv = client_find_member(reader->ctl->client, error);
 
     if (rv != LBSTATE_OK) {
-        free(path);
         return rv;
     }
     rv = LBSTATE_TIMEOUT;
@@ -145,6 +143,15 @@ static int read_path(struct traffic_reader *reader, char *path, json_t **ret_obj
     if (rv == LBSTATE_TIMEOUT || (rv == LBSTATE_REFUSED && error->http_status >= 500)) {
         rv = read_own_copy(reader, path, ret_object, error);
     }
+    return rv;
+}
+
+/* Frees PATH. */
+static int read_path(struct traffic_reader *reader, char *path, json_t **ret_object,
+                     struct lbstate_error *error)
+{
+    int rv = traffic_read_path(reader, path, ret_object, error);
+
     free(path);
     return rv;
 }
@@ -153,7 +160,7 @@ static int read_status(struct traffic_reader *reader, const char *path,
                        struct status_reading *reading, struct lbstate_error *error)
 {
     json_t *json = NULL;
-    int rv = read_path(reader, xstrdup(path), &json, error);
+    int rv = traffic_read_path(reader, path, &json, error);
 
     status_reading_close(reading);
     return rv != LBSTATE_OK ? rv : status_reading_take(reading, json, error);

@@ -50,6 +50,11 @@ struct traffic_reader {
 int traffic_read_optional_status(struct traffic_reader *reader, struct status_reading *reading,
                                  struct lbstate_error *error);
 
+/* Gets the object at PATH, for json_decref(): from the member's own copy if no leader answers in
+ * time. The errors are those of lbstate_call(). */
+int traffic_read_path(struct traffic_reader *reader, const char *path, json_t **ret_object,
+                      struct lbstate_error *error);
+
 /* These get an object about the address of READER, for json_decref(). Their
  * errors are those of lbstate_call(). */
 
