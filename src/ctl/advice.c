@@ -2,6 +2,7 @@
 
 #include "base/guess.h"
 #include "base/xalloc.h"
+#include "ctl/commands/frontends/leased.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
@@ -206,6 +207,36 @@ static void add_forgotten_type(json_t *warnings, const json_t *before, const jso
             : "For those, delete it and create it with --type lan");
 }
 
+static bool has_same_registration(const json_t *a, const json_t *b)
+{
+    return member_is(a, "target_address", member_text(b, "target_address")) &&
+           member_is(a, "target_port", member_text(b, "target_port")) &&
+           member_is(a, "description", member_text(b, "description"));
+}
+
+/* A renewal keeps only the state, the weight, the backup and the ports. */
+static void add_undone_changes(json_t *warnings, const json_t *before, const json_t *record)
+{
+    const json_t *backends = json_object_get(record, "backends");
+    json_t *changed = leased_new_index(before);
+    struct warning_parts undone = {0};
+
+    for (size_t i = 0; i < json_array_size(backends); i++) {
+        const json_t *backend = json_array_get(backends, i);
+        const char *name = member_text(backend, "name");
+
+        if (has_same_registration(backend, json_object_get(changed, name))) {
+            json_object_del(changed, name);
+        }
+    }
+    for (void *i = json_object_iter(changed); i != NULL; i = json_object_iter_next(changed, i)) {
+        warning_note(&undone, json_object_iter_key(i));
+    }
+    warning_add(warnings, "The backend", &undone, "has a lease, so its next renewal undoes this",
+                "Change or stop the service that registers it. A drain would last");
+    json_decref(changed);
+}
+
 json_t *advice_new(const json_t *before, const json_t *record, enum advice_source source)
 {
     const json_t *known = source == ADVICE_OF_COMMAND ? before : NULL;
@@ -215,6 +246,9 @@ json_t *advice_new(const json_t *before, const json_t *record, enum advice_sourc
     add_idle_keys(warnings, known, record);
     add_blind_role(warnings, known, record);
     add_ended_checks(warnings, before, record);
+    if (source != ADVICE_OF_FILE) {
+        add_undone_changes(warnings, before, record);
+    }
     advice_add_times(warnings, before, record);
     advice_add_ports(warnings, before, record, source);
     return warnings;

@@ -4,6 +4,7 @@
 #include "ctl/advice.h"
 #include "ctl/commands/added_fields.h"
 #include "ctl/commands/frontends/backend_state.h"
+#include "ctl/commands/frontends/leased.h"
 #include "ctl/commands/mention.h"
 #include "ctl/commands/record_input.h"
 #include "ctl/io/editor.h"
@@ -21,7 +22,8 @@ struct original {
     char *path;
     json_t *record; /* NULL: it wasn't read. */
     char *etag;
-    bool is_v2; /* The other members are those of /2.0. */
+    bool is_v2;     /* The other members are those of /2.0. */
+    bool was_shown; /* The user's text was made of RECORD. */
 };
 
 static void close_original(struct original *original)
@@ -109,6 +111,22 @@ static int find_lost_states(struct ctl *ctl, const json_t *before, const json_t 
     return rv;
 }
 
+/* A text may be older than a registration. Adds the backends with a lease that RECORD lacks to it and to
+ * KEPT. */
+static void keep_leased(const json_t *before, json_t *record, struct mention *kept)
+{
+    json_t *lacking = leased_new_index(before);
+
+    leased_forget_named(lacking, record);
+    leased_add(record, before, lacking);
+    for (void *i = json_object_iter(lacking); i != NULL; i = json_object_iter_next(lacking, i)) {
+        if (mention_add(kept)) {
+            buffer_printf(&kept->text, "\"%s\"", json_object_iter_key(i));
+        }
+    }
+    json_decref(lacking);
+}
+
 /* What the user has written. */
 struct edit {
     const struct file_kind *kind;
@@ -126,6 +144,7 @@ static int replace(struct ctl *ctl, const struct edit *edit, const struct origin
     json_t *record =
         original->is_v2 ? xalloc_check(json_deep_copy(edit->record)) : json_incref(edit->record);
     struct mention lost = {0};
+    struct mention kept = {0};
     int rv = LBSTATE_OK;
 
     /* Unlike /1.0, /2.0 would reset what the text lacks. */
@@ -135,6 +154,9 @@ static int replace(struct ctl *ctl, const struct edit *edit, const struct origin
         backend_state_copy(record, marked);
         json_decref(marked);
         added_fields_copy(record, before, edit->kind->fields);
+    }
+    if (original->is_v2 && !original->was_shown) {
+        keep_leased(before, record, &kept);
     }
     if (compares && before == NULL) {
         rv = record_get(ctl, original->path, &before, NULL, error);
@@ -152,7 +174,10 @@ static int replace(struct ctl *ctl, const struct edit *edit, const struct origin
                      "A backend with a new name is active, has the weight 1 and is no backup, "
                      "unlike the former ",
                      ". `lbctl lb backend set` renames a backend without that loss");
+        mention_warn(ctl, &kept, "These backends stay, because they have a lease: ",
+                     ". `lbctl lb backend remove` removes one");
     }
+    buffer_close(&kept.text);
     buffer_close(&lost.text);
     json_decref(record);
     json_decref(before);
@@ -175,11 +200,29 @@ static int replace_in_v2(struct ctl *ctl, void *data, struct lbstate_error *erro
     return rv;
 }
 
+/* /1.0 lacks some fields, and can't take a backend with a lease out of a port. */
+static int choose_version(struct ctl *ctl, const struct edit *edit, const struct original *original,
+                          bool *ret_needs_v2, struct lbstate_error *error)
+{
+    json_t *stored = NULL;
+    int rv = LBSTATE_OK;
+
+    *ret_needs_v2 = fields_need_v2(edit->record, edit->kind->fields);
+    if (!*ret_needs_v2 && original->record == NULL &&
+        edit->kind == &file_kinds[FILE_KIND_LOAD_BALANCER]) {
+        rv = backend_state_get(ctl, &stored, NULL, error);
+        *ret_needs_v2 = leased_has_any(stored);
+    }
+    json_decref(stored);
+    return rv;
+}
+
 /* Reads FILE and sends the record. */
 static int put(struct ctl *ctl, const struct original *original, const struct file_kind *kind,
                const char *file, struct lbstate_error *error)
 {
     struct edit edit = {.kind = kind, .path = original->path};
+    bool needs_v2 = false;
     int rv = record_input_read(ctl, file, kind, &edit.input, error);
 
     if (rv != LBSTATE_OK) {
@@ -192,9 +235,11 @@ static int put(struct ctl *ctl, const struct original *original, const struct fi
     if (kind->name_field != NULL) {
         warn_of_other_name(ctl, &edit.input, kind);
     }
-    rv = !original->is_v2 && fields_need_v2(edit.record, kind->fields)
-             ? record_repeat(ctl, replace_in_v2, &edit, error)
-             : replace(ctl, &edit, original, error);
+    rv = original->is_v2 ? LBSTATE_OK : choose_version(ctl, &edit, original, &needs_v2, error);
+    if (rv == LBSTATE_OK) {
+        rv = needs_v2 ? record_repeat(ctl, replace_in_v2, &edit, error)
+                      : replace(ctl, &edit, original, error);
+    }
     json_decref(edit.record);
     input_close(&edit.input);
     return rv;
@@ -287,6 +332,7 @@ static int read_original(struct ctl *ctl, const struct file_kind *kind, struct o
     json_object_del(original->record, "owner");
     backend_state_add_defaults(original->record);
     original->is_v2 = true;
+    original->was_shown = true;
     record_path_to_v2(original->path);
     return LBSTATE_OK;
 }

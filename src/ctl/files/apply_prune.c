@@ -85,7 +85,8 @@ static int find_scope(struct apply *apply, const char **ret_scope, struct lbstat
 static int compare_item(struct apply *apply, const json_t *item, const char *scope, json_t *members,
                         struct buffer *key, struct lbstate_error *error)
 {
-    struct step step = {.op = STEP_DELETE, .revision = member_integer(item, "revision")};
+    struct step step = {
+        .op = STEP_DELETE, .owner = apply->set, .revision = member_integer(item, "revision")};
 
     while (step.kind < N_FILE_KINDS &&
            strcmp(file_kinds[step.kind].name, member_text(item, "kind")) != 0) {

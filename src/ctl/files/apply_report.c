@@ -3,6 +3,7 @@
 
 #include "base/record_diff.h"
 #include "ctl/advice.h"
+#include "ctl/commands/frontends/leased.h"
 #include "ctl/io/field_changes.h"
 #include "ctl/io/format.h"
 #include "ctl/io/text.h"
@@ -128,6 +129,26 @@ static void fit_to_network(const struct apply *apply, const struct step *step,
     }
 }
 
+/* Returns the advice for the loaded STEP. An apply keeps the backends with a lease that its file lacks. */
+static json_t *new_advice(const struct step *step)
+{
+    json_t *record;
+    json_t *kept;
+    json_t *advice;
+
+    if (step->op != STEP_APPLY || !leased_has_any(step->before)) {
+        return advice_new(step->before, step->input.json, ADVICE_OF_FILE);
+    }
+    record = leased_new_without(step->input.json, NULL);
+    kept = leased_new_index(step->before);
+    leased_forget_named(kept, record);
+    leased_add(record, step->before, kept);
+    advice = advice_new(step->before, record, ADVICE_OF_FILE);
+    json_decref(kept);
+    json_decref(record);
+    return advice;
+}
+
 static int advise(struct apply *apply, struct step *step, struct known_network *known,
                   struct lbstate_error *error)
 {
@@ -140,7 +161,7 @@ static int advise(struct apply *apply, struct step *step, struct known_network *
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    advice = advice_new(step->before, step->input.json, ADVICE_OF_FILE);
+    advice = new_advice(step);
     step_unload(step);
     fit_to_network(apply, step, known, advice);
     apply->n_advised += json_array_size(advice) > 0;

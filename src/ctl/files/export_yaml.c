@@ -1,5 +1,6 @@
 #include "ctl/files/export_yaml.h"
 
+#include "ctl/commands/frontends/leased.h"
 #include "ctl/commands/projects/project_current.h"
 #include "base/record_diff.h"
 #include "ctl/files/apply.h"
@@ -116,6 +117,7 @@ static int write_record(struct writer *w, enum file_kind_id kind, const char *pr
 
     if (!w->is_backup) {
         drop_filled(kind, record);
+        leased_remove(record, NULL);
     }
     if (record == NULL || (!w->is_backup && is_initial(kind, record))) {
         return LBSTATE_OK;

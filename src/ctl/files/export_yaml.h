@@ -5,9 +5,9 @@
 #include "ctl/ctl.h"
 
 /* Reads the export in the file EXPORT from its position on, one record at a time. With --format yaml it
- * omits drains, owners, and all that a new server has anyway or fills in with the same value. Otherwise
- * the documents are a backup, too, which `lbctl import` restores exactly. The caller checks OUT for
- * errors. Returns an enum lbstate_code. */
+ * omits drains, owners, backends with a lease, and all that a new server has anyway or fills in with
+ * the same value. Otherwise the documents are a backup, too, which `lbctl import` restores exactly.
+ * The caller checks OUT for errors. Returns an enum lbstate_code. */
 int export_yaml_write(const struct ctl *ctl, FILE *export, FILE *out, struct lbstate_error *error);
 
 #endif

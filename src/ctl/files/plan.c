@@ -2,9 +2,12 @@
  * work at the same time. */
 #include "ctl/files/plan.h"
 
+#include "base/clock.h"
 #include "base/xalloc.h"
+#include "ctl/args.h"
 #include "ctl/files/plan_batch.h"
 #include "ctl/files/step.h"
+#include "ctl/files/step_stored.h"
 #include "ctl/io/format.h"
 
 #include <assert.h>
@@ -14,6 +17,7 @@
 struct plan {
     struct plan_context context;
     size_t n_dry_runs;
+    uint64_t catch_up_end_us; /* 0: no commit has met a registration. */
     struct plan_batch batches[2];
 };
 
@@ -177,6 +181,22 @@ static int settle(struct plan *plan, struct plan_batch *batch)
     return rv;
 }
 
+/* True: only registrations have made the commit BATCH fail, and it may be sent again. The daemon passes
+ * over them by itself in an apply, but not in a delete. */
+static bool catch_up(struct plan *plan, const struct plan_batch *batch)
+{
+    struct step *step = plan_batch_find_cause(batch);
+
+    if (step == NULL || batch->post.problem.error.http_status != 412) {
+        return false;
+    }
+    if (plan->catch_up_end_us == 0) {
+        plan->catch_up_end_us = arguments_deadline_us(plan->context.ctl->arguments);
+    }
+    return clock_monotonic_us() < plan->catch_up_end_us &&
+           step_stored_catch_up(plan->context.ctl, step);
+}
+
 /* As finish_check(), for a commit that was filled from STEPS. */
 static int finish_commit(struct plan *plan, struct plan_batch *batch, const struct step *steps,
                          bool *ret_repeats, struct lbstate_error *error)
@@ -184,7 +204,7 @@ static int finish_commit(struct plan *plan, struct plan_batch *batch, const stru
     int rv = settle(plan, batch);
 
     if (rv != LBSTATE_OK) {
-        *ret_repeats = plan_batch_is_too_large(batch) && halve(plan, batch);
+        *ret_repeats = plan_batch_is_too_large(batch) ? halve(plan, batch) : catch_up(plan, batch);
         return *ret_repeats ? LBSTATE_OK : fail_commit(batch, error);
     }
     grow(plan);
@@ -288,21 +308,22 @@ int plan_commit_at_once(struct plan *plan, struct step *steps, size_t n_steps,
                         struct lbstate_error *error)
 {
     struct plan_batch *batch = &plan->batches[0];
-    bool is_too_large;
-    int rv;
+    bool repeats = true;
+    int rv = LBSTATE_OK;
 
     plan->context.steps_max =
         LBSTATE_OPERATIONS_MAX; /* A dry run has limits that a commit lacks. */
     batch->is_commit = true;
-    rv = plan_batch_fill(batch, &plan->context, steps, n_steps, error);
-    is_too_large = rv == LBSTATE_OK && batch->n_used < n_steps;
-    if (rv == LBSTATE_OK && !is_too_large) {
-        rv = plan_batch_start(batch, &plan->context, error);
+    /* After the daemon has found the batch too large, the next one no longer takes all steps. */
+    while (rv == LBSTATE_OK && repeats) {
+        repeats = false;
+        rv = plan_batch_fill(batch, &plan->context, steps, n_steps, error);
+        if (rv == LBSTATE_OK && batch->n_used < n_steps) {
+            rv = client_fail(error, LBSTATE_TOO_LARGE,
+                             "The changes exceed the limits of a transaction");
+        }
+        rv = rv != LBSTATE_OK ? rv : plan_batch_start(batch, &plan->context, error);
+        rv = rv != LBSTATE_OK ? rv : finish_commit(plan, batch, steps, &repeats, error);
     }
-    if (rv == LBSTATE_OK && !is_too_large) {
-        rv = finish_commit(plan, batch, steps, &is_too_large, error);
-    }
-    return is_too_large ? client_fail(error, LBSTATE_TOO_LARGE,
-                                      "The changes exceed the limits of a transaction")
-                        : rv;
+    return rv;
 }

@@ -35,8 +35,9 @@ struct step {
     /* Set by the caller. */
     enum step_op op;
     enum file_kind_id kind;
-    bool adopts;        /* STEP_APPLY: a stored record without an owner gets that of the plan. */
-    const char *owner;  /* STEP_APPLY: borrowed; NULL: that of the plan. */
+    bool adopts; /* STEP_APPLY: a stored record without an owner gets that of the plan. */
+    /* Borrowed. STEP_APPLY: NULL is that of the plan. STEP_DELETE: unless NULL, the record must have it. */
+    const char *owner;
     char *project;      /* NULL if the kind isn't in a project. */
     char *network;      /* NULL if the kind isn't in a network. */
     char *name;         /* NULL for the server. */
@@ -51,7 +52,7 @@ struct step {
     bool is_not_found;  /* STEP_REFUSED: the record, its network or its project doesn't exist. */
     bool blames_parent; /* STEP_REFUSED: the cause is the name of a project, network or uplink. */
     /* Of the stored record; 0 if there is none. For a delete the caller sets it. If that is
-     * STEP_ANY_REVISION, the check replaces it. */
+     * STEP_ANY_REVISION, or if the record is a load balancer, the check replaces it. */
     int64_t revision;
     bool is_in_default; /* PROJECT has no such network of its own, and uses that of "default". */
 

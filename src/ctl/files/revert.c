@@ -7,6 +7,7 @@
 #include "base/xalloc.h"
 #include "ctl/commands/record.h"
 #include "ctl/commands/server/history_read.h"
+#include "ctl/files/revert_leases.h"
 #include "ctl/io/format.h"
 #include "lbstate/transaction.h"
 
@@ -57,6 +58,7 @@ static void make_steps(struct revert *revert)
     apply->steps = xcalloc(apply->capacity, sizeof *apply->steps);
     revert->is_changed = xcalloc(apply->capacity, sizeof *revert->is_changed);
     for (; apply->n_steps < json_array_size(revert->items); apply->n_steps++) {
+        revert_leases_prepare(item_of(revert, apply->n_steps));
         init_step(&apply->steps[apply->n_steps], item_of(revert, apply->n_steps));
     }
 }
@@ -96,13 +98,31 @@ static int check(struct apply *apply, struct lbstate_error *error)
 static bool would_miss(const struct revert *revert, const struct step *step, const json_t *item,
                        bool is_changed)
 {
+    json_t *result;
+    bool misses;
+
     /* Without --force the step ends as a fault. A restore might give a tenant a misleading one. */
     if (step->action == STEP_REFUSED || (!revert->is_forced && is_changed)) {
         return revert->is_forced;
     }
     /* If the step changes nothing, the stored record is the one that the revision left. */
-    return revert_differ(step->action == STEP_KEEPS ? json_object_get(item, "after") : step->after,
-                         step->input.json);
+    result = revert_leases_new_without_others(
+        item, step->action == STEP_KEEPS ? json_object_get(item, "after") : step->after);
+    misses = revert_differ(result, step->input.json);
+    json_decref(result);
+    return misses;
+}
+
+/* Unlike an apply, a restore would drop the backends that have registered themselves. True: the record
+ * of the checked restore STEP has changed for them, and needs another check. */
+static bool keep_leases(struct step *step, const json_t *item)
+{
+    json_t *former = revert_leases_new_former(item, step->before);
+    const bool is_new = revert_differ(former, step->input.json);
+
+    json_decref(step->input.json);
+    step->input.json = former;
+    return is_new;
 }
 
 /* Corrects the checked step I if MAY_CORRECT. Sets *RET_REPEATS if it then needs another check. */
@@ -122,6 +142,9 @@ static int review_step(struct revert *revert, size_t i, bool may_correct, bool *
         misses = would_miss(revert, step, item, finding.is_changed);
     }
     step->op = misses ? STEP_RESTORE : step->op;
+    if (step->op == STEP_RESTORE && step->kind == FILE_KIND_LOAD_BALANCER && step->before != NULL) {
+        *ret_repeats |= keep_leases(step, item);
+    }
     *ret_repeats |= misses || finding.is_new_former;
     return rv;
 }
@@ -135,7 +158,7 @@ static int check_until_exact(struct revert *revert, struct lbstate_error *error)
     for (int round = 1; rv == LBSTATE_OK && repeats; round++) {
         if (round > ROUNDS_MAX) {
             return client_fail(error, LBSTATE_REFUSED,
-                               "Another client keeps changing the states of backends. Nothing was "
+                               "Another client keeps changing the backends. Nothing was "
                                "changed. Repeat the command");
         }
         rv = check(apply, error);

@@ -2,49 +2,10 @@
 #include "ctl/files/revert.h"
 
 #include "base/record_diff.h"
-#include "client/call.h"
+#include "ctl/files/revert_leases.h"
+#include "ctl/files/step_stored.h"
 #include "ctl/io/format.h"
 #include "ctl/io/xjson.h"
-
-#include <stdlib.h>
-
-#define COLLECTION(NAME, word, entity, name, path) [FILE_KIND_##NAME] = path,
-static const char *const collections[N_FILE_KINDS] = {
-    [FILE_KIND_PROJECT] = "projects", [FILE_KIND_NETWORK] = "networks", FRONTEND_KINDS(COLLECTION)};
-
-/* *RET_RECORD is NULL unless the record is still the one that the check of STEP saw. */
-static int fetch(struct ctl *ctl, const struct step *step, json_t **ret_record,
-                 struct lbstate_error *error)
-{
-    const char *collection = collections[step->kind];
-    struct lbstate_request request = {.method = "GET", .project = step->project};
-    struct lbstate_response response = {0};
-    struct lbstate_problem problem;
-    char *path;
-    int rv = step->network != NULL
-                 ? lbstate_path(&path, error, "2.0", "networks", step->network, collection,
-                                step->name, NULL)
-                 : lbstate_path(&path, error, "2.0", collection, step->name, NULL);
-
-    *ret_record = NULL;
-    if (rv != LBSTATE_OK) {
-        return rv;
-    }
-    request.path = path;
-    rv = client_call(ctl->client, &request, false, &response, &problem);
-    free(path);
-    if (rv != LBSTATE_OK) {
-        *error = problem.error;
-        return rv == LBSTATE_REFUSED && error->http_status == 404 ? LBSTATE_OK : rv;
-    }
-    rv = client_parse(response.metadata, response.metadata_size, ret_record, error);
-    lbstate_response_close(&response);
-    if (rv == LBSTATE_OK && member_integer(*ret_record, "revision") != step->revision) {
-        json_decref(*ret_record);
-        *ret_record = NULL;
-    }
-    return rv;
-}
 
 static json_t *find_backend(const json_t *record, const char *name)
 {
@@ -99,13 +60,18 @@ int revert_compare_stored(struct ctl *ctl, const struct step *step, json_t *item
     json_t *stored = json_incref(step->before);
     int rv = LBSTATE_OK;
 
-    /* A plan lacks the record of a step that changes nothing, or that is refused. */
+    /* A plan lacks the record of a step that changes nothing, or that is refused. Such a step
+     * commits nothing, so it does no harm if a registration has come since the check. */
     if (stored == NULL && left != NULL && step->revision > 0 && finding.is_changed && may_fetch) {
-        rv = fetch(ctl, step, &stored, error);
+        rv = step_stored_fetch(ctl, step, &stored, error);
     }
     if (rv == LBSTATE_OK && stored != NULL && left != NULL) {
-        take_states(item, stored, &finding.is_new_former);
-        finding.is_changed = revert_differ(stored, left);
+        json_t *compared = revert_leases_new_without_others(item, stored);
+
+        finding.is_new_former = revert_leases_forget_ended(item, stored);
+        take_states(item, compared, &finding.is_new_former);
+        finding.is_changed = revert_differ(compared, left);
+        json_decref(compared);
     }
     json_decref(stored);
     *ret_finding = finding;

@@ -94,6 +94,13 @@ static void write_record(struct json_writer *w, const struct step *step, struct 
     }
 }
 
+/* Registrations change the revision of a load balancer at any time, so the check takes the present one. */
+static bool checks_revision(const struct step *step)
+{
+    return step->op == STEP_DELETE && step->revision != STEP_ANY_REVISION &&
+           step->kind != FILE_KIND_LOAD_BALANCER;
+}
+
 void step_write(const struct step *step, const char *owner, enum step_form form, struct buffer *out)
 {
     static const char *const ops[] = {
@@ -116,8 +123,7 @@ void step_write(const struct step *step, const char *owner, enum step_form form,
     if (form == STEP_FORM_REPEATED) {
         json_write_bool_member(&w, "checked", true);
     }
-    if (form == STEP_FORM_COMMIT ||
-        (step->op == STEP_DELETE && step->revision != STEP_ANY_REVISION)) {
+    if (form == STEP_FORM_COMMIT || checks_revision(step)) {
         json_write_integer_member(&w, "if_revision", step->revision);
     }
     if (step->op == STEP_DELETE) {
@@ -197,13 +203,17 @@ int step_read_result(struct step *step, const json_t *result, struct lbstate_err
 
     step->is_in_default = step->project != NULL && strcmp(step->project, "default") != 0 &&
                           member_is(result, "project", "default");
-    if (step->op != STEP_DELETE || step->revision == STEP_ANY_REVISION) {
+    if (!checks_revision(step)) {
         step->revision = member_integer(result, "revision");
     }
     step->is_not_found = member_integer(problem, "status") == 404;
     if (problem != NULL) {
         return step_refuse(step, member_text(problem, "detail"), member_text(problem, "field"),
                            error);
+    }
+    if (step->op == STEP_DELETE && step->owner != NULL &&
+        !member_is(json_object_get(result, "before"), "owner", step->owner)) {
+        return step_refuse(step, "Another client has taken it out of the set", "", error);
     }
     forget_result(step);
     step->before = json_incref(json_object_get(result, "before"));

@@ -67,7 +67,7 @@ def count_vips(set_name: str) -> int:
 def targets(record: Any) -> set[tuple[str, str]]:
     entries = [*(record.get("backends") or []), *(record.get("ports") or [])]
     return {(health.canonical(each["target_address"]), str(each.get("target_port") or ""))
-            for each in entries if each.get("target_address")}
+            for each in entries if each.get("target_address") and not each.get("ttl")}
 
 
 def is_other_list(changes: list[Any], listed: list[Any], set_name: str) -> bool:

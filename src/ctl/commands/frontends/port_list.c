@@ -83,6 +83,21 @@ bool port_list_contains(const char *list, long number)
     return false;
 }
 
+bool port_list_overlap(const char *a, const char *b)
+{
+    struct port_span x;
+    struct port_span y;
+
+    while (port_list_take(&a, &x)) {
+        for (const char *rest = b; port_list_take(&rest, &y);) {
+            if (x.first <= y.last && y.first <= x.last) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 bool port_list_is_same_entry(const json_t *a, const json_t *b)
 {
     return member_is(a, "protocol", member_text(b, "protocol")) &&

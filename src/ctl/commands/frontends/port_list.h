@@ -23,6 +23,8 @@ bool port_list_equal(const char *a, const char *b);
 
 bool port_list_contains(const char *list, long number);
 
+bool port_list_overlap(const char *a, const char *b);
+
 /* True: two items of "ports" have the same protocol and listen ports. Either may be NULL. */
 bool port_list_is_same_entry(const json_t *a, const json_t *b);
 

@@ -9,17 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-json_t *record_part_list(json_t *record, const char *member)
-{
-    json_t *list = json_object_get(record, member);
-
-    if (!json_is_array(list)) {
-        list = json_array();
-        xjson_set(record, member, list);
-    }
-    return list;
-}
-
 const char *record_part_description(const struct ctl *ctl)
 {
     const char *description = ctl->arguments->values[OPTION_DESCRIPTION];

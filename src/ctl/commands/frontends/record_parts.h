@@ -3,9 +3,19 @@
 #define LBSTATE_CTL_RECORD_PARTS_H
 
 #include "ctl/commands/record.h"
+#include "ctl/io/xjson.h"
 
 /* Returns the list in RECORD, borrowed. Creates it if it is absent or null. */
-json_t *record_part_list(json_t *record, const char *member);
+static inline json_t *record_part_list(json_t *record, const char *member)
+{
+    json_t *list = json_object_get(record, member);
+
+    if (!json_is_array(list)) {
+        list = json_array();
+        xjson_set(record, member, list);
+    }
+    return list;
+}
 
 /* Returns --description, or "". */
 const char *record_part_description(const struct ctl *ctl);

@@ -68,7 +68,7 @@ static void lists_and_records_are_shown(void **state)
                                          "- none\n"
                                          "project: default\n");
     assert_int_equal(lbctl(socket, "--project", "p x", "lb", "list", "a/b"), 0);
-    assert_body(&incus, 9, "GET /1.0/networks/a%2Fb/load-balancers?recursion=1&project=p%20x ");
+    assert_body(&incus, 10, "GET /1.0/networks/a%2Fb/load-balancers?recursion=1&project=p%20x ");
     stop(&incus);
 }
 
