@@ -98,12 +98,14 @@ contrib/completion/lbctl: contrib/completion/lbctl.bash
 # The directories of an installation are known to make only.
 services = contrib/systemd/lbstated.service contrib/systemd/lbtrafficd.service \
 	contrib/systemd/lbtrafficd-forwarding.service contrib/systemd/lbtrafficd-check@.service \
-	contrib/systemd/lbtrafficd-holder@.service
+	contrib/systemd/lbtrafficd-holder@.service contrib/systemd/lbctl-register@.service
 CLEANFILES += $(services) $(sysusers_DATA) $(tmpfiles_DATA)
 EXTRA_DIST += contrib/systemd/lbstated.service.in contrib/systemd/lbtrafficd.service.in \
 	contrib/systemd/lbtrafficd-forwarding.service.in contrib/systemd/lbtrafficd-check@.service.in \
 	contrib/systemd/lbstate.sysusers contrib/systemd/lbstate-traffic.sysusers \
-	contrib/systemd/lbstate.tmpfiles contrib/systemd/lbtrafficd-holder@.service.in
+	contrib/systemd/lbstate.tmpfiles contrib/systemd/lbtrafficd-holder@.service.in \
+	contrib/systemd/lbctl-register@.service.in
+contrib/systemd/lbctl-register@.service: contrib/systemd/lbctl-register@.service.in
 contrib/systemd/lbstated.service: contrib/systemd/lbstated.service.in
 contrib/systemd/lbtrafficd.service: contrib/systemd/lbtrafficd.service.in
 contrib/systemd/lbtrafficd-holder@.service: contrib/systemd/lbtrafficd-holder@.service.in
@@ -112,6 +114,7 @@ contrib/systemd/lbtrafficd-check@.service: contrib/systemd/lbtrafficd-check@.ser
 $(services): Makefile
 	$(AM_V_GEN)$(MKDIR_P) contrib/systemd && \
 	sed -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@sysconfdir[@]|$(sysconfdir)|g' \
+		-e 's|@bindir[@]|$(bindir)|g' \
 		-e 's|@pkglibexecdir[@]|$(pkglibexecdir)|g' $(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
 contrib/systemd/lbstate.conf: contrib/systemd/lbstate.sysusers
 	$(AM_V_GEN)$(MKDIR_P) contrib/systemd && cp $< $@

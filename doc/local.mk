@@ -51,6 +51,7 @@ nobase_dist_doc_DATA = \
 	doc/how-to/programs.md \
 	doc/how-to/recipes.md \
 	doc/how-to/recovery.md \
+	doc/how-to/register.md \
 	doc/how-to/remote-access.md \
 	doc/how-to/replace-node.md \
 	doc/how-to/tenants.md \

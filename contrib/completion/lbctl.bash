@@ -68,7 +68,7 @@ _lbctl_values() {
     --network) lbctl "${connection[@]}" network list --format csv --columns n 2>/dev/null ;;
     --type | -t)
         if [[ ${path[1]} == trust ]]; then
-            printf '%s\n' client read-only metrics
+            printf '%s\n' client read-only registration metrics
         else
             printf '%s\n' lan ovn physical bridge
         fi

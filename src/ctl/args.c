@@ -507,6 +507,23 @@ static int parse_options(int argc, char **argv, struct arguments *arguments,
     return LBSTATE_OK;
 }
 
+/* Moves what follows `--` from the *ARGC words of ARGV to the command. */
+static int split_command(int *argc, char **argv, struct arguments *arguments,
+                         struct lbstate_error *error)
+{
+    for (int i = 1; i < *argc; i++) {
+        if (strcmp(argv[i], "--") == 0) {
+            arguments->command = argv + i + 1;
+            arguments->n_command_words = (size_t)(*argc - i - 1);
+            *argc = i;
+            return arguments->n_command_words > 0
+                       ? LBSTATE_OK
+                       : usage(arguments, error, "A command is missing after ", "--");
+        }
+    }
+    return LBSTATE_OK;
+}
+
 int arguments_parse(const struct verb *root, int argc, char **argv, struct arguments *ret_arguments,
                     struct lbstate_error *error)
 {
@@ -520,7 +537,9 @@ int arguments_parse(const struct verb *root, int argc, char **argv, struct argum
         }
     }
     for (;;) {
-        rv = parse_options(argc, argv, &arguments, error);
+        rv = arguments.verb->takes_command ? split_command(&argc, argv, &arguments, error)
+                                           : LBSTATE_OK;
+        rv = rv != LBSTATE_OK ? rv : parse_options(argc, argv, &arguments, error);
         if (rv != LBSTATE_OK) {
             return rv;
         }

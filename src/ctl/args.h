@@ -12,6 +12,10 @@
 #define ARGS_DEPTH_MAX       5    /* lbctl, network, forward, port, add. */
 #define ARGS_PAIRS_MAX       1000 /* The limit for words, and for each repeated option. */
 #define ARGS_TIMEOUT_S_MAX   86400
+#define ARGS_TTL_S_MAX       86400
+#define ARGS_TTL_S_DEFAULT   10
+#define ARGS_DRAIN_S_MAX     3600
+#define ARGS_DRAIN_S_DEFAULT 30
 #define ARGS_CONNECTIONS_MAX LBSTATE_CONNECTIONS_MAX
 
 enum format {
@@ -60,6 +64,8 @@ struct arguments {
     unsigned connections; /* 0: not given. */
     char **words;         /* All other words; borrowed from argv. */
     size_t n_words;
+    char **command; /* What follows `--`, if the verb takes a command; borrowed from argv. */
+    size_t n_command_words;
 };
 
 /* Parses ARGV by the verbs below ROOT. The order of ARGV changes, and it must outlive the result.

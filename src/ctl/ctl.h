@@ -44,12 +44,13 @@ struct ctl {
     struct json_t *saved; /* That remote, as client/saved.h reads it. */
     bool error_printed;   /* The verb has printed the error that it returns. */
     bool differs;         /* If the verb succeeds, the exit code is CTL_EXIT_DIFFERS. */
+    int exit_code;        /* If the verb succeeds: that of a command that it has run. */
     struct ctl_exit_hook exit_hook;
 };
 
 /* Runs lbctl; the caller has set the locale. The order of ARGV changes. If memory runs out, it may
- * end the process instead of returning the exit code. */
-enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err);
+ * end the process instead of returning the exit code, which is an enum ctl_exit or ctl->exit_code. */
+int ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err);
 
 /* Returns false for a FILE without a file descriptor, too. */
 bool ctl_is_terminal(FILE *file);

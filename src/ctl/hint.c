@@ -60,6 +60,7 @@ static const struct {
      "To list the floating addresses, run `lbctl address list @%`"},
     {404, NULL, "Network not found",
      "To list the networks, run `lbctl network list --all-projects`"},
+    {404, "register", NULL, "Leases need release 0.7.0 on all members: see `lbctl version`"},
     {409, NULL, "or NIC: ", "An address can be used only once on an uplink: choose another one"},
     {409, NULL, "overlaps",
      "An address can be used only once on an uplink. To find its user, run `lbctl load-balancer "

@@ -11,5 +11,5 @@ int main(int argc, char **argv)
     if (setlocale(LC_CTYPE, "") == NULL || strcmp(nl_langinfo(CODESET), "UTF-8") != 0) {
         (void)setlocale(LC_CTYPE, "C.UTF-8");
     }
-    return (int)ctl_main(argc, argv, stdin, stdout, stderr);
+    return ctl_main(argc, argv, stdin, stdout, stderr);
 }

@@ -138,6 +138,17 @@ void remotes_note_member(const struct ctl *ctl)
     free(before);
 }
 
+void remotes_leave_member(const struct ctl *ctl)
+{
+    const struct remote *remote = client_settings(ctl->client)->remote;
+
+    if (remote != NULL) {
+        const size_t next = (client_member(ctl->client) + 1) % remote->n_addresses;
+
+        client_prefer_member(ctl->client, remote->addresses[next]);
+    }
+}
+
 bool remotes_take_key(const struct ctl *ctl, json_t *remote)
 {
     char key[REMOTE_FINGERPRINT_SIZE];

@@ -31,6 +31,9 @@ int remotes_open(struct ctl *ctl, const json_t *remote, const char *project,
  * one. That is only a shortcut, so a folder that can't be written is no error. */
 void remotes_note_member(const struct ctl *ctl);
 
+/* Makes the next request of ctl->client begin at the next member of its remote, if it has one. */
+void remotes_leave_member(const struct ctl *ctl);
+
 /* Gives REMOTE, with which ctl->client was opened, the key that the server has shown. False: it has
  * shown none, or there is no memory; a later command then saves it. */
 bool remotes_take_key(const struct ctl *ctl, json_t *remote);

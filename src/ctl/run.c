@@ -144,7 +144,7 @@ static void on_no_memory(void *data)
     exit((int)ctl_exit_of(LBSTATE_NO_MEMORY));
 }
 
-enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
+int ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
 {
     struct ctl ctl = {.in = in, .out = out, .err = err};
     struct arguments arguments;
@@ -173,5 +173,8 @@ enum ctl_exit ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
     lbstate_close(ctl.client);
     json_decref(ctl.saved);
     free(ctl.remote);
-    return rv == LBSTATE_OK && ctl.differs ? CTL_EXIT_DIFFERS : ctl_exit_of((enum lbstate_code)rv);
+    if (rv != LBSTATE_OK) {
+        return (int)ctl_exit_of((enum lbstate_code)rv);
+    }
+    return ctl.differs ? CTL_EXIT_DIFFERS : ctl.exit_code;
 }

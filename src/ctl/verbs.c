@@ -12,6 +12,8 @@
 #define LIMIT_HELP(MAX, DEFAULT)                                                                   \
     "The most connections, 1 to " TEXT_OF(MAX) " (default: " TEXT_OF(DEFAULT) ")"
 
+#define SECONDS_HELP(MAX, DEFAULT) ", 1 to " TEXT_OF(MAX) " (default: " TEXT_OF(DEFAULT) ")"
+
 const bool options_everywhere[OPTION_MAX] = {
     WITH(OPTION_HELP),    WITH(OPTION_SOCKET), WITH(OPTION_REMOTE), WITH(OPTION_PROJECT),
     WITH(OPTION_TIMEOUT), WITH(OPTION_FORMAT), WITH(OPTION_QUIET),
@@ -38,7 +40,8 @@ const struct option_info option_table[OPTION_MAX] = {
                        "csv,raw doesn't guard against formulas"},
     [OPTION_DESCRIPTION] = {"description", '\0', "TEXT", "A description of the record"},
     [OPTION_TYPE] = {"type", 't', "TYPE", "lan, ovn, physical or bridge (default: the daemon's)"},
-    [OPTION_CLIENT_TYPE] = {"type", '\0', "TYPE", "client (the default), read-only or metrics"},
+    [OPTION_CLIENT_TYPE] = {"type", '\0', "TYPE",
+                            "client (the default), read-only, registration or metrics"},
     [OPTION_RESTRICTED] = {"restricted", '\0', NULL, "Limit the client to --projects"},
     [OPTION_PROJECTS] = {"projects", '\0', "PROJECTS", "The client's projects, with commas"},
     [OPTION_NAME] = {"name", '\0', "NAME", "The client's name (default: that of the file)"},
@@ -81,6 +84,16 @@ const struct option_info option_table[OPTION_MAX] = {
     [OPTION_WEIGHT] = {"weight", '\0', "WEIGHT", "The share of new connections, 1 to 1000"},
     [OPTION_BACKUP] = {"backup", '\0', NULL, "Use the backend only while no other one is usable"},
     [OPTION_DETACH] = {"detach", '\0', NULL, "Also take the backend out of the ports that use it"},
+    [OPTION_ADD_IF_NEEDED] = {"if-needed", '\0', NULL,
+                              "Succeed if the backend exists with this target"},
+    [OPTION_REMOVE_IF_NEEDED] = {"if-needed", '\0', NULL, "Succeed if there is no such backend"},
+    [OPTION_TTL] = {"ttl", '\0', "SECONDS",
+                    "The time of the lease" SECONDS_HELP(ARGS_TTL_S_MAX, ARGS_TTL_S_DEFAULT)},
+    [OPTION_DRAIN_TIMEOUT] = {"drain-timeout", '\0', "SECONDS",
+                              "The longest drain" SECONDS_HELP(ARGS_DRAIN_S_MAX,
+                                                               ARGS_DRAIN_S_DEFAULT)},
+    [OPTION_NO_PROBE] = {"no-probe", '\0', NULL, "Don't wait until the server listens"},
+    [OPTION_ONCE] = {"once", '\0', NULL, "Register or renew the backend once, and exit"},
     [OPTION_KEEP_TOKEN] = {"keep-token", '\0', NULL,
                            "Use the same link in each run with this PORT"},
     [OPTION_IF_NEEDED] = {"if-needed", '\0', NULL, "Succeed if this server is a member already"},

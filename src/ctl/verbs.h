@@ -59,6 +59,12 @@ enum option_id {
     OPTION_WEIGHT,
     OPTION_BACKUP,
     OPTION_DETACH,
+    OPTION_ADD_IF_NEEDED,
+    OPTION_REMOVE_IF_NEEDED,
+    OPTION_TTL,
+    OPTION_DRAIN_TIMEOUT,
+    OPTION_NO_PROBE,
+    OPTION_ONCE,
     OPTION_KEEP_TOKEN,
     OPTION_IF_NEEDED,
     OPTION_TARGET,
@@ -130,6 +136,7 @@ struct verb {
     /* Index of the first word that is key=value. 0 without TWO_WORDS: there is none. */
     size_t first_pair;
     bool two_words;           /* A single pair may also be two words, "key" and "value". */
+    bool takes_command;       /* What follows `--` is a command, and no word. */
     bool options[OPTION_MAX]; /* Besides those of all verbs. */
     bool shares_f;            /* -f is --format before the name of a format, and else --force. */
     const char *force_help;   /* What OPTION_FORCE does in this verb. */
@@ -304,6 +311,9 @@ int verb_backend_weight(struct ctl *ctl, struct lbstate_error *error);
 int verb_backend_drain(struct ctl *ctl, struct lbstate_error *error);
 int verb_backend_enable(struct ctl *ctl, struct lbstate_error *error);
 int verb_backend_disable(struct ctl *ctl, struct lbstate_error *error);
+
+/* register.c */
+int verb_backend_register(struct ctl *ctl, struct lbstate_error *error);
 
 /* load_balancer_wait.c */
 int verb_backend_wait(struct ctl *ctl, struct lbstate_error *error);

@@ -48,7 +48,7 @@ int ctl_run(const char *input, const char *const *argv)
     if (in == NULL || out == NULL || err == NULL) {
         abort();
     }
-    rv = (int)ctl_main(argc, args, in, out, err);
+    rv = ctl_main(argc, args, in, out, err);
     fclose(in);
     fclose(out);
     fclose(err);

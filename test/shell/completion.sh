@@ -197,7 +197,7 @@ expect "alice bob" lbctl --remote prod trust remove ""
 expect "restricted=" lbctl trust set bob r
 expect "carol" lbctl trust revoke-token ""
 expect "" lbctl trust add ""
-expect "client read-only metrics" lbctl trust add bob --type ""
+expect "client read-only registration metrics" lbctl trust add bob --type ""
 expect "default web" lbctl trust add bob --projects ""
 
 for shell in $shells; do

@@ -51,6 +51,15 @@ fi
 systemd-analyze security --offline=yes --threshold=30 --no-pager "$holder" >"$work/exposure"
 tail -n 1 "$work/exposure"
 
+register=$work/lbctl-register@lbstated.service
+sed -e "s|@bindir@|$PWD|" -e "s|@sysconfdir@|/etc|" \
+    "$top/contrib/systemd/lbctl-register@.service.in" >"$register"
+if systemd-analyze verify --man=no "$register" 2>&1 | grep -F lbctl; then
+    exit 1
+fi
+systemd-analyze security --offline=yes --threshold=35 --no-pager "$register" >"$work/exposure"
+tail -n 1 "$work/exposure"
+
 # Only lbtrafficd may connect to the runner of the local checks, at the path that it knows.
 socket=$work/lbtrafficd-check.socket
 cp "$top/contrib/systemd/lbtrafficd-check.socket" "$socket"

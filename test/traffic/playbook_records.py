@@ -56,6 +56,30 @@ def test_a_typo_in_the_listen_port_of_a_busy_vip(control, n1):
     assert n1.run(f"lbctl lb show lan {VIP}") == before
 
 
+def test_an_edit_beside_registrations(control, n1):
+    target = "{target_address}:{target_port}".format(**control.records[1]["backends"][0])
+    register = f"lbctl lb backend register lan {VIP} --once --ttl 600"
+    remove = f"lbctl lb backend remove lan {VIP} --detach --quiet"
+
+    def come_and_go():
+        while not is_done.wait(0.05):
+            n1.run(f"{register} job {target} && {remove} job")
+
+    n1.run(f"{register} lasting {target}")
+    control.records[1]["description"] = "beside registrations"
+    is_done = threading.Event()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        registering = pool.submit(come_and_go)
+        try:
+            control.play("deploy")
+        finally:
+            is_done.set()
+        registering.result()
+    assert "beside registrations" in n1.run(f"lbctl lb show lan {VIP}")
+    assert "lasting,tcp:80" in n1.run(f"lbctl lb backend list lan {VIP} -f csv -c np")
+    n1.run(f"{remove} lasting")
+
+
 def test_a_second_team_beside_a_dead_vip(control, n1):
     dead = {**control.records[1], "listen_address": DEAD_VIP, "backends": [
         {**backend, "target_port": 1} for backend in control.records[1]["backends"]]}

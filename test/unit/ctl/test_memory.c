@@ -37,8 +37,8 @@ static const char *report;
 static unsigned n_reports;
 static unsigned n_lost;
 
-enum ctl_exit __real_ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err);
-enum ctl_exit __wrap_ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err);
+int __real_ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err);
+int __wrap_ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err);
 int __real_lbstate_open(const char *socket, const struct lbstate_options *options,
                         struct lbstate_client **ret_client, struct lbstate_error *error);
 int __wrap_lbstate_open(const char *socket, const struct lbstate_options *options,
@@ -65,7 +65,7 @@ void __wrap_exit(int status)
 }
 
 /* An exit frees nothing. assert_survives() finds the leaks of the other runs by itself. */
-enum ctl_exit __wrap_ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
+int __wrap_ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *err)
 {
     process.client = NULL;
     process.has_exited = false;
@@ -73,12 +73,12 @@ enum ctl_exit __wrap_ctl_main(int argc, char **argv, FILE *in, FILE *out, FILE *
         __lsan_disable();
     }
     if (setjmp(process.end) == 0) {
-        process.status = (int)__real_ctl_main(argc, argv, in, out, err);
+        process.status = __real_ctl_main(argc, argv, in, out, err);
     }
     if (__lsan_enable != NULL) {
         __lsan_enable();
     }
-    return (enum ctl_exit)process.status;
+    return process.status;
 }
 
 static int start(void **state)

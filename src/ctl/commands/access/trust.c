@@ -38,7 +38,8 @@ static const struct file_kind kind = {.fields = fields};
 static const char edit_notes[] =
     "### This is the certificate as YAML. Lines that start with # are ignored.\n"
     "###\n"
-    "### The type is client, read-only or metrics. A client that isn't restricted to projects\n"
+    "### The type is client, read-only, registration or metrics.\n"
+    "### A client that isn't restricted to projects\n"
     "### is an administrator. The certificate and its fingerprint can't be changed.\n";
 
 /* Returns the names that LIST has between commas. */

@@ -7,7 +7,9 @@
     WITH(OPTION_CLIENT_TYPE), WITH(OPTION_RESTRICTED), WITH(OPTION_PROJECTS),                      \
         WITH(OPTION_DESCRIPTION)
 
-#define NOTES_OF_RIGHTS "Without --restricted and --type the client is an administrator."
+#define NOTES_OF_RIGHTS                                                                            \
+    "Without --restricted and --type the client is an administrator.\n"                            \
+    "With --type registration it may only register backends in its --projects."
 #define NOTES_OF_CLIENT "CLIENT is a name, or at least six digits of a fingerprint."
 
 const struct verb verbs_trust[] = {
@@ -88,7 +90,7 @@ const struct verb verbs_trust[] = {
                               "\n"
                               "Keys:\n"
                               "  name         the name in lists and in the history\n"
-                              "  type         client, read-only or metrics\n"
+                              "  type         client, read-only, registration or metrics\n"
                               "  restricted   true or false\n"
                               "  projects     the projects of a restricted client, with commas\n"
                               "  description  any text",

@@ -1,5 +1,6 @@
 /* `backend list` and `port list`. */
 #include "ctl/commands/frontends/backend_state.h"
+#include "ctl/commands/frontends/leased.h"
 #include "ctl/commands/frontends/record_parts.h"
 #include "ctl/commands/list.h"
 #include "ctl/commands/traffic/drain_progress.h"
@@ -40,6 +41,13 @@ static void write_backup(struct buffer *out, const json_t *backend)
     buffer_append_string(out, member_flag(backend, "backup") ? "YES" : "NO");
 }
 
+static void write_lease(struct buffer *out, const json_t *backend)
+{
+    if (leased_is(backend)) {
+        buffer_printf(out, "%" JSON_INTEGER_FORMAT, member_integer(backend, "ttl"));
+    }
+}
+
 /* Gives each backend of LB the member "ports", with those that lead to it. */
 static void add_ports(const json_t *lb)
 {
@@ -67,6 +75,7 @@ int verb_backend_list(struct ctl *ctl, struct lbstate_error *error)
         {'s', "STATE", write_state},
         {'w', "WEIGHT", write_weight},
         {'b', "BACKUP", write_backup},
+        {'l', "LEASE", write_lease},
         {'d', "DESCRIPTION", list_write_description},
         {'\0', NULL, NULL},
     };
@@ -81,7 +90,9 @@ int verb_backend_list(struct ctl *ctl, struct lbstate_error *error)
     }
     rv = rv != LBSTATE_OK
              ? rv
-             : list_print(ctl, record_part_list(lb, "backends"), columns, "ntpswb(d)", error);
+             : list_print(ctl, record_part_list(lb, "backends"), columns,
+                          list_is_grid(ctl) && leased_has_any(lb) ? "ntpswbl(d)" : "ntpswb(d)",
+                          error);
     json_decref(lb);
     return rv;
 }

@@ -1,5 +1,6 @@
-/* The verbs for backends. Each gets the load balancer, changes it, and puts it back. Those that the
- * incus client has, too, use /1.0, so that they work during an upgrade. */
+/* The verbs for backends. Each gets the load balancer, changes it, and puts it back. Unlike the
+ * routes of single backends, that needs no new schema. Those that the incus client has, too, prefer
+ * /1.0, so that they work during an upgrade. */
 #include "base/xalloc.h"
 #include "ctl/commands/frontends/load_balancer.h"
 
@@ -75,8 +76,7 @@ static bool has_name_word(const struct arguments *arguments)
     return arguments->n_words > 3;
 }
 
-/* Makes the backend that the command line describes, for json_decref(). */
-static int new_backend(struct ctl *ctl, json_t **ret_backend, struct lbstate_error *error)
+int load_balancer_new_backend(struct ctl *ctl, json_t **ret_backend, struct lbstate_error *error)
 {
     const struct arguments *arguments = ctl->arguments;
     const char *weight_text = arguments->values[OPTION_WEIGHT];
@@ -106,6 +106,25 @@ static int new_backend(struct ctl *ctl, json_t **ret_backend, struct lbstate_err
     }
     *ret_backend = backend;
     return LBSTATE_OK;
+}
+
+/* True: --if-needed has found BACKEND in LB. A repetition undoes no later change of its other fields. */
+static bool is_needless(const struct arguments *arguments, const json_t *lb, const json_t *backend)
+{
+    const json_t *backends = json_object_get(lb, "backends");
+
+    for (size_t i = 0;
+         arguments->values[OPTION_ADD_IF_NEEDED] != NULL && i < json_array_size(backends); i++) {
+        const json_t *other = json_array_get(backends, i);
+
+        if (member_is(other, "name", member_text(backend, "name"))) {
+            return endpoint_is_same_address(member_text(other, "target_address"),
+                                            member_text(backend, "target_address")) &&
+                   port_list_equal(member_text(other, "target_port"),
+                                   member_text(backend, "target_port"));
+        }
+    }
+    return false;
 }
 
 /* True: a new backend gets connections from PORT. */
@@ -207,7 +226,9 @@ static bool add_for_each_port(const struct arguments *arguments, json_t *lb, con
             is_clear = target != 0;
             xjson_set(copy, "target_port", json_sprintf("%ld", target));
             xjson_set(copy, "name", endpoint_new_name(copy));
-            add_to_port(port, copy);
+            if (!is_needless(arguments, lb, copy)) {
+                add_to_port(port, copy);
+            }
             if (!list_has(copies, copy)) {
                 xjson_append(copies, json_incref(copy));
             }
@@ -218,7 +239,9 @@ static bool add_for_each_port(const struct arguments *arguments, json_t *lb, con
     if (is_clear) {
         xjson_set(lb, "ports", json_incref(ports));
         for (size_t i = 0; i < json_array_size(copies); i++) {
-            add_part(lb, "backends", json_incref(json_array_get(copies, i)));
+            if (!is_needless(arguments, lb, json_array_get(copies, i))) {
+                add_part(lb, "backends", json_incref(json_array_get(copies, i)));
+            }
         }
     }
     json_decref(copies);
@@ -236,12 +259,13 @@ static int add_backend(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
     for (size_t i = 0; rv == LBSTATE_OK && i < arguments->ports.n_values; i++) {
         rv = check_port_exists(ports, arguments->ports.values[i], error);
     }
-    rv = rv != LBSTATE_OK ? rv : new_backend(ctl, &backend, error);
+    rv = rv != LBSTATE_OK ? rv : load_balancer_new_backend(ctl, &backend, error);
     if (rv != LBSTATE_OK) {
         return rv;
     }
-    if (!has_name_word(arguments) && count_ports(member_text(backend, "target_port")) > 1 &&
-        add_for_each_port(arguments, lb, backend)) {
+    if (is_needless(arguments, lb, backend) ||
+        (!has_name_word(arguments) && count_ports(member_text(backend, "target_port")) > 1 &&
+         add_for_each_port(arguments, lb, backend))) {
         json_decref(backend);
         return LBSTATE_OK;
     }
@@ -258,7 +282,7 @@ static int add_backend(struct ctl *ctl, json_t *lb, struct lbstate_error *error)
 static int check_add(struct ctl *ctl, struct lbstate_error *error)
 {
     json_t *part = NULL;
-    int rv = new_backend(ctl, &part, error);
+    int rv = load_balancer_new_backend(ctl, &part, error);
 
     for (size_t i = 0; rv == LBSTATE_OK && i < ctl->arguments->ports.n_values; i++) {
         json_decref(part);
@@ -302,7 +326,7 @@ static int remove_backends(struct ctl *ctl, json_t *lb, struct lbstate_error *er
     int rv = record_part_find_backends(ctl, lb, &found, error);
 
     if (rv != LBSTATE_OK) {
-        return rv;
+        return ctl->arguments->values[OPTION_REMOVE_IF_NEEDED] != NULL ? LBSTATE_OK : rv;
     }
     for (size_t i = 0; i < json_array_size(found); i++) {
         const json_t *backend = json_array_get(found, i);
@@ -319,7 +343,7 @@ static int remove_backends(struct ctl *ctl, json_t *lb, struct lbstate_error *er
 
 int verb_backend_remove(struct ctl *ctl, struct lbstate_error *error)
 {
-    int rv = record_modify(ctl, load_balancer_path, remove_backends, error);
+    int rv = record_modify(ctl, load_balancer_path_of_parts, remove_backends, error);
 
     if (rv == LBSTATE_OK && ctl->arguments->values[OPTION_DETACH] != NULL) {
         closed_ports_warn_of_record(ctl);

@@ -34,6 +34,30 @@ static json_t *split_names(const char *text)
     return names;
 }
 
+/* Adds the backends to PORT whose names begin as PATTERN does before its last character. */
+static int join_matching(const json_t *lb, json_t *port, const char *pattern,
+                         struct lbstate_error *error)
+{
+    const json_t *backends = json_object_get(lb, "backends");
+    json_t *names = json_object_get(port, "target_backend");
+    bool has_match = false;
+
+    for (size_t i = 0; i < json_array_size(backends); i++) {
+        const json_t *backend = json_array_get(backends, i);
+
+        if (strncmp(member_text(backend, "name"), pattern, strlen(pattern) - 1) != 0) {
+            continue;
+        }
+        has_match = true;
+        if (!record_part_has_backend(port, backend)) {
+            xjson_append(names, json_incref(json_object_get(backend, "name")));
+        }
+    }
+    /* A switch to nobody would end the service. */
+    return has_match ? LBSTATE_OK
+                     : client_fail(error, LBSTATE_REFUSED, "No backend matches \"%s\"", pattern);
+}
+
 /* Adds the backend WORD to PORT. A target that LB lacks becomes a new backend. The daemon refuses an
  * unknown name. */
 static int join_backend(json_t *lb, json_t *port, const char *word, struct lbstate_error *error)
@@ -47,6 +71,9 @@ static int join_backend(json_t *lb, json_t *port, const char *word, struct lbsta
     json_decref(found);
     if (rv != LBSTATE_OK) {
         return rv;
+    }
+    if (backend == NULL && word[0] != '\0' && word[strlen(word) - 1] == '*') {
+        return join_matching(lb, port, word, error);
     }
     if (backend == NULL && endpoint_new_backend(word, &backend, &no_target) == LBSTATE_OK) {
         xjson_append(record_part_list(lb, "backends"), backend);
@@ -114,7 +141,7 @@ int verb_port_add(struct ctl *ctl, struct lbstate_error *error)
     int rv = ports_check_words(ctl->arguments, ctl->arguments->backends.n_values > 0 ? 0 : 1,
                                ARGS_PAIRS_MAX, error);
 
-    return rv != LBSTATE_OK ? rv : record_modify(ctl, load_balancer_path, add_port, error);
+    return rv != LBSTATE_OK ? rv : record_modify(ctl, load_balancer_path_of_parts, add_port, error);
 }
 
 /* -- set ------------------------------------------------------------------- */
@@ -241,5 +268,5 @@ int verb_port_set(struct ctl *ctl, struct lbstate_error *error)
 
 int verb_port_remove(struct ctl *ctl, struct lbstate_error *error)
 {
-    return ports_remove(ctl, load_balancer_path, error);
+    return ports_remove(ctl, load_balancer_path_of_parts, error);
 }

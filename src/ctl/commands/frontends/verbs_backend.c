@@ -16,7 +16,7 @@ const struct verb verbs_backend[] = {
      .n_words_min = 3,
      .n_words_max = 5,
      .options = {WITH(OPTION_DESCRIPTION), WITH(OPTION_PORT), WITH(OPTION_WEIGHT),
-                 WITH(OPTION_BACKUP), WITH(OPTION_TARGET)},
+                 WITH(OPTION_BACKUP), WITH(OPTION_ADD_IF_NEEDED), WITH(OPTION_TARGET)},
      .notes = NOTES_OF_TARGET
      "After a NAME, the ports can also be a further word, as in Incus.\n"
      "\n"
@@ -67,9 +67,28 @@ const struct verb verbs_backend[] = {
      .n_words_min = 2,
      .n_words_max = 2,
      .options = {WITH(OPTION_COLUMNS), WITH(OPTION_LOCAL)},
-     .notes = "Columns: n name, t target, p ports, s state, w weight, b backup, d description.\n"
+     .notes = "Columns: n name, t target, p ports, s state, w weight, b backup, l the seconds\n"
+              "of a lease, d description. Only a table with such a backend has l by default.\n"
               "`lbctl lb info` shows their health and their connections.",
      .example = "lbctl lb backend list lan 192.0.2.80"},
+    {.name = "register",
+     .summary = "Keep a backend registered while its server runs",
+     .run = verb_backend_register,
+     .words = "NETWORK LISTEN_ADDRESS [NAME] TARGET [-- COMMAND...]",
+     .n_words_min = 3,
+     .n_words_max = 4,
+     .takes_command = true,
+     .options = {WITH(OPTION_DESCRIPTION), WITH(OPTION_PORT), WITH(OPTION_WEIGHT),
+                 WITH(OPTION_BACKUP), WITH(OPTION_TTL), WITH(OPTION_DRAIN_TIMEOUT),
+                 WITH(OPTION_NO_PROBE), WITH(OPTION_ONCE)},
+     .notes = NOTES_OF_TARGET
+     "The backend joins the ports of --port, or else all, and gets clients once its server\n"
+     "listens. lbctl renews its lease until it gets a signal, or until COMMAND ends.\n"
+     "\n"
+     "At SIGTERM or Ctrl-C, lbctl drains and removes the backend, and only then passes the\n"
+     "signal to COMMAND. A second signal ends the drain. The exit code is that of COMMAND:\n"
+     "  lbctl lb backend register lan 192.0.2.80 192.0.2.7:8080 -- ./server",
+     .example = "lbctl lb backend register lan 192.0.2.80 192.0.2.8:8080 --once --ttl 60"},
     {.name = "remove",
      .alias = "rm,delete",
      .summary = "Remove a backend; one in use needs --detach",
@@ -77,7 +96,7 @@ const struct verb verbs_backend[] = {
      .words = "NETWORK LISTEN_ADDRESS BACKEND",
      .n_words_min = 3,
      .n_words_max = 3,
-     .options = {WITH(OPTION_DETACH), WITH(OPTION_TARGET)},
+     .options = {WITH(OPTION_DETACH), WITH(OPTION_REMOVE_IF_NEEDED), WITH(OPTION_TARGET)},
      .notes = NOTES_OF_BACKEND,
      .example = "lbctl lb backend remove lan 192.0.2.80 spare --detach"},
     {.name = "set",

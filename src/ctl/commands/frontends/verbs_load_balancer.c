@@ -15,7 +15,8 @@ static const struct verb port_verbs[] = {
      .notes = NOTES_OF_PORT
      "\n"
      "BACKEND is the name or the target of a backend, or a list of them with commas. A\n"
-     "target that no backend has, such as 192.0.2.7:8443, becomes a new backend.",
+     "target that no backend has, such as 192.0.2.7:8443, becomes a new backend. green-*\n"
+     "stands for all backends whose names now begin with green-.",
      .example = "lbctl lb port add lan 192.0.2.80 tcp:443 192.0.2.7:8443 192.0.2.8:8443"},
     {.name = "list",
      .alias = "ls",
@@ -122,7 +123,8 @@ const struct verb verbs_load_balancer[] = {
      .n_words_max = 2,
      .options = {WITH(OPTION_TARGET)},
      .notes =
-         NOTES_OF_EDIT "\nBut a backend keeps its weight, state and backup if you leave them out.",
+         NOTES_OF_EDIT "\nBut a backend keeps its weight, state and backup if you leave them out.\n"
+                       "A backend with a lease stays if standard input lacks it.",
      .example = "lbctl lb show lan 192.0.2.80 >lb.yaml\n"
                 "lbctl lb edit lan 192.0.2.80 <lb.yaml"},
     {.name = "get",

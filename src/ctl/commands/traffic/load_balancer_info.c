@@ -5,6 +5,7 @@
 #include "ctl/commands/frontends/backend_state.h"
 #include "ctl/commands/traffic/drain_progress.h"
 #include "ctl/commands/frontends/endpoint.h"
+#include "ctl/commands/frontends/leased.h"
 #include "ctl/commands/record.h"
 #include "ctl/io/text.h"
 #include "ctl/commands/traffic/offerers.h"
@@ -38,7 +39,7 @@ static const json_t *find_target(const json_t *targets, const json_t *backend, c
     return NULL;
 }
 
-/* MARKED is the backend with its state and weight; NULL if they are the defaults. */
+/* MARKED is the backend with its state, weight and lease; NULL if they are the defaults. */
 static void append_heading(struct buffer *out, const char *name, const char *address,
                            const json_t *marked)
 {
@@ -48,6 +49,10 @@ static void append_heading(struct buffer *out, const char *name, const char *add
     text_escape_string(out, address);
     buffer_append_string(out, "):");
     backend_state_append(out, " ", marked, "");
+    if (leased_is(marked)) {
+        buffer_printf(out, "%s lease of %" JSON_INTEGER_FORMAT " s",
+                      backend_state_is_marked(marked) ? "," : "", member_integer(marked, "ttl"));
+    }
     buffer_append_char(out, '\n');
 }
 
@@ -180,10 +185,13 @@ static int print_health(struct ctl *ctl, const json_t *info, const json_t *lb,
     const json_t *targets = json_object_get(json_object_get(info, "health"), "targets");
     json_t *health = json_object_get(info, "backend_health");
     json_t *marked = backend_state_new_marked(lb);
+    json_t *leased = leased_new_index(lb);
     struct buffer text = {0};
     const char *name;
     json_t *backend;
 
+    xjson_update(marked, leased);
+    json_decref(leased);
     buffer_append_string(&text, json_is_object(health)
                                     ? "Backend health:\n"
                                     : "Backend health: not checked without healthcheck=true\n");

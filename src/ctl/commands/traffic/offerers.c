@@ -50,6 +50,17 @@ bool offerers_has_offer(const struct traffic_question *question)
     return strcmp(rank, "preferred") == 0 || strcmp(rank, "standby") == 0;
 }
 
+bool offerers_may_use(struct traffic_question *question, const char *name, int64_t revision)
+{
+    struct rpc_backend backend;
+
+    if (!offerers_has_offer(question)) {
+        return strcmp(question->refusal.code, RPC_CODE_BUSY) == 0;
+    }
+    return question->backends.totals.revision.value < revision ||
+           (traffic_get_backend(question, name, &backend) && backend.open_connections > 0);
+}
+
 /* Returns the names of the backends that fail a check of the member of QUESTION. */
 static json_t *list_failing(struct traffic_question *question)
 {

@@ -21,6 +21,10 @@ void offerers_close(struct offerers *offerers);
 /* True: the member of QUESTION says that it offers the address. */
 bool offerers_has_offer(const struct traffic_question *question);
 
+/* True: the member of QUESTION may still pass clients to the backend NAME, which hasn't been active
+ * since the load balancer's REVISION. */
+bool offerers_may_use(struct traffic_question *question, const char *name, int64_t revision);
+
 /* Returns the array "offers" of `lb info`, with an item for each member. */
 json_t *offerers_describe(const struct offerers *offerers);
 

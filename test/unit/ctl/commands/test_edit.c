@@ -45,18 +45,18 @@ static void missing_fields_become_empty(void **state)
     assert_int_equal(lbctl_with("{ports: [{target_backend: [a, 2]}], config: {a: 1, b: ~}}", socket,
                                 "lb", "edit", "ovn0", "192.0.2.1"),
                      0);
-    assert_string_equal(fake_daemon_request(incus.daemon, 1),
+    assert_string_equal(fake_daemon_request(incus.daemon, 2),
                         "PUT " LB " {\"description\":\"\",\"config\":{\"a\":\"1\",\"b\":\"\"},"
                         "\"backends\":[],\"ports\":[{\"description\":\"\",\"protocol\":\"\","
                         "\"listen_port\":\"\",\"target_backend\":[\"a\",\"2\"]}]}");
     lbctl_with("ports: [{snat: true}, {}]", socket, "forward", "edit", "ovn0", "192.0.2.1");
-    assert_non_null(strstr(fake_daemon_request(incus.daemon, 3), "\"\",\"snat\":true},{"));
-    assert_non_null(strstr(fake_daemon_request(incus.daemon, 3), "\"target_address\":\"\"}]}"));
+    assert_non_null(strstr(fake_daemon_request(incus.daemon, 4), "\"\",\"snat\":true},{"));
+    assert_non_null(strstr(fake_daemon_request(incus.daemon, 4), "\"target_address\":\"\"}]}"));
 
     assert_int_equal(lbctl_with("{}\n---\n{}\n", socket, "network", "edit", "ovn0"), 2);
     assert_string_equal(ctl_printed.err, "Error: standard input:3: This command takes one "
                                          "document. For several, use `lbctl apply`\n");
-    assert_int_equal(fake_daemon_n_requests(incus.daemon), 4);
+    assert_int_equal(fake_daemon_n_requests(incus.daemon), 5);
     stop(&incus);
 }
 
@@ -116,25 +116,25 @@ static void standard_input_replaces_and_creates(void **state)
     shown = strdup(ctl_printed.out);
     assert_non_null(shown);
     assert_int_equal(lbctl_with(shown, socket, "lb", "edit", "ovn0", "192.0.2.1"), 0);
-    assert_string_equal(fake_daemon_request(incus.daemon, 2),
+    assert_string_equal(fake_daemon_request(incus.daemon, 4),
                         "PUT " LB " {\"description\":\"old\",\"config\":{\"user.foo\":\"bar\"},"
                         "\"backends\":[],\"ports\":[]}");
     assert_int_equal(lbctl_with(shown, socket, "lb", "create", "ovn0", "192.0.2.2", "user.x=y",
                                 "user.foo=", "--description", "new"),
                      0);
-    assert_string_equal(fake_daemon_request(incus.daemon, 3),
+    assert_string_equal(fake_daemon_request(incus.daemon, 5),
                         "POST /1.0/networks/ovn0/load-balancers {\"description\":\"new\","
                         "\"config\":{\"user.x\":\"y\"},\"backends\":[],\"ports\":[],"
                         "\"listen_address\":\"192.0.2.2\"}");
     free(shown);
     assert_int_equal(lbctl_with("config: {a: 1}\n", socket, "network", "edit", "ovn0"), 0);
-    assert_string_equal(fake_daemon_request(incus.daemon, 4),
+    assert_string_equal(fake_daemon_request(incus.daemon, 6),
                         "PUT " NETWORK " {\"description\":\"\",\"config\":{\"a\":\"1\"}}");
     assert_int_equal(lbctl_with("backends: []\n", socket, "network", "edit", "ovn0"), 2);
     assert_string_equal(ctl_printed.err,
                         "Error: standard input:1: backends: Unknown field. The fields here are: "
                         "name, type, description, config, owner\n");
-    assert_int_equal(fake_daemon_n_requests(incus.daemon), 5);
+    assert_int_equal(fake_daemon_n_requests(incus.daemon), 7);
     stop(&incus);
 }
 
@@ -213,7 +213,7 @@ static int run_on_terminal(const char *socket, const char *keys, char **ret_err)
     in = fopen(ptsname(terminal), "r+");
     assert_non_null(in);
     assert_int_equal(write(terminal, keys, strlen(keys)), (ssize_t)strlen(keys));
-    rv = (int)ctl_main(7, argv, in, stdout, err);
+    rv = ctl_main(7, argv, in, stdout, err);
     fclose(in);
     fclose(err);
     close(terminal);

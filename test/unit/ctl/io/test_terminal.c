@@ -99,7 +99,7 @@ static int run(struct fake_incus *incus, const char *const *words, const char *i
     for (; *words != NULL; words++) {
         argv[argc++] = *words;
     }
-    rv = (int)ctl_main(argc, (char **)(size_t)argv, in != NULL ? in : text, out, err);
+    rv = ctl_main(argc, (char **)(size_t)argv, in != NULL ? in : text, out, err);
     fclose(text);
     fclose(out);
     return rv;
