@@ -13,6 +13,7 @@ from fixture import CHECKED, COMMAND_PAUSE_S, FAMILIES, await_text, backend, dro
 from inquiries import await_check
 from lab import Failure, running_lab, wait_for
 from peers import ATTEMPT_S, Connections, Server, ask, connect, exchange, outcome
+from registering import Registration
 from routing import Bird, Frr
 
 PREFERRED, STANDBY = 0, 100  # The MEDs of the examples.
@@ -100,6 +101,30 @@ def test_holder_of_nat_is_preferred_and_standbys_serve(site):
     site.delete_all()
     for address in addresses:
         site.router.await_next_hops(address)
+
+
+def test_register_waits_for_a_standby(site):
+    b1 = site.backends[0]
+    address = site.create(site.backends[1:2])
+    line = f"lbctl lb backend register lan {address} {b1.ipv4}:8080 --drain-timeout 600"
+
+    def stop_beside_a_connection():
+        holder = await_holder_preferred(site, address, *site.nodes)
+        standby = next(node for node in site.nodes if node is not holder)
+        with contextlib.ExitStack() as stack:
+            site.router.host.ip(f"route add {address} via {standby.ipv4} metric 1")
+            stack.callback(site.router.host.ip, f"route delete {address} metric 1")
+            running = stack.enter_context(Registration(site, b1, line))
+            site.await_backends(address, *site.backends[:2])
+            with Connections(site.client, [address], 80, 30) as connections:
+                running.send()
+                wait_for("the holder's report",
+                         lambda: site.node.records("health").get(address, {}).get("drained"))
+                time.sleep(1)
+                connections.check()
+                assert "is removed" not in running.said()
+            assert running.wait() == 0
+    site.unless_moved(stop_beside_a_connection)
 
 
 def test_wait_covers_a_standby_until_the_holder_changes(site):
