@@ -193,6 +193,7 @@ static void submit(struct expirer *e, bool is_sequel)
     request->done = on_done;
     request->deadline_us = clock_monotonic_us() + STORE_TIMEOUT_US;
     request->id_is_short_lived = true;
+    request->trusts_image = true;
     e->is_submitted = true;
     store_submit(e->api->store, request);
 }

@@ -11,8 +11,9 @@
 /* One transaction; its requests are in store->batch. */
 struct store_batch {
     struct worker *worker;
-    struct db_tx tx; /* On a copy first, then on the engine; or on the engine only. */
-    bool on_copy;    /* TX is on the copy. */
+    struct db_tx tx;   /* On a copy first, then on the engine; or on the engine only. */
+    bool on_copy;      /* TX is on the copy. */
+    bool trusts_image; /* All its requests do. */
     bool revision_known;
     int64_t revision_before; /* The store's revision, set if REVISION_KNOWN, like the next. */
     int64_t revision;        /* The same after the requests that ran so far. */

@@ -139,6 +139,12 @@ static int commit_copy(struct store_batch *batch, bool *ret_fits, enum db_outcom
     assert(batch->revision_known && batch->revision >= batch->revision_before);
     db_tx_rollback(&batch->tx);
     worker_renew(worker);
+    /* This skips check_revision(), as each read does. While the store serves, the image has all
+     * acknowledged writes, and the relay has a majority confirm the leader afterwards. */
+    if (!changed && batch->trusts_image && store_is_serving(worker->store)) {
+        *ret_outcome = DB_APPLIED;
+        return ERROR_NONE;
+    }
     return changed ? journal_commit(worker->conn, &worker->context, &batch->recording,
                                     batch->revision_before, batch->revision, ret_fits, ret_outcome,
                                     error)

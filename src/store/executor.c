@@ -161,6 +161,7 @@ static int run_request(struct store_batch *batch, struct store_request *request,
 
     assert(!batch->on_copy || !must_run_on_engine(request));
     request->changed = false;
+    batch->trusts_image &= request->trusts_image;
     rv = db_savepoint_begin(&batch->tx, error);
     if (rv != ERROR_NONE) {
         worker_requeue(batch->worker, request);
@@ -298,6 +299,7 @@ static int run_batch(struct store_batch *batch, struct error *error)
     int rv = ERROR_UNAVAILABLE;
 
     worker_renew(worker);
+    batch->trusts_image = true;
     batch->revision_known = false;
     batch->n_logged = 0;
     batch->on_copy = false;

@@ -179,6 +179,10 @@ struct store_request {
     bool id_is_fresh; /* The id was never submitted before: no look-up needed. The store sets it for
                        * its own ids. */
 
+    /* A write that changes nothing may be answered from the image, without asking the engine for its
+     * revision. Its answer is then as fresh as that of a STORE_READ. */
+    bool trusts_image;
+
     /* The id will be submitted only within STORE_SHORT_LIVED_ID_S after the change, and is then
      * deleted. Other ids are kept for STORE_REQUEST_KEPT_S. */
     bool id_is_short_lived;

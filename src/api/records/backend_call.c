@@ -201,8 +201,11 @@ static void submit(struct api_call *call, enum record_op_type op_type,
 
 static const struct request_type read_type = {
     .reads_records = true, .run = find, .write = write_found, .finish = response_send_written};
-static const struct request_type write_type = {
-    .is_write = true, .get_etag = get_etag, .run = run_write, .finish = finish_write};
+static const struct request_type write_type = {.is_write = true,
+                                               .rarely_changes = true,
+                                               .get_etag = get_etag,
+                                               .run = run_write,
+                                               .finish = finish_write};
 
 void handle_backend_get(struct api_call *call)
 {

@@ -22,6 +22,8 @@
 struct request_type {
     bool is_write;
     bool is_dry_run; /* A write that never changes anything. */
+    /* A write that usually changes nothing, such as a renewal. It then costs about as much as a read. */
+    bool rarely_changes;
     /* A read that needs only the records, not the leader's other state. A member that doesn't lead
      * then reads its own database, as fresh as the leader's. */
     bool reads_records;

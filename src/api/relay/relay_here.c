@@ -364,6 +364,7 @@ static void submit(struct relay *r, enum store_kind kind, struct db_image *image
         /* Skips the look-up of an id that this process has made, if no earlier attempt can have
          * stored it. No later attempt begins before this one has ended. */
         request->id_is_fresh = r->terms.id_is_fresh && !r->terms.is_relayed && !r->may_be_applied;
+        request->trusts_image = r->call->type->rarely_changes;
         request->id_is_short_lived = !relay_has_key(r) && relay_time_left_us(r) <= RELAY_SHORT_US;
     }
     if (r->call->type->describe != NULL) {

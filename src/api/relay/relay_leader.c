@@ -166,8 +166,9 @@ static void add_ticket(struct relay *r)
     add_header(r, "Lbstate-Ticket", r->ticket[0] != '\0' ? r->ticket : "none");
 }
 
-/* A member that stops no longer answers the leader's question whom it follows. If the majority needs
- * this member, its own requests would wait for that answer, and its stop would wait for them. */
+/* Answers the leader's question whom this member follows in advance. With three voters, that spares the
+ * question. And a member that stops no longer answers it: if the majority needs this member, its own
+ * requests would wait for that answer, and its stop would wait for them. */
 static void add_followed(struct relay *r)
 {
     snprintf(r->followed_text, sizeof r->followed_text, "%" PRIu64,
@@ -217,7 +218,7 @@ void relay_send_to_leader(struct relay *r)
     if (!is_get) {
         add_ticket(r);
     }
-    if (r->call->api->stopping) {
+    if (r->call->api->stopping || r->call->type->rarely_changes) {
         add_followed(r);
     }
     add_header(r, "Lbstate-Timeout-Ms", r->timeout_text);
