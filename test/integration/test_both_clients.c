@@ -148,8 +148,9 @@ static const struct step load_balancers[] = {
     {REFUSED, LB "show nope 198.18.0.1", NULL},
     {SAME, LB "list ovn0 -c ldp", NULL},
     {SAME, LB "list ovn0 -f csv -c ldpL", NULL},
-    {SAME, LB "list ovn0 -f json", NULL},
-    {SAME, LB "list ovn0 -f yaml", NULL},
+    /* Only lbctl has these three fields of a backend. */
+    {SAME, LB "list ovn0 -f json | sed 's/,.weight.:1,.state.:.active.,.backup.:false//'", NULL},
+    {SAME, LB "list ovn0 -f yaml | grep -Evx ' +(weight: 1|state: active|backup: false)'", NULL},
     {SAME, LB "list ovn0 -f compact", NULL},
     {SAME, LB "list ovn1 -c ldp", NULL},
     {SAME, LB "list ovn1 -f json", NULL},
