@@ -124,11 +124,13 @@ def test_only_a_successful_put_renews(member, lb):
     equal(lb.names(), ["alive"])
 
 
-def test_a_restored_backend_has_a_lease(cluster, lb):
+def test_each_restore_grants_the_whole_time(cluster, lb):
     lb.add("alive", 2, ttl=TTL)
     with renewing(cluster.members, lb.backend("alive"), target(2, ttl=TTL)):
         record = lb.record()
         record["backends"].append(target(name="restored", ttl=TTL))
+        lb.write("restore", record)
+        time.sleep(TTL / 2)
         start = time.monotonic()
         lb.write("restore", record)
         await_names(lb, "alive")

@@ -176,6 +176,17 @@ def test_apply_leaves_leased_backends_alone(mixed):
     equal(mixed.record()["backends"][1], stored["backends"][1])
 
 
+def test_apply_joins_ports_and_warns_of_a_new_one(member):
+    lb = Balancer(member, ports=[{"protocol": "tcp", "listen_port": port} for port in "123"])
+    for name, ports in ("a", ["tcp:1"]), ("b", ["tcp:2"]), ("both", ["tcp:1", "tcp:2"]):
+        lb.add(name, ttl=LONG, ports=ports)
+    file = {"ports": [{"protocol": "tcp", "listen_port": port} for port in ("1-2", "3", "4")]}
+    warnings = lb.write("apply", file, dry_run=True, explain=True)["warnings"]
+    assert len(warnings) == 1 and 'new port "4"' in warnings[0], warnings
+    lb.write("apply", file)
+    equal(lb.ports(), {"1-2": ["a", "both", "b"], "3": [], "4": []})
+
+
 def test_registrations_do_not_fail_an_apply(member, lb):
     def apply(status, if_revision):
         operation = op("apply", "load-balancer", network="lan", if_revision=if_revision,
@@ -196,7 +207,11 @@ def test_registrations_do_not_fail_an_apply(member, lb):
     lb.add("b", ttl=LONG)
     apply(412, planned)
     apply(200, later)
-    transact(member, [lb.op("delete", "static"), lb.op("delete", "b")])
+    transact(member, [lb.op("patch", "static", target(3)), lb.op("delete", "b")])
+    apply(412, later)
+    lb.add("c", ttl=LONG)
+    later = lb.record()["revision"]
+    transact(member, [lb.op("delete", "c"), lb.op("patch", "static", target(4))])
     apply(412, later)
 
 

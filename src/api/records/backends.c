@@ -76,12 +76,23 @@ bool backend_op_renews(const struct record_op *op)
 
 int backend_op_renew(const struct record_op *op, struct lease_table *leases, struct error *error)
 {
-    const struct store_backend_request *r = backend_op_request(op);
-
-    if (leases == NULL || !backend_op_renews(op) ||
-        lease_table_renew(leases, r->load_balancer_id, r->name, r->write.body.backend.ttl,
-                          clock_monotonic_us())) {
+    if (leases == NULL || op->collection->kind != RECORD_LOAD_BALANCER) {
         return ERROR_NONE;
     }
-    return error_no_memory(error);
+    if (op->type == RECORD_OP_RESTORE) {
+        struct lease_group *group =
+            lease_table_find(leases, ((const struct store_frontend_request *)op->request)->id);
+
+        if (group != NULL) {
+            lease_table_remove(leases, group);
+        }
+    } else if (backend_op_renews(op)) {
+        const struct store_backend_request *r = backend_op_request(op);
+
+        if (!lease_table_renew(leases, r->load_balancer_id, r->name, r->write.body.backend.ttl,
+                               clock_monotonic_us())) {
+            return error_no_memory(error);
+        }
+    }
+    return ERROR_NONE;
 }

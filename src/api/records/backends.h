@@ -14,7 +14,7 @@ static inline struct store_backend_request *backend_op_request(const struct reco
 /* True: the prepared OP, of any collection, renews or grants a lease. */
 bool backend_op_renews(const struct record_op *op);
 
-/* Does that, if it does. To be called in the transaction, once all operations of the request have
+/* Does that, if it does. The restore of a load balancer gives all its leases their whole time. To be called in the transaction, once all operations of the request have
  * succeeded. LEASES may be NULL. ERROR_NO_MEMORY. */
 MUST_CHECK int backend_op_renew(const struct record_op *op, struct lease_table *leases,
                                 struct error *error);

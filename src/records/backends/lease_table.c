@@ -33,10 +33,15 @@ void lease_table_close(struct lease_table *table)
     hash_table_close(&table->groups);
 }
 
+struct lease_group *lease_table_find(const struct lease_table *table, int64_t id)
+{
+    return hash_table_object(hash_table_find(&table->groups, &id, sizeof id), struct lease_group,
+                             in_table);
+}
+
 struct lease_group *lease_table_get(struct lease_table *table, int64_t id)
 {
-    struct lease_group *group = hash_table_object(hash_table_find(&table->groups, &id, sizeof id),
-                                                  struct lease_group, in_table);
+    struct lease_group *group = lease_table_find(table, id);
 
     if (group != NULL) {
         return group;
@@ -84,6 +89,8 @@ bool lease_table_renew(struct lease_table *table, int64_t id, const char *name, 
     struct backend_lease *lease = group == NULL ? NULL : find(group, name, 0);
 
     if (lease != NULL) {
+        /* The write of another ttl may yet fail. */
+        group->is_current &= lease->ttl_us == to_us(ttl_s);
         backend_lease_renew(lease, to_us(ttl_s), now_us);
         return true;
     }

@@ -35,10 +35,13 @@ struct lease_table {
 
 void lease_table_close(struct lease_table *table);
 
-/* Finds or adds the group of the load balancer ID. NULL: out of memory. */
+/* Returns the group of the load balancer ID, or NULL. */
+struct lease_group *lease_table_find(const struct lease_table *table, int64_t id);
+
+/* Finds or adds that group. NULL: out of memory. */
 struct lease_group *lease_table_get(struct lease_table *table, int64_t id);
 
-/* Frees GROUP. */
+/* Frees GROUP. Those of its leases that still exist get their whole time when they are found again. */
 void lease_table_remove(struct lease_table *table, struct lease_group *group);
 
 /* Renews or grants the lease of a backend of the load balancer ID. False: out of memory. */

@@ -167,6 +167,7 @@ int store_frontend_get(struct store_request *request, struct store_tx *tx, struc
     }
     r->own_project = network.project_name;
     r->record = &record->frontend;
+    r->id = record->frontend.id;
     return ERROR_NONE;
 }
 
@@ -443,6 +444,28 @@ static int keep_stage(const struct frontend_record *current, struct frontend_rec
                : error_no_memory(error);
 }
 
+static int keep_leased(const struct store_frontend_request *r, struct store_tx *tx,
+                       const struct frontend_record *current, struct frontend_record *record,
+                       struct error *error)
+{
+    const struct network_load_balancer_port *port;
+    const char *text;
+    int rv = leased_backends_keep(&current->lb, &record->lb, tx->arena, &port, error);
+
+    if (rv != ERROR_NONE || port == NULL) {
+        return rv;
+    }
+    text = arena_printf(tx->arena,
+                        "The new port %s gets none of the backends with a lease. Add them with "
+                        "`lbctl lb port set`",
+                        TEXT_QUOTED(port->listen_port));
+    if (text == NULL) {
+        return error_no_memory(error);
+    }
+    warnings_add(r->warnings, text);
+    return ERROR_NONE;
+}
+
 /* Makes RECORD from CURRENT and the body of R. */
 static int merge_update(const struct store_frontend_request *r, struct store_tx *tx,
                         const struct frontend_record *current, struct frontend_record *record,
@@ -468,7 +491,7 @@ static int merge_update(const struct store_frontend_request *r, struct store_tx 
     }
     rv = pass_over_leased(r, tx, current, record, error);
     if (rv == ERROR_NONE && r->kind == RECORD_LOAD_BALANCER && (r->is_from_file || !knows_leases)) {
-        rv = leased_backends_keep(&current->lb, &record->lb, tx->arena, error);
+        rv = keep_leased(r, tx, current, record, error);
     }
     return rv;
 }

@@ -39,6 +39,7 @@ struct store_frontend_request {
 
     /* Outputs, in base.arena. */
     struct network_frontend *record; /* Get: the start of the struct of KIND. */
+    int64_t id;                      /* Get: that of RECORD. It outlasts the arena. */
     const char *own_project;         /* Get: the project that owns the network. */
     int64_t network_id; /* List: for frontend_index.h. The caller reads the records one by one. */
     /* Changes: base.result is the project that owns the network. */

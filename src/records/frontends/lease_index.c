@@ -38,8 +38,10 @@ int lease_index_update(struct store_tx *tx, const struct network_load_balancer *
     struct opt_i64 former_revision = {0};
     int rv = ERROR_NONE;
 
-    /* On an older schema, a write with a lease is only a trial, and is undone. */
-    if (n_former + n == 0 || tx->db->schema < SCHEMA_WITH_BACKEND_LEASES) {
+    /* An earlier operation of this transaction may have put its revision into the index. On an older
+     * schema, a write with a lease is only a trial, and is undone. */
+    if ((n_former + n == 0 && (former == NULL || former->revision != lb->revision)) ||
+        tx->db->schema < SCHEMA_WITH_BACKEND_LEASES) {
         return ERROR_NONE;
     }
     if (former != NULL) {

@@ -39,7 +39,13 @@ bool backend_lease_is_abandoned(const struct backend_lease *lease, const struct 
     const uint64_t patience_us = get_patience_us(lease);
 
     for (size_t i = 0; now_us >= backend_lease_end_us(lease) && i < n; i++) {
-        if (all[i].renewed_us >= MAX(lease->renewed_us, all[i].regular_us) + patience_us) {
+        const struct backend_lease *other = &all[i];
+        /* A lease with a longer ttl may have slept through an outage that ended just now. */
+        const bool hides_outage =
+            other->interval_us > patience_us && now_us < other->renewed_us + patience_us;
+
+        if (other->renewed_us >= MAX(lease->renewed_us, other->regular_us) + patience_us &&
+            !hides_outage) {
             return true;
         }
     }

@@ -2,6 +2,7 @@
 
 #include "entity/network_frontend.mapper.h"
 #include "rules/port.h"
+#include "rules/port_backends.h"
 #include "rules/records/backend.h"
 
 #include <string.h>
@@ -149,12 +150,34 @@ static struct port_owners *find_owners(const struct network_load_balancer *lb, s
     return owners;
 }
 
-/* Returns the number of the first port entry of OWNERS that has a listen port of PORT; 0: none has.
- * The listen ports aren't validated yet, so it looks at no more of them than a valid entry has. */
-static size_t find_predecessor(struct port_owners *owners,
-                               const struct network_load_balancer_port *port)
+/* Adds the leased backends of STORED that PORT lacks. */
+static bool add_to_port(const struct network_load_balancer_port *stored,
+                        struct network_load_balancer_port *port, const struct string_map *leased,
+                        struct arena *arena)
 {
-    const uint16_t *numbers = owners_of(owners, port);
+    const size_t n = port->n_target_backend;
+    const char **names = arena_calloc(arena, n + stored->n_target_backend, sizeof *names);
+
+    if (names == NULL) {
+        return false;
+    }
+    port->target_backend = memcpy(names, port->target_backend, n * sizeof *names);
+    for (size_t i = 0; i < stored->n_target_backend; i++) {
+        const char *name = stored->target_backend[i];
+
+        if (has(leased, name) && !load_balancer_port_leads_to(port, name)) {
+            names[port->n_target_backend++] = name;
+        }
+    }
+    return true;
+}
+
+/* Sets IS_FORMER, which has an item for each port entry of OWNERS, for those that have a listen port of
+ * PORT. Its listen ports aren't validated yet, so it looks at no more of them than a valid entry has. */
+static void find_former_entries(struct port_owners *owners,
+                                const struct network_load_balancer_port *port, bool *is_former)
+{
+    uint16_t *numbers = owners_of(owners, port);
     const char *list = port->listen_port;
     struct port_range range;
 
@@ -162,41 +185,56 @@ static size_t find_predecessor(struct port_owners *owners,
          n += port_range_size(&range)) {
         for (unsigned listen = range.first; listen <= range.last; listen++) {
             if (numbers[listen] != 0) {
-                return numbers[listen];
+                is_former[numbers[listen] - 1] = true;
+                numbers[listen] = 0;
             }
         }
     }
-    return 0;
 }
 
 static bool keep_in_ports(const struct network_load_balancer *current,
                           struct network_load_balancer *lb, const struct string_map *leased,
-                          struct arena *arena)
+                          struct arena *arena,
+                          const struct network_load_balancer_port **ret_unserved)
 {
     struct network_load_balancer_port *ports = arena_calloc(arena, lb->n_ports, sizeof *ports);
+    bool *is_former = arena_calloc(arena, current->n_ports, sizeof *is_former);
     struct port_owners *owners = find_owners(current, arena);
-    bool ok = ports != NULL && owners != NULL;
+    bool ok = ports != NULL && is_former != NULL && owners != NULL;
 
     for (size_t i = 0; ok && i < lb->n_ports; i++) {
-        const size_t number = find_predecessor(owners, &lb->ports[i]);
+        bool is_new = true;
 
         ports[i] = lb->ports[i];
-        ok = number == 0 || keep_in_port(&current->ports[number - 1], &ports[i], leased, arena);
+        find_former_entries(owners, &ports[i], is_former);
+        for (size_t k = 0; ok && k < current->n_ports; k++) {
+            if (is_former[k]) {
+                ok = (is_new ? keep_in_port : add_to_port)(&current->ports[k], &ports[i], leased,
+                                                           arena);
+                is_new = is_former[k] = false;
+            }
+        }
+        if (is_new && ports[i].n_target_backend == 0) {
+            *ret_unserved = &ports[i];
+        }
     }
     lb->ports = ports;
     return ok;
 }
 
 int leased_backends_keep(const struct network_load_balancer *current,
-                         struct network_load_balancer *lb, struct arena *arena, struct error *error)
+                         struct network_load_balancer *lb, struct arena *arena,
+                         const struct network_load_balancer_port **ret_unserved,
+                         struct error *error)
 {
     struct string_map leased = {0};
 
+    *ret_unserved = NULL;
     if (!add_names(&leased, current, arena)) {
         return error_no_memory(error);
     }
     return leased.n_pairs == 0 || (keep_backends(current, lb, &leased, arena) &&
-                                   keep_in_ports(current, lb, &leased, arena))
+                                   keep_in_ports(current, lb, &leased, arena, ret_unserved))
                ? ERROR_NONE
                : error_no_memory(error);
 }

@@ -18,9 +18,11 @@ MUST_CHECK int leased_backends_pass_over(const struct network_load_balancer *cur
                                          const char **ret_first, struct error *error);
 
 /* Puts the leased backends of CURRENT into LB, which replaces it, at their places and in their ports. One
- * that LB has keeps its fields from there. LB gets new lists in ARENA. ERROR_NO_MEMORY. */
+ * that LB has keeps its fields from there. LB gets new lists in ARENA. *RET_UNSERVED is a new port entry
+ * that has no backend, although there are leased ones; or NULL. ERROR_NO_MEMORY. */
 MUST_CHECK int leased_backends_keep(const struct network_load_balancer *current,
                                     struct network_load_balancer *lb, struct arena *arena,
+                                    const struct network_load_balancer_port **ret_unserved,
                                     struct error *error);
 
 /* *RET_ARE_EQUAL: A and B differ at most in their leased backends. ERROR_NO_MEMORY. */

@@ -20,6 +20,7 @@ struct history {
     uint64_t outage_us;   /* No renewal arrives from this time until the next. */
     uint64_t outage_end_us;
     uint64_t death_us; /* Of the first service. */
+    uint64_t slowness; /* The ttl and the interval of the last service are so many times as long. */
 
     struct backend_lease leases[SERVICES_MAX];
     uint64_t next_us[SERVICES_MAX];
@@ -33,7 +34,8 @@ static uint64_t draw(struct history *h, uint64_t low_us, uint64_t high_us)
 
 static struct history make_history(unsigned seed, uint64_t interval_us)
 {
-    struct history h = {.seed = seed, .interval_us = interval_us, .death_us = END_US};
+    struct history h = {
+        .seed = seed, .interval_us = interval_us, .death_us = END_US, .slowness = 1};
 
     h.n = (size_t)draw(&h, 2, SERVICES_MAX + 1);
     for (size_t i = 0; i < h.n; i++) {
@@ -45,14 +47,17 @@ static struct history make_history(unsigned seed, uint64_t interval_us)
 
 static void renew(struct history *h, size_t i, uint64_t now_us)
 {
+    const uint64_t factor = i == h->n - 1 ? h->slowness : 1;
+
     if (now_us < h->next_us[i] || (i == 0 && now_us >= h->death_us)) {
         return;
     }
     if (h->outage_us <= now_us && now_us < h->outage_end_us) {
         h->next_us[i] = now_us + draw(h, 0, RETRY_US);
     } else {
-        backend_lease_renew(&h->leases[i], TTL_US, now_us);
-        h->next_us[i] = now_us + draw(h, h->interval_us, h->interval_us + h->interval_us / 20);
+        backend_lease_renew(&h->leases[i], factor * TTL_US, now_us);
+        h->next_us[i] =
+            now_us + factor * draw(h, h->interval_us, h->interval_us + h->interval_us / 20);
     }
 }
 
@@ -105,6 +110,22 @@ static void an_outage_of_any_length_removes_nothing(void **state)
     }
 }
 
+static void a_long_lease_does_not_hide_an_outage(void **state)
+{
+    (void)state;
+    for (unsigned seed = 1; seed <= N_SEEDS; seed++) {
+        struct history h = make_history(seed, TTL_US / 3);
+
+        h.slowness = 2 + seed % 9;
+        h.outage_us = draw(&h, 30 * SECOND_US, 90 * SECOND_US);
+        h.outage_end_us = h.outage_us + draw(&h, 0, 3 * TTL_US);
+        h.death_us = seed % 2 == 0 ? h.outage_end_us : END_US;
+        run(&h);
+        assert_int_equal(h.removed_us[0] != 0, h.death_us != END_US);
+        assert_all_stay(&h, 1);
+    }
+}
+
 static void a_lasting_outage_removes_no_service_that_renews_rarely(void **state)
 {
     (void)state;
@@ -138,6 +159,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_dead_service_goes_at_the_end_of_its_lease),
         cmocka_unit_test(an_outage_of_any_length_removes_nothing),
+        cmocka_unit_test(a_long_lease_does_not_hide_an_outage),
         cmocka_unit_test(a_lasting_outage_removes_no_service_that_renews_rarely),
         cmocka_unit_test(a_service_that_dies_in_an_outage_goes_after_it),
     };
