@@ -4,10 +4,10 @@
  *     lbstate_transaction_create_load_balancer(transaction, NULL, "ovn0", &replacement);
  *     rv = lbstate_transaction_commit(client, transaction, &result, &problem);
  *
- * records.h has the functions that add a create or an update. A function that adds an operation
- * copies its arguments and returns nothing. If it fails, the commit returns its error and sends
- * nothing, so a part of a transaction is never applied. PROJECT may be NULL for that of the client.
- * Pass NULL for a PROJECT or NETWORK that the kind doesn't have. */
+ * records.h has the functions that add a create or an update, and all operations on a backend.
+ * A function that adds an operation copies its arguments and returns nothing. If it fails, the
+ * commit returns its error and sends nothing, so a part of a transaction is never applied. PROJECT
+ * may be NULL for that of the client. Pass NULL for a PROJECT or NETWORK that the kind doesn't have. */
 #ifndef LBSTATE_TRANSACTION_H
 #define LBSTATE_TRANSACTION_H
 
@@ -27,7 +27,8 @@ struct lbstate_operation_result {
     LBSTATE_SLOT const char *network;
     LBSTATE_SLOT const char *name; /* Also the free address that a create got. */
     LBSTATE_SLOT bool changed;
-    LBSTATE_SLOT uint64_t reserved[LBSTATE_SLOTS - 5];
+    LBSTATE_SLOT const char *load_balancer; /* The listen address of a backend; else "". */
+    LBSTATE_SLOT uint64_t reserved[LBSTATE_SLOTS - 6];
 };
 
 struct lbstate_transaction_result {

@@ -33,7 +33,7 @@ struct lbstate_watch_options {
     LBSTATE_SLOT int64_t since;
     LBSTATE_SLOT const char *history; /* Of the event that SINCE is from. NULL: not checked. */
 
-    LBSTATE_SLOT unsigned kinds;      /* Bits 1 << enum lbstate_kind. 0: all. */
+    LBSTATE_SLOT unsigned kinds;      /* Bits 1 << enum lbstate_kind, except BACKEND. 0: all. */
     LBSTATE_SLOT const char *project; /* NULL: all, whichever project the client has. */
     LBSTATE_SLOT const char *network; /* NULL: all. */
 
@@ -68,6 +68,8 @@ struct lbstate_change {
      * free the record with the function of its kind. */
     union lbstate_record record;
     const char *json; /* The stream's line, without its line feed; NULL unless with_json is set. */
+    /* Why the daemon has made the change by itself, such as the expiry of a lease; for people. Else "". */
+    const char *reason;
 };
 
 enum lbstate_watch_event_type {

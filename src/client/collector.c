@@ -20,6 +20,7 @@ static const struct shape_field change_fields[] = {
     {.name = "project", .type = SHAPE_TEXT, .offset = IN_CHANGE(project)},
     {.name = "network", .type = SHAPE_TEXT, .offset = IN_CHANGE(network)},
     {.name = "name", .type = SHAPE_TEXT, .offset = IN_CHANGE(name)},
+    {.name = "reason", .type = SHAPE_TEXT, .offset = IN_CHANGE(reason)},
     {.name = NULL},
 };
 
@@ -117,12 +118,12 @@ static int add_change(struct collector *collector, struct lbstate_error *error)
         return rv;
     }
     change = object;
-    if (lbstate_kind_name(change->kind) == NULL) {
+    if (!kind_is_watched(change->kind)) {
         free_change(change);
         return LBSTATE_OK;
     }
     if (change->type != LBSTATE_CHANGE_DELETE) {
-        rv = shape_decode(kind_table[change->kind - 1]->shape,
+        rv = shape_decode(kind_find(change->kind)->shape,
                           json_object_get(collector->line, "record"), &change->record.any, error);
     }
     if (rv == LBSTATE_OK && collector->with_json) {

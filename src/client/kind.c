@@ -14,6 +14,18 @@ const char *lbstate_kind_name(enum lbstate_kind kind)
     return shape_enum_word(kind_words, (int)kind);
 }
 
+const struct kind *kind_find(enum lbstate_kind id)
+{
+    return lbstate_kind_name(id) != NULL ? kind_table[id - 1] : NULL;
+}
+
+bool kind_is_watched(enum lbstate_kind id)
+{
+    const struct kind *kind = kind_find(id);
+
+    return kind != NULL && kind->parent != KIND_IN_LOAD_BALANCER;
+}
+
 const char *kind_record_name(const struct kind *kind, const void *record)
 {
     const char *name;
@@ -40,6 +52,11 @@ static const char *required(const char *name)
 static int make_path(const struct place *place, const char *name, char **ret_path,
                      struct lbstate_error *error)
 {
+    if (place->kind->parent == KIND_IN_LOAD_BALANCER) {
+        return lbstate_path(ret_path, error, "2.0", "networks", required(place->network),
+                            "load-balancers", required(place->load_balancer),
+                            place->kind->collection, name, NULL);
+    }
     if (place->kind->parent == KIND_IN_NETWORK) {
         return lbstate_path(ret_path, error, "2.0", "networks", required(place->network),
                             place->kind->collection, name, NULL);
@@ -124,8 +141,22 @@ int kind_create(struct lbstate_client *client, const struct place *place, const 
 int kind_update(struct lbstate_client *client, const struct place *place, const void *record,
                 void *ret_record, struct lbstate_problem *problem)
 {
+    return kind_put(client, place, record, kind_record_revision(place->kind, record), ret_record,
+                    problem);
+}
+
+int kind_put(struct lbstate_client *client, const struct place *place, const void *record,
+             int64_t if_revision, void *ret_record, struct lbstate_problem *problem)
+{
     return call(client, place, "PUT", required(kind_record_name(place->kind, record)), NULL, record,
-                kind_record_revision(place->kind, record), ret_record, problem);
+                if_revision, ret_record, problem);
+}
+
+int kind_patch(struct lbstate_client *client, const struct place *place, const void *record,
+               int64_t if_revision, void *ret_record, struct lbstate_problem *problem)
+{
+    return call(client, place, "PATCH", required(kind_record_name(place->kind, record)), NULL,
+                record, if_revision, ret_record, problem);
 }
 
 int kind_delete(struct lbstate_client *client, const struct place *place, const char *name,

@@ -6,8 +6,8 @@
 #include "client/shape.h"
 #include "lbstate/records.h"
 
-/* What the records of a kind are in. A network is in a project. */
-enum kind_parent { KIND_IN_NOTHING, KIND_IN_PROJECT, KIND_IN_NETWORK };
+/* What the records of a kind are in. Each is in the one before it. */
+enum kind_parent { KIND_IN_NOTHING, KIND_IN_PROJECT, KIND_IN_NETWORK, KIND_IN_LOAD_BALANCER };
 
 struct kind {
     enum lbstate_kind id;
@@ -27,7 +27,14 @@ struct place {
     const struct kind *kind;
     const char *project; /* NULL: that of the client. */
     const char *network;
+    const char *load_balancer;
 };
+
+/* Returns NULL if ID is unknown. */
+const struct kind *kind_find(enum lbstate_kind id);
+
+/* False: ID is unknown, or a watch has its changes as those of a load balancer. */
+bool kind_is_watched(enum lbstate_kind id);
 
 const char *kind_record_name(const struct kind *kind, const void *record);
 int64_t kind_record_revision(const struct kind *kind, const void *record);
@@ -42,6 +49,10 @@ int kind_create(struct lbstate_client *client, const struct place *place, const 
                 const void *record, void *ret_record, struct lbstate_problem *problem);
 int kind_update(struct lbstate_client *client, const struct place *place, const void *record,
                 void *ret_record, struct lbstate_problem *problem);
+int kind_put(struct lbstate_client *client, const struct place *place, const void *record,
+             int64_t if_revision, void *ret_record, struct lbstate_problem *problem);
+int kind_patch(struct lbstate_client *client, const struct place *place, const void *record,
+               int64_t if_revision, void *ret_record, struct lbstate_problem *problem);
 int kind_delete(struct lbstate_client *client, const struct place *place, const char *name,
                 int64_t if_revision, struct lbstate_problem *problem);
 void kind_list_free(void *records, size_t n_records);
@@ -51,5 +62,13 @@ void kind_add_create(struct lbstate_transaction *transaction, const struct place
                      const char *owner, const void *record);
 void kind_add_update(struct lbstate_transaction *transaction, const struct place *place,
                      const void *record);
+void kind_add_put(struct lbstate_transaction *transaction, const struct place *place,
+                  const void *record, int64_t if_revision);
+void kind_add_patch(struct lbstate_transaction *transaction, const struct place *place,
+                    const void *record, int64_t if_revision);
+void kind_add_delete(struct lbstate_transaction *transaction, const struct place *place,
+                     const char *name, int64_t if_revision);
+void kind_add_check(struct lbstate_transaction *transaction, const struct place *place,
+                    const char *name, int64_t if_revision);
 
 #endif

@@ -10,7 +10,7 @@ include_lbstate_HEADERS = include/lbstate/lbstate.h include/lbstate/remote.h \
 	include/lbstate/transaction.h include/lbstate/types.h include/lbstate/watch.h
 nodist_include_lbstate_HEADERS = $(client_header)
 liblbstate_la_CPPFLAGS = $(AM_CPPFLAGS)
-liblbstate_la_LDFLAGS = $(AM_LDFLAGS) -version-info 2:0:2 -no-undefined -export-symbols-regex '^lbstate_'
+liblbstate_la_LDFLAGS = $(AM_LDFLAGS) -version-info 3:0:3 -no-undefined -export-symbols-regex '^lbstate_'
 liblbstate_la_LIBADD = $(CURL_LIBS) $(SSL_LIBS) $(JANSSON_LIBS)
 liblbstate_la_SOURCES = \
 	src/base/buffer.c src/base/buffer.h \

@@ -135,7 +135,7 @@ static void fill_array(const struct shape_field *field, json_t *value, char *obj
     const char *key;
     json_t *item;
 
-    if (n == 0) {
+    if (n == 0 && (value == NULL || !field->is_optional)) {
         return;
     }
     room->start += array_size(field, n);
@@ -262,7 +262,7 @@ static int encode_array(struct json_writer *w, const struct shape_field *field, 
 
     memcpy(&items, object + field->offset, sizeof items);
     memcpy(&n, object + field->count_offset, sizeof n);
-    if (n == 0) {
+    if (n == 0 && (items == NULL || !field->is_optional)) {
         return LBSTATE_OK;
     }
     if (items == NULL) {

@@ -28,6 +28,7 @@ struct shape_field {
     const struct shape *items; /* SHAPE_OBJECTS. */
     const char *const *words;  /* SHAPE_ENUM: NULL ends them. */
     bool is_read_only;         /* The daemon sets it, so it isn't sent. */
+    bool is_optional;          /* Arrays and maps: an empty one isn't NULL, and is sent. */
 };
 
 struct shape {

@@ -27,6 +27,7 @@ static const struct shape_field operation_fields[] = {
     {.name = "network", .type = SHAPE_TEXT, .offset = IN_OPERATION(network)},
     {.name = "name", .type = SHAPE_TEXT, .offset = IN_OPERATION(name)},
     {.name = "changed", .type = SHAPE_BOOL, .offset = IN_OPERATION(changed)},
+    {.name = "load_balancer", .type = SHAPE_TEXT, .offset = IN_OPERATION(load_balancer)},
     {.name = NULL},
 };
 
@@ -92,11 +93,16 @@ static int write_operation(struct json_writer *w, const char *op, const struct p
         return client_fail(&problem->error, LBSTATE_INVALID,
                            "Records of this kind can only be watched");
     }
+    if (place->kind->parent == KIND_IN_LOAD_BALANCER && place->load_balancer == NULL) {
+        return client_fail(&problem->error, LBSTATE_INVALID,
+                           "The operation names no load balancer");
+    }
     json_write_object_begin(w);
     json_write_member(w, "op", op);
     json_write_member(w, "kind", lbstate_kind_name(place->kind->id));
     if (!write_name(w, "project", place->project) || !write_name(w, "network", place->network) ||
-        !write_name(w, "name", name) || !write_name(w, "owner", owner)) {
+        !write_name(w, "load_balancer", place->load_balancer) || !write_name(w, "name", name) ||
+        !write_name(w, "owner", owner)) {
         return client_fail(&problem->error, LBSTATE_INVALID, "A name isn't valid UTF-8");
     }
     if (if_revision != LBSTATE_ANY_REVISION) {
@@ -139,31 +145,51 @@ void kind_add_create(struct lbstate_transaction *transaction, const struct place
 void kind_add_update(struct lbstate_transaction *transaction, const struct place *place,
                      const void *record)
 {
-    add(transaction, "update", place, kind_record_name(place->kind, record), NULL,
-        kind_record_revision(place->kind, record), record);
+    kind_add_put(transaction, place, record, kind_record_revision(place->kind, record));
 }
 
-static const struct kind *find_kind(enum lbstate_kind kind)
+void kind_add_put(struct lbstate_transaction *transaction, const struct place *place,
+                  const void *record, int64_t if_revision)
 {
-    return lbstate_kind_name(kind) != NULL ? kind_table[kind - 1] : NULL;
+    add(transaction, "update", place, kind_record_name(place->kind, record), NULL, if_revision,
+        record);
+}
+
+void kind_add_patch(struct lbstate_transaction *transaction, const struct place *place,
+                    const void *record, int64_t if_revision)
+{
+    add(transaction, "patch", place, kind_record_name(place->kind, record), NULL, if_revision,
+        record);
+}
+
+void kind_add_delete(struct lbstate_transaction *transaction, const struct place *place,
+                     const char *name, int64_t if_revision)
+{
+    add(transaction, "delete", place, name, NULL, if_revision, NULL);
+}
+
+void kind_add_check(struct lbstate_transaction *transaction, const struct place *place,
+                    const char *name, int64_t if_revision)
+{
+    add(transaction, "check", place, name, NULL, if_revision, NULL);
 }
 
 void lbstate_transaction_delete(struct lbstate_transaction *transaction, enum lbstate_kind kind,
                                 const char *project, const char *network, const char *name,
                                 int64_t if_revision)
 {
-    const struct place place = {find_kind(kind), project, network};
+    const struct place place = {kind_find(kind), project, network, NULL};
 
-    add(transaction, "delete", &place, name, NULL, if_revision, NULL);
+    kind_add_delete(transaction, &place, name, if_revision);
 }
 
 void lbstate_transaction_check(struct lbstate_transaction *transaction, enum lbstate_kind kind,
                                const char *project, const char *network, const char *name,
                                int64_t if_revision)
 {
-    const struct place place = {find_kind(kind), project, network};
+    const struct place place = {kind_find(kind), project, network, NULL};
 
-    add(transaction, "check", &place, name, NULL, if_revision, NULL);
+    kind_add_check(transaction, &place, name, if_revision);
 }
 
 static int send_transaction(struct lbstate_client *client,

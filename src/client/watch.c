@@ -52,10 +52,13 @@ static int check_options(const struct lbstate_watch_options *options, struct lbs
     int rv = LBSTATE_OK;
 
     for (size_t i = 0; kind_table[i] != NULL; i++) {
-        unknown_kinds &= ~(1U << kind_table[i]->id);
+        if (kind_is_watched(kind_table[i]->id)) {
+            unknown_kinds &= ~(1U << kind_table[i]->id);
+        }
     }
     if (unknown_kinds != 0) {
-        return client_fail(error, LBSTATE_INVALID, "The kind of record is unknown");
+        return client_fail(error, LBSTATE_INVALID,
+                           "The kind of record is unknown, or can't be watched");
     }
     if (options->since < LBSTATE_WATCH_NOW) {
         return client_fail(error, LBSTATE_INVALID, "The revision is negative");

@@ -4,6 +4,7 @@
 #include "base/guess.h"
 #include "base/utf8.h"
 #include "base/xalloc.h"
+#include "client/kind.h"
 #include "entity/kinds.mapper.h"
 #include "lbstate/watch.h"
 #include "ctl/io/duration.h"
@@ -254,7 +255,7 @@ int arguments_kinds(const char *text, unsigned *ret_kinds, struct lbstate_error 
         do {
             name = lbstate_kind_name((enum lbstate_kind)++ kind);
         } while (name != NULL && (strlen(name) != size || memcmp(name, word, size) != 0));
-        if (name == NULL) {
+        if (!kind_is_watched((enum lbstate_kind)kind)) {
             return client_fail(error, LBSTATE_INVALID,
                                "--kind must be " KINDS_TEXT ", or several with commas, not \"%s\"",
                                text);

@@ -16,9 +16,10 @@
 //generate-database:mapper json -e network_load_balancer_backend versions=1.0,2.0 *
 //generate-database:mapper json -e network_load_balancer_port versions=1.0,2.0 *
 //generate-database:mapper json -e network_forward_port versions=1.0,2.0 *
-//generate-database:mapper json -e backend_resource versions=2.0 *
+//generate-database:mapper json -e backend_resource versions=2.0 * ports revision
 //generate-database:mapper client -e network_load_balancer_backend backend fields=7
 //generate-database:mapper client -e network_load_balancer_port load_balancer_port fields=4
+//generate-database:mapper client -e backend_resource backend struct=backend_resource kind=8 in=load_balancer optional=ports fields=9
 //generate-database:mapper client -e network_forward_port forward_port fields=6
 //
 //generate-database:mapper stmt -e network_load_balancer objects table=networks_load_balancers scan=allowed
@@ -118,11 +119,12 @@ struct network_load_balancer_backend {
 
 /* A backend by itself, as .../backends/NAME of /2.0 has it. */
 struct backend_resource {
-    struct network_load_balancer_backend backend; //db: embed=yes
-    const char **ports;                           /* That lead to it, such as "tcp:80,443". */
+    const char **ports; /* That lead to it, such as "tcp:80,443". */
     size_t n_ports;
     /* A checksum of the other members, so that a change of another backend breaks no condition. */
     int64_t revision; //db: readonly=yes
+    /* Last, so that a new field of a backend moves no other field of the library's struct. */
+    struct network_load_balancer_backend backend; //db: embed=yes
 };
 
 struct network_load_balancer_port {

@@ -10,6 +10,8 @@
 /* A watch selects kinds by the bits of an unsigned. */
 #define KIND_MAX 31
 
+const char *const client_parents[CLIENT_PARENTS_MAX] = {"project", "network", "load_balancer"};
+
 const struct client_type *client_find_type(const struct client *client, const char *entity)
 {
     for (size_t i = 0; i < client->n_types; i++) {
@@ -18,6 +20,17 @@ const struct client_type *client_find_type(const struct client *client, const ch
         }
     }
     return NULL;
+}
+
+/* Returns the number of parents of a kind that is in PARENT; 0: that is no parent. */
+static unsigned count_parents(const char *parent)
+{
+    for (unsigned i = 0; i < CLIENT_PARENTS_MAX; i++) {
+        if (strcmp(parent, client_parents[i]) == 0) {
+            return i + 1;
+        }
+    }
+    return 0;
 }
 
 static void read_parameter(struct generator *generator, const struct parameter *parameter,
@@ -32,8 +45,8 @@ static void read_parameter(struct generator *generator, const struct parameter *
         is_valid = value[strspn(value, "0123456789")] == '\0' && kind >= 1 && kind <= KIND_MAX;
         type->kind = is_valid ? (unsigned)kind : 0;
     } else if (strcmp(parameter->name, "in") == 0) {
-        type->n_parents = strcmp(value, "project") == 0 ? 1 : 2;
-        is_valid = type->n_parents == 1 || strcmp(value, "network") == 0;
+        type->n_parents = count_parents(value);
+        is_valid = type->n_parents > 0;
     } else if (strcmp(parameter->name, "calls") == 0) {
         is_valid = type->is_only_watched = strcmp(value, "no") == 0;
     } else if (strcmp(parameter->name, "fixed") == 0) {
@@ -48,13 +61,20 @@ static void read_parameter(struct generator *generator, const struct parameter *
     } else if (strcmp(parameter->name, "noun") == 0) {
         is_valid = naming_is_snake(value);
         type->noun = is_valid ? value : type->noun;
+    } else if (strcmp(parameter->name, "struct") == 0) {
+        is_valid = naming_is_snake(value);
+        type->tag = is_valid ? value : type->tag;
+    } else if (strcmp(parameter->name, "optional") == 0) {
+        type->optional = record_find_member(type->entity->record, value);
+        is_valid = type->optional != NULL && member_is_array_or_map(type->optional);
     }
     if (!is_valid) {
         report(&generator->diagnostics, parameter->at, "invalid parameter `%s=%s`", parameter->name,
                value);
         report_note(&generator->diagnostics,
-                    "the parameters of client are kind=1 to kind=%d, in=project or in=network, "
-                    "calls=no, fields=N, fixed=FIELD, ignored=NAME,NAME and noun=SOME_WORDS",
+                    "the parameters of client are kind=1 to kind=%d, in=project, in=network or "
+                    "in=load_balancer, calls=no, fields=N, fixed=FIELD, ignored=NAME,NAME, "
+                    "noun=SOME_WORDS, optional=ARRAY and struct=NAME",
                     KIND_MAX);
     }
 }
@@ -183,6 +203,13 @@ static const char *plural_of(struct arena *arena, const char *name)
     return memory_printf(arena, "%.*s%s", (int)(last - name), name, naming_plural(arena, last));
 }
 
+/* Only a kind has calls, so it may share its name with a struct that has none. */
+static bool types_clash(const struct client_type *a, const struct client_type *b)
+{
+    return a->entity == b->entity || strcmp(a->tag, b->tag) == 0 ||
+           (a->kind != 0 && b->kind != 0 && strcmp(a->name, b->name) == 0);
+}
+
 static void resolve_type(struct generator *generator, struct source *source,
                          const struct directive *directive, struct client *client)
 {
@@ -200,19 +227,19 @@ static void resolve_type(struct generator *generator, struct source *source,
         report_note(&generator->diagnostics, "list it in versions= of a json directive");
         return;
     }
-    type.name = type.noun = directive->words[0].text;
+    type.name = type.tag = type.noun = directive->words[0].text;
     type.plural = plural_of(&generator->arena, type.name);
     type.api_name = naming_replace(&generator->arena, type.name, '_', "-");
     type.collection = naming_replace(&generator->arena, type.plural, '_', "-");
+    for (size_t i = 0; i < directive->n_parameters; i++) {
+        read_parameter(generator, &directive->parameters[i], &type);
+    }
     for (size_t i = 0; i < client->n_types; i++) {
-        if (client->types[i].entity == entity || strcmp(client->types[i].name, type.name) == 0) {
+        if (types_clash(&client->types[i], &type)) {
             report(&generator->diagnostics, directive->at, "duplicate directive: client `%s`",
                    type.name);
             return;
         }
-    }
-    for (size_t i = 0; i < directive->n_parameters; i++) {
-        read_parameter(generator, &directive->parameters[i], &type);
     }
     type.nouns = plural_of(&generator->arena, type.noun);
     collect_members(generator, client, &type);

@@ -11,10 +11,15 @@
 #define CLIENT_API_VERSION "2.0"
 #define CLIENT_NOTICE      "/* Written by generate-database from the annotated headers. Don't edit. */\n"
 
+/* What a kind can be in. Each is in the one before it. */
+#define CLIENT_PARENTS_MAX 3
+extern const char *const client_parents[CLIENT_PARENTS_MAX];
+
 /* A public struct. */
 struct client_type {
     struct location at;
     const char *name;       /* Without "lbstate_". */
+    const char *tag;        /* Of its struct, without "lbstate_"; usually NAME. */
     const char *plural;     /* "load_balancers". */
     const char *api_name;   /* "load-balancer". */
     const char *collection; /* "load-balancers". */
@@ -25,10 +30,11 @@ struct client_type {
     size_t n_members;
     unsigned n_released; /* fields=: how many of them have no `schema=`; 0: not given. */
     unsigned n_slots;
+    const struct member *optional; /* An array for which NULL differs from empty; or NULL. */
 
     /* For a kind of record. */
     unsigned kind; /* Its value in enum lbstate_kind; 0: the struct is only a part of records. */
-    unsigned n_parents;   /* 1: it is in a project. 2: it is in a network of a project. */
+    unsigned n_parents;   /* It is in the first so many of client_parents. */
     bool is_only_watched; /* It has no calls but free, and needs no key. */
     const struct member *key;
     const char *fixed;   /* For lbctl: a member that only a create sets, or NULL. */
@@ -42,6 +48,13 @@ struct client {
     size_t n_kinds;
 };
 
+/* True: TYPE is a part of a load balancer that has calls of its own. Only the library has it as a
+ * kind: it has no table, and no place in lists, watches and files. */
+static inline bool client_type_is_part(const struct client_type *type)
+{
+    return type->n_parents == CLIENT_PARENTS_MAX;
+}
+
 /* The entities must have no errors. Reports those of the directives. */
 void client_resolve(struct generator *generator, struct client *ret_client);
 
@@ -52,8 +65,8 @@ const struct client_type *client_find_type(const struct client *client, const ch
 void emit_client_header(struct arena *arena, const struct client *client, struct buffer *out);
 void emit_client_source(struct arena *arena, const struct client *client, struct buffer *out);
 
-/* Writes macros. KINDS(X, X_WATCHED) has X(LOAD_BALANCER, load_balancer) for each kind, by number,
- * or X_WATCHED if it has no calls. KINDS_TEXT and KINDS_WITH_CALLS_TEXT name them for messages.
+/* Writes macros. KINDS(X, X_WATCHED) has X(LOAD_BALANCER, load_balancer) for each kind but the parts, by
+ * number, or X_WATCHED if it has no calls. KINDS_TEXT and KINDS_WITH_CALLS_TEXT name them for messages.
  * FRONTEND_KINDS(X) has X(LOAD_BALANCER, load_balancer, STRUCT, "load-balancer", "load-balancers")
  * for each kind in networks that has calls. GENERATED_FILE_KINDS has the rows of lbctl's file_kinds[]. */
 void emit_client_kinds(struct arena *arena, const struct client *client, struct buffer *out);

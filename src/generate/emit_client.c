@@ -9,8 +9,13 @@
 
 #define PARAMETERS_MAX 8
 
-/* A function of each kind. In its texts, @ stands for the name of the kind. */
+/* The sorts of kinds. */
+enum { FOR_RECORDS = 1, FOR_PARTS = 2, FOR_WATCHED = 4 };
+
+/* A function of each kind of some sorts. In its head, @ stands for the name of the kind. In its
+ * parameters, # stands for that of the struct. */
 struct call {
+    unsigned sorts;
     const char *head;
     const char *first;         /* The parameter before the parents; NULL: there are no parents. */
     const char *parameters[5]; /* Those after the parents. */
@@ -21,51 +26,97 @@ struct call {
 #define TRANSACTION "struct lbstate_transaction *transaction"
 #define PROBLEM     "struct lbstate_problem *problem"
 #define OWNER       "const char *owner"
-#define RECORD      "const struct lbstate_@ *record"
-#define RET_RECORD  "struct lbstate_@ **ret_record"
+#define RECORD      "const struct lbstate_# *record"
+#define RET_RECORD  "struct lbstate_# **ret_record"
+#define NAME        "const char *name"
+#define IF_REVISION "int64_t if_revision"
 
 static const struct call calls[] = {
-    {"int lbstate_v2_@_get(",
+    {FOR_RECORDS | FOR_PARTS,
+     "int lbstate_v2_@_get(",
      CLIENT,
-     {"const char *name", RET_RECORD, PROBLEM},
+     {NAME, RET_RECORD, PROBLEM},
      "return kind_get(client, &place, name, ret_record, problem);"},
-    {"int lbstate_v2_@_list(",
+    {FOR_RECORDS,
+     "int lbstate_v2_@_list(",
      CLIENT,
-     {"struct lbstate_@ ***ret_records", "size_t *ret_n_records", PROBLEM},
+     {"struct lbstate_# ***ret_records", "size_t *ret_n_records", PROBLEM},
      "return kind_list(client, &place, ret_records, ret_n_records, problem);"},
-    {"int lbstate_v2_@_create(",
+    {FOR_RECORDS,
+     "int lbstate_v2_@_create(",
      CLIENT,
      {RECORD, RET_RECORD, PROBLEM},
      "return kind_create(client, &place, NULL, record, ret_record, problem);"},
-    {"int lbstate_v2_@_create_owned(",
+    {FOR_RECORDS,
+     "int lbstate_v2_@_create_owned(",
      CLIENT,
      {OWNER, RECORD, RET_RECORD, PROBLEM},
      "return kind_create(client, &place, owner, record, ret_record, problem);"},
-    {"int lbstate_v2_@_update(",
+    {FOR_RECORDS,
+     "int lbstate_v2_@_update(",
      CLIENT,
      {RECORD, RET_RECORD, PROBLEM},
      "return kind_update(client, &place, record, ret_record, problem);"},
-    {"int lbstate_v2_@_delete(",
+    {FOR_PARTS,
+     "int lbstate_v2_@_put(",
      CLIENT,
-     {"const char *name", "int64_t if_revision", PROBLEM},
+     {RECORD, IF_REVISION, RET_RECORD, PROBLEM},
+     "return kind_put(client, &place, record, if_revision, ret_record, problem);"},
+    {FOR_PARTS,
+     "int lbstate_v2_@_patch(",
+     CLIENT,
+     {RECORD, IF_REVISION, RET_RECORD, PROBLEM},
+     "return kind_patch(client, &place, record, if_revision, ret_record, problem);"},
+    {FOR_RECORDS | FOR_PARTS,
+     "int lbstate_v2_@_delete(",
+     CLIENT,
+     {NAME, IF_REVISION, PROBLEM},
      "return kind_delete(client, &place, name, if_revision, problem);"},
-    {"void lbstate_v2_@_free(", NULL, {"struct lbstate_@ *record"}, "free(record);"},
-    {"void lbstate_v2_@_list_free(",
+    {FOR_RECORDS | FOR_PARTS | FOR_WATCHED,
+     "void lbstate_v2_@_free(",
      NULL,
-     {"struct lbstate_@ **records", "size_t n_records"},
+     {"struct lbstate_# *record"},
+     "free(record);"},
+    {FOR_RECORDS,
+     "void lbstate_v2_@_list_free(",
+     NULL,
+     {"struct lbstate_# **records", "size_t n_records"},
      "kind_list_free(records, n_records);"},
-    {"void lbstate_transaction_create_@(",
+    {FOR_RECORDS,
+     "void lbstate_transaction_create_@(",
      TRANSACTION,
      {RECORD},
      "kind_add_create(transaction, &place, NULL, record);"},
-    {"void lbstate_transaction_create_owned_@(",
+    {FOR_RECORDS,
+     "void lbstate_transaction_create_owned_@(",
      TRANSACTION,
      {OWNER, RECORD},
      "kind_add_create(transaction, &place, owner, record);"},
-    {"void lbstate_transaction_update_@(",
+    {FOR_RECORDS,
+     "void lbstate_transaction_update_@(",
      TRANSACTION,
      {RECORD},
      "kind_add_update(transaction, &place, record);"},
+    {FOR_PARTS,
+     "void lbstate_transaction_put_@(",
+     TRANSACTION,
+     {RECORD, IF_REVISION},
+     "kind_add_put(transaction, &place, record, if_revision);"},
+    {FOR_PARTS,
+     "void lbstate_transaction_patch_@(",
+     TRANSACTION,
+     {RECORD, IF_REVISION},
+     "kind_add_patch(transaction, &place, record, if_revision);"},
+    {FOR_PARTS,
+     "void lbstate_transaction_delete_@(",
+     TRANSACTION,
+     {NAME, IF_REVISION},
+     "kind_add_delete(transaction, &place, name, if_revision);"},
+    {FOR_PARTS,
+     "void lbstate_transaction_check_@(",
+     TRANSACTION,
+     {NAME, IF_REVISION},
+     "kind_add_check(transaction, &place, name, if_revision);"},
 };
 
 static const char header_start[] =
@@ -81,6 +132,12 @@ static const char header_start[] =
     " * update     Replaces the record if it still has record->revision, which may be\n"
     " *            LBSTATE_ANY_REVISION. 412: it has another revision.\n"
     " * delete     The same, with IF_REVISION.\n"
+    " * put        Creates or replaces a part of a load balancer, under the condition of a "
+    "delete.\n"
+    " *            With a ttl, it renews the lease of an existing backend, which then keeps its\n"
+    " *            state, weight, backup and ports.\n"
+    " * patch      Changes the fields of such a part that aren't zero or NULL, and renews "
+    "nothing.\n"
     " * free       Takes a record that the library has made, or NULL. The record owns all that it\n"
     " *            pointed to then, so a program may point its fields to its own memory.\n"
     " * list_free  Frees the array, and its records that aren't NULL.\n"
@@ -113,22 +170,23 @@ static void emit_signature(struct arena *arena, const struct client_type *type,
 
     if (call->first != NULL) {
         items[list.n_items++] = call->first;
-        if (type->n_parents > 0) {
-            items[list.n_items++] = "const char *project";
-        }
-        if (type->n_parents > 1) {
-            items[list.n_items++] = "const char *network";
+        for (unsigned i = 0; i < type->n_parents; i++) {
+            items[list.n_items++] = memory_printf(arena, "const char *%s", client_parents[i]);
         }
     }
     for (const char *const *parameter = call->parameters; *parameter != NULL; parameter++) {
-        items[list.n_items++] = naming_replace(arena, *parameter, '@', type->name);
+        items[list.n_items++] = naming_replace(arena, *parameter, '#', type->tag);
     }
     emit_list(&list, out);
 }
 
 static bool has_call(const struct client_type *type, const struct call *call)
 {
-    return !type->is_only_watched || strstr(call->head, "@_free(") != NULL;
+    const unsigned sort = type->is_only_watched       ? FOR_WATCHED
+                          : client_type_is_part(type) ? FOR_PARTS
+                                                      : FOR_RECORDS;
+
+    return (call->sorts & sort) != 0;
 }
 
 /* True: no field before this one has the same enum. */
@@ -172,7 +230,7 @@ static const char *c_type(struct arena *arena, const struct client *client,
         return memory_printf(arena, "enum lbstate_%s ", member->tag);
     case TYPE_OBJECTS:
         return memory_printf(arena, "struct lbstate_%s *",
-                             client_find_type(client, member->tag)->name);
+                             client_find_type(client, member->tag)->tag);
     case TYPE_STRINGS:
         return "const char **";
     case TYPE_MAP:
@@ -183,7 +241,8 @@ static const char *c_type(struct arena *arena, const struct client *client,
 }
 
 static void emit_field(struct arena *arena, const struct client *client,
-                       const struct member *member, struct buffer *out)
+                       const struct client_type *type, const struct member *member,
+                       struct buffer *out)
 {
     const char *name = member_json_name(member);
 
@@ -192,6 +251,8 @@ static void emit_field(struct arena *arena, const struct client *client,
         buffer_append_string(out, " /* Set by the daemon. */");
     } else if (member->default_value.text != NULL) {
         buffer_printf(out, " /* Default: %s. */", member->default_value.text);
+    } else if (member == type->optional) {
+        buffer_append_string(out, " /* NULL: not given. Any other pointer may have 0 items. */");
     }
     buffer_append_char(out, '\n');
     if (member_is_array_or_map(member)) {
@@ -207,9 +268,9 @@ static void emit_struct(struct arena *arena, const struct client *client,
             emit_enum(arena, type->members[i], out);
         }
     }
-    buffer_printf(out, "\nstruct lbstate_%s {\n", type->name);
+    buffer_printf(out, "\nstruct lbstate_%s {\n", type->tag);
     for (size_t i = 0; i < type->n_members; i++) {
-        emit_field(arena, client, type->members[i], out);
+        emit_field(arena, client, type, type->members[i], out);
     }
     buffer_printf(out, "    LBSTATE_SLOT uint64_t reserved[LBSTATE_SLOTS - %u];\n};\n",
                   type->n_slots);
@@ -228,8 +289,10 @@ void emit_client_header(struct arena *arena, const struct client *client, struct
     }
     buffer_append_string(out, "\n};\n\nunion lbstate_record {\n    void *any;\n");
     for (size_t i = 0; i < client->n_kinds; i++) {
-        buffer_printf(out, "    struct lbstate_%s *%s;\n", client->kinds[i]->name,
-                      client->kinds[i]->name);
+        if (!client_type_is_part(client->kinds[i])) {
+            buffer_printf(out, "    struct lbstate_%s *%s;\n", client->kinds[i]->tag,
+                          client->kinds[i]->name);
+        }
     }
     buffer_append_string(
         out,
@@ -258,14 +321,17 @@ static void emit_shape_field(const struct client *client, const struct client_ty
     const char *name = member_json_name(member);
 
     buffer_printf(out, "    {.name = \"%s\",\n     .type = SHAPE_%s,\n", name, types[member->kind]);
-    buffer_printf(out, "     .offset = offsetof(struct lbstate_%s, %s)", type->name, name);
+    buffer_printf(out, "     .offset = offsetof(struct lbstate_%s, %s)", type->tag, name);
     if (member_is_array_or_map(member)) {
-        buffer_printf(out, ",\n     .count_offset = offsetof(struct lbstate_%s, n_%s)", type->name,
+        buffer_printf(out, ",\n     .count_offset = offsetof(struct lbstate_%s, n_%s)", type->tag,
                       name);
     }
     if (member->kind == TYPE_OBJECTS) {
         buffer_printf(out, ",\n     .items = &%s_shape",
-                      client_find_type(client, member->tag)->name);
+                      client_find_type(client, member->tag)->tag);
+    }
+    if (member == type->optional) {
+        buffer_append_string(out, ",\n     .is_optional = true");
     }
     if (member->kind == TYPE_ENUM) {
         buffer_printf(out, ",\n     .words = %s_words", member->tag);
@@ -287,7 +353,7 @@ static void emit_shape(const struct client *client, const struct client_type *ty
             buffer_append_string(out, "NULL};\n");
         }
     }
-    buffer_printf(out, "\nstatic const struct shape_field %s_fields[] = {\n", type->name);
+    buffer_printf(out, "\nstatic const struct shape_field %s_fields[] = {\n", type->tag);
     for (size_t i = 0; i < type->n_members; i++) {
         emit_shape_field(client, type, type->members[i], out);
     }
@@ -296,26 +362,36 @@ static void emit_shape(const struct client *client, const struct client_type *ty
                   "static const struct shape %s_shape = {sizeof(struct lbstate_%s), %s_fields};\n\n"
                   "_Static_assert(sizeof(struct lbstate_%s) == LBSTATE_SLOTS * sizeof(uint64_t),\n"
                   "               \"The size is part of the ABI\");\n",
-                  type->name, type->name, type->name, type->name);
+                  type->tag, type->tag, type->tag, type->tag);
+}
+
+static void emit_place(const struct client_type *type, struct buffer *out)
+{
+    buffer_printf(out, "    const struct place place = {&%s_kind", type->name);
+    for (unsigned i = 0; i < CLIENT_PARENTS_MAX; i++) {
+        buffer_printf(out, ", %s", i < type->n_parents ? client_parents[i] : "NULL");
+    }
+    buffer_append_string(out, "};\n\n");
 }
 
 static void emit_kind(struct arena *arena, const struct client_type *type, struct buffer *out)
 {
-    static const char *const parents[] = {"NOTHING", "PROJECT", "NETWORK"};
+    const char *parent = type->n_parents > 0 ? client_parents[type->n_parents - 1] : "nothing";
     const char *name = type->name;
+    const char *tag = type->tag;
 
     buffer_printf(out, "\nstatic const struct kind %s_kind = {\n", name);
     buffer_printf(out, "    .id = LBSTATE_KIND_%s,\n", naming_macro(arena, name));
     if (type->is_only_watched) {
-        buffer_printf(out, "    .shape = &%s_shape,\n};\n", name);
+        buffer_printf(out, "    .shape = &%s_shape,\n};\n", tag);
     } else {
         buffer_printf(out, "    .collection = \"%s\",\n", type->collection);
-        buffer_printf(out, "    .parent = KIND_IN_%s,\n", parents[type->n_parents]);
-        buffer_printf(out, "    .shape = &%s_shape,\n", name);
-        buffer_printf(out, "    .name_offset = offsetof(struct lbstate_%s, %s),\n", name,
+        buffer_printf(out, "    .parent = KIND_IN_%s,\n", naming_macro(arena, parent));
+        buffer_printf(out, "    .shape = &%s_shape,\n", tag);
+        buffer_printf(out, "    .name_offset = offsetof(struct lbstate_%s, %s),\n", tag,
                       member_json_name(type->key));
         buffer_printf(out, "    .revision_offset = offsetof(struct lbstate_%s, revision),\n};\n",
-                      name);
+                      tag);
     }
     for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
         if (!has_call(type, &calls[i])) {
@@ -324,9 +400,7 @@ static void emit_kind(struct arena *arena, const struct client_type *type, struc
         buffer_append_char(out, '\n');
         emit_signature(arena, type, &calls[i], ")\n{\n", out);
         if (calls[i].first != NULL) {
-            buffer_printf(out, "    const struct place place = {&%s_kind, %s, %s};\n\n", name,
-                          type->n_parents > 0 ? "project" : "NULL",
-                          type->n_parents > 1 ? "network" : "NULL");
+            emit_place(type, out);
         }
         buffer_printf(out, "    %s\n}\n", calls[i].body);
     }

@@ -98,10 +98,12 @@ static void emit_names(const struct client *client, const char *macro, bool only
 
     buffer_printf(out, "\n#define %s \"", macro);
     for (size_t i = 0; i < client->n_kinds; i++) {
-        if (!only_with_calls || !client->kinds[i]->is_only_watched) {
+        const struct client_type *type = client->kinds[i];
+
+        if (!client_type_is_part(type) && (!only_with_calls || !type->is_only_watched)) {
             buffer_printf(out, "%s%s", separator, last != NULL ? last : "");
             separator = last != NULL ? ", " : "";
-            last = client->kinds[i]->api_name;
+            last = type->api_name;
         }
     }
     buffer_printf(out, "%s%s\"", *separator != '\0' ? " or " : "", last != NULL ? last : "");
@@ -117,6 +119,9 @@ void emit_client_kinds(struct arena *arena, const struct client *client, struct 
         const struct client_type *type = client->kinds[i];
         const char *macro = naming_macro(arena, type->name);
 
+        if (client_type_is_part(type)) {
+            continue;
+        }
         buffer_printf(out, " \\\n  X%s(%s, %s)", type->is_only_watched ? "_WATCHED" : "", macro,
                       type->name);
         if (type->is_only_watched) {

@@ -246,6 +246,16 @@ static void add_member(struct generator *generator, struct source *source, struc
     *MEMORY_APPEND(&generator->arena, entity->json, entity->n_json) = member;
 }
 
+static bool is_named(const struct directive *directive, const struct member *member)
+{
+    for (size_t i = 0; i < directive->n_words; i++) {
+        if (strcmp(directive->words[i].text, member->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Adds the members that `*` stands for. */
 static void add_other_members(struct generator *generator, struct source *source,
                               struct entity *entity, const struct directive *directive,
@@ -254,7 +264,8 @@ static void add_other_members(struct generator *generator, struct source *source
     for (size_t i = 0; i < entity->record->n_members; i++) {
         struct member *member = &entity->record->members[i];
 
-        if (!member->is_hidden && strcmp(member->name, "id") != 0 && !is_member(entity, member)) {
+        if (!member->is_hidden && strcmp(member->name, "id") != 0 && !is_named(directive, member) &&
+            !is_member(entity, member)) {
             add_member(generator, source, entity, directive, at, member);
         }
     }

@@ -156,7 +156,7 @@ static json_t *make_rows(const struct client *client, json_t *by_parents)
     for (size_t i = 0; i < client->n_kinds; i++) {
         const struct client_type *type = client->kinds[i];
 
-        if (!type->is_only_watched) {
+        if (!type->is_only_watched && !client_type_is_part(type)) {
             json_t *row = json_made(json_pack("{ss ss ss ss}", "kind", type->api_name, "collection",
                                               type->collection, "id", type->entity->name, "key",
                                               member_json_name(type->key)));

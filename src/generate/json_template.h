@@ -1,4 +1,5 @@
-/* json_template.h - repeats parts of a JSON document for each kind of record that has calls.
+/* json_template.h - repeats parts of a JSON document for each kind of record that has calls,
+ * except the parts of a load balancer.
  *
  * A kind's row has "kind", "collection", "id" (its struct) and "key", and the members of the item of
  * the document's array "x-rows" whose index is its number of parents. {"x-each": PART} stands for one

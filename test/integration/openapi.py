@@ -246,7 +246,7 @@ def test_document_suits_generators(api):
                 ("/2.0/schema", "/2.0/transactions", "/move")):
             response = api.resolve(item[method]["responses"]["201" if method == "post" else "200"])
             schema = api.resolve(response["content"]["application/json"]["schema"])
-            assert {"config", "revision"} <= set(schema.get("required", [])), (path, method)
+            assert {"description", "revision"} <= set(schema.get("required", [])), (path, method)
 
 
 def test_routes(api):
@@ -286,6 +286,24 @@ def test_transactions(api, urls):
     api.call(413, "post", "/2.0/transactions", too_many)
     assert not api.accepts("transaction", too_many)
     assert not api.accepts("transaction_result", {**result, "results": [{"changed": True}]})
+
+
+def test_backends(api, urls):
+    url = BALANCERS + "/198.18.0.1/backends/b2"
+    body = {"target_address": "10.0.0.7", "ttl": 3600, "ports": ["tcp:80"]}
+    backend = api.call(201, "put", url + "?project=default", body, {"If-None-Match": "*"})
+    etag = f'"{backend["revision"]}"'
+    expect(api.call(200, "put", url, backend, {"Idempotency-Key": "b2", **KEEP_SCHEMA}), backend)
+    expect(api.call(200, "get", url + "?consistency=local"), backend)
+    api.call(304, "get", url, headers={"If-None-Match": etag})
+    api.call(200, "patch", url, {"ports": []}, {"If-Match": etag})
+    where = {"kind": "backend", "network": "ovn0", "load_balancer": "198.18.0.1", "name": "b2"}
+    operations = [{"op": "check", **where}, {"op": "patch", **where, "record": {"weight": 2}},
+                  {"op": "delete", **where}, {"op": "update", **where, "record": body}]
+    api.call(200, "post", "/2.0/transactions",
+             {"dry_run": True, "explain": True, "operations": operations})
+    api.call(200, "post", "/2.0/transactions", {"operations": operations})
+    api.call(204, "delete", url)
 
 
 def test_plans(api):

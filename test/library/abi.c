@@ -34,6 +34,12 @@ SLOT(lbstate_backend, target_address, 3);
 SLOT(lbstate_backend, weight, 4);
 SLOT(lbstate_backend, state, 5);
 SLOT(lbstate_backend, backup, 6);
+SLOT(lbstate_backend, ttl, 7);
+SLOT(lbstate_backend, registered_by, 8);
+SLOT(lbstate_backend_resource, n_ports, 1);
+SLOT(lbstate_backend_resource, revision, 2);
+SLOT(lbstate_backend_resource, name, 3);
+SLOT(lbstate_backend_resource, registered_by, 11);
 SLOT(lbstate_load_balancer_port, protocol, 1);
 SLOT(lbstate_load_balancer_port, listen_port, 2);
 SLOT(lbstate_load_balancer_port, n_target_backend, 4);
@@ -70,6 +76,7 @@ SLOT(lbstate_health_choice, generation, 1);
 SLOT(lbstate_health, n_drained, 3);
 SLOT(lbstate_health, revision, 5);
 SLOT(lbstate_operation_result, changed, 4);
+SLOT(lbstate_operation_result, load_balancer, 5);
 SLOT(lbstate_watch_options, with_json, 8);
 SLOT(lbstate_watch_options, is_local, 9);
 SLOT(lbstate_remote, n_addresses, 1);
@@ -79,7 +86,8 @@ SLOT(lbstate_remote, key, 4);
 SLOT(lbstate_remote, patience_ms, 5);
 static_assert(LBSTATE_KIND_PROJECT == 1 && LBSTATE_KIND_NETWORK == 2 &&
                   LBSTATE_KIND_LOAD_BALANCER == 3 && LBSTATE_KIND_FORWARD == 4 &&
-                  LBSTATE_KIND_HOLDER == 5 && LBSTATE_KIND_HEALTH == 6 && LBSTATE_KIND_ADDRESS == 7,
+                  LBSTATE_KIND_HOLDER == 5 && LBSTATE_KIND_HEALTH == 6 &&
+                  LBSTATE_KIND_ADDRESS == 7 && LBSTATE_KIND_BACKEND == 8,
               "kinds");
 static_assert(LBSTATE_NETWORK_TYPE_BRIDGE == 1 && LBSTATE_NETWORK_TYPE_OVN == 2 &&
                   LBSTATE_NETWORK_TYPE_PHYSICAL == 3 && LBSTATE_NETWORK_TYPE_LAN == 4,

@@ -126,6 +126,118 @@ static void a_load_balancer_from_creation_to_deletion(void **state)
     lbstate_v2_load_balancer_free(updated);
 }
 
+#define VIP "198.18.0.77"
+
+static void create_two_ports(void)
+{
+    struct lbstate_load_balancer_port ports[] = {{.protocol = "tcp", .listen_port = "80,443"},
+                                                 {.protocol = "udp", .listen_port = "53"}};
+    const struct lbstate_load_balancer wanted = {
+        .listen_address = VIP, .ports = ports, .n_ports = 2};
+
+    assert_ok(lbstate_v2_load_balancer_create(client, NULL, "ovn0", &wanted, NULL, &problem));
+}
+
+static struct lbstate_backend_resource *put_backend(const struct lbstate_backend_resource *backend)
+{
+    struct lbstate_backend_resource *stored;
+
+    assert_ok(lbstate_v2_backend_put(client, NULL, "ovn0", VIP, backend, LBSTATE_ANY_REVISION,
+                                     &stored, &problem));
+    return stored;
+}
+
+static void a_backend_from_registration_to_removal(void **state)
+{
+    const struct lbstate_backend_resource wanted = {
+        .name = "b1", .target_address = "10.10.10.11", .ttl = 3600};
+    const struct lbstate_backend_resource drain = {.name = "b1",
+                                                   .state = LBSTATE_BACKEND_STATE_DRAIN,
+                                                   .ports = (const char *[]){"tcp:443"},
+                                                   .n_ports = 1};
+    struct lbstate_backend_resource *created;
+    struct lbstate_backend_resource *renewed;
+
+    (void)state;
+    create_two_ports();
+    created = put_backend(&wanted);
+    assert_int_equal(created->ttl, 3600);
+    assert_int_equal(created->n_ports, 2);
+    assert_ok(lbstate_v2_backend_patch(client, NULL, "ovn0", VIP, &drain, created->revision, NULL,
+                                       &problem));
+    renewed = put_backend(&wanted);
+    assert_int_equal(renewed->state, LBSTATE_BACKEND_STATE_DRAIN);
+    assert_int_equal(renewed->n_ports, 1);
+    assert_string_equal(renewed->ports[0], "tcp:80,443");
+    assert_problem(
+        lbstate_v2_backend_delete(client, NULL, "ovn0", VIP, "b1", created->revision, &problem),
+        LBSTATE_REFUSED, 412, "", -1);
+    assert_ok(
+        lbstate_v2_backend_delete(client, NULL, "ovn0", VIP, "b1", renewed->revision, &problem));
+    assert_problem(lbstate_v2_backend_get(client, NULL, "ovn0", VIP, "b1", NULL, &problem),
+                   LBSTATE_REFUSED, 404, "", -1);
+    assert_problem(lbstate_v2_backend_get(client, NULL, "ovn0", NULL, "b1", NULL, &problem),
+                   LBSTATE_INVALID, 0, "", -1);
+    lbstate_v2_backend_free(created);
+    lbstate_v2_backend_free(renewed);
+    assert_ok(
+        lbstate_v2_load_balancer_delete(client, NULL, "ovn0", VIP, LBSTATE_ANY_REVISION, &problem));
+}
+
+static void a_copy_of_a_backend_without_ports_joins_none(void **state)
+{
+    const struct lbstate_backend_resource wanted = {
+        .name = "b1", .target_address = "10.10.10.11", .ports = (const char *[]){NULL}};
+    struct lbstate_backend_resource *original;
+    struct lbstate_backend_resource *copy;
+
+    (void)state;
+    create_two_ports();
+    original = put_backend(&wanted);
+    assert_int_equal(original->n_ports, 0);
+    original->name = "b2";
+    copy = put_backend(original);
+    assert_int_equal(copy->n_ports, 0);
+    lbstate_v2_backend_free(original);
+    lbstate_v2_backend_free(copy);
+    assert_ok(
+        lbstate_v2_load_balancer_delete(client, NULL, "ovn0", VIP, LBSTATE_ANY_REVISION, &problem));
+}
+
+static void backends_in_a_transaction(void **state)
+{
+    const struct lbstate_backend_resource b1 = {.name = "b1", .target_address = "10.10.10.11"};
+    const struct lbstate_backend_resource heavier = {.name = "b1", .weight = 5};
+    struct lbstate_transaction_result *result;
+    struct lbstate_transaction *transaction;
+
+    (void)state;
+    create_two_ports();
+    assert_ok(lbstate_transaction_new(&transaction, &problem));
+    lbstate_transaction_check_backend(transaction, NULL, "ovn0", VIP, "b1", 0);
+    lbstate_transaction_put_backend(transaction, NULL, "ovn0", VIP, &b1, LBSTATE_ANY_REVISION);
+    lbstate_transaction_patch_backend(transaction, NULL, "ovn0", VIP, &heavier,
+                                      LBSTATE_ANY_REVISION);
+    lbstate_transaction_delete_backend(transaction, NULL, "ovn0", VIP, "b1", LBSTATE_ANY_REVISION);
+    lbstate_transaction_delete(transaction, LBSTATE_KIND_LOAD_BALANCER, NULL, "ovn0", VIP,
+                               LBSTATE_ANY_REVISION);
+    assert_ok(lbstate_transaction_commit(client, transaction, &result, &problem));
+    for (size_t i = 0; i < 4; i++) {
+        assert_int_equal(result->results[i].kind, LBSTATE_KIND_BACKEND);
+        assert_string_equal(result->results[i].load_balancer, VIP);
+        assert_string_equal(result->results[i].name, "b1");
+        assert_int_equal(result->results[i].changed, i > 0);
+    }
+    assert_string_equal(result->results[4].load_balancer, "");
+    lbstate_transaction_result_free(result);
+
+    lbstate_transaction_delete(transaction, LBSTATE_KIND_BACKEND, NULL, "ovn0", "b1",
+                               LBSTATE_ANY_REVISION);
+    assert_problem(lbstate_transaction_commit(client, transaction, NULL, &problem), LBSTATE_INVALID,
+                   0, "operations[5]", 5);
+    lbstate_transaction_free(transaction);
+}
+
 static void a_floating_address_from_creation_to_deletion(void **state)
 {
     const struct lbstate_network lan = {.name = "lan",
@@ -487,6 +599,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_load_balancer_from_creation_to_deletion),
+        cmocka_unit_test(a_backend_from_registration_to_removal),
+        cmocka_unit_test(a_copy_of_a_backend_without_ports_joins_none),
+        cmocka_unit_test(backends_in_a_transaction),
         cmocka_unit_test(a_floating_address_from_creation_to_deletion),
         cmocka_unit_test(projects_networks_and_forwards),
         cmocka_unit_test(invalid_arguments_send_nothing),

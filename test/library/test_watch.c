@@ -322,6 +322,7 @@ static void wrong_options_are_errors(void **state)
     const struct lbstate_watch_options wrong[] = {
         {.since = -2},
         {.kinds = 1},
+        {.kinds = 1U << LBSTATE_KIND_BACKEND},
         {.history = memset(name, 'x', sizeof name - 1)},
         {.project = ""},
         {.sockets = (const char *[]){name}, .n_sockets = 1},

@@ -177,7 +177,7 @@ test_unit_test_notice_SOURCES = test/unit/test_notice.c src/daemon/notice.c
 gadget = test/unit/kind/gadget
 $(gadget).mapper.c: $(entity_stamp) $(gadget).h $(gadget).sql
 	$(AM_V_GEN)$(MKDIR_P) $(gadget).in test/unit/kind/entity && \
-	n=`grep -c '^  X[_A-Z]*([A-Z_]*, [a-z_]*)' $(entity_kinds)` && \
+	n=`grep -c '^ *LBSTATE_KIND_[A-Z_]* = [0-9]' $(client_header)` && \
 	sed -n '/^struct network_frontend {/,/^};/p' $(srcdir)/src/entity/network_frontend.h | \
 		cat - $(srcdir)/$(gadget).h | \
 		sed "s/=NEXT1/=$$((n + 1))/; s/=NEXT2/=$$((n + 2))/" >$(gadget).in/gadget.h && \

@@ -98,6 +98,7 @@ static const char *description_of(const struct lbstate_change *change)
     case LBSTATE_KIND_HOLDER:
         return change->record.holder->member;
     case LBSTATE_KIND_HEALTH:
+    case LBSTATE_KIND_BACKEND:
     case LBSTATE_KIND_UNKNOWN:
         break;
     }
@@ -147,6 +148,10 @@ static int print_text(FILE *out, int64_t revision, const struct lbstate_change *
     }
     if (change->kind == LBSTATE_KIND_HEALTH && change->record.health != NULL) {
         append_health(&line, change->record.health);
+    }
+    if (change->reason[0] != '\0') {
+        append_escaped(&line, " (", change->reason);
+        buffer_append_char(&line, ')');
     }
     if (buffer_string(&line) == NULL) {
         rv = client_no_memory(error);
