@@ -85,6 +85,7 @@ void handle_traffic_health_post(struct api_call *call);
 void handle_traffic_member_get(struct api_call *call);
 void handle_traffic_rebalance_post(struct api_call *call);
 void handle_traffic_status_get(struct api_call *call);
+void handle_status_get(struct api_call *call);
 void handle_traffic_load_balancer_get(struct api_call *call);
 void handle_traffic_forward_get(struct api_call *call);
 void handle_traffic_address_get(struct api_call *call);
@@ -105,6 +106,9 @@ void handle_traffic_partner_flows_get(struct api_call *call);
 void handle_backend_get(struct api_call *call);
 void handle_backend_put(struct api_call *call); /* Also PATCH. */
 void handle_backend_delete(struct api_call *call);
+
+/* traffic/health_get.c */
+void handle_load_balancer_health_get(struct api_call *call);
 
 /* traffic/listing.c */
 void handle_load_balancer_connections(struct api_call *call);

@@ -1,5 +1,5 @@
 /* traffic.h - the holder of a listen address, and the health of a load balancer's targets
- * (doc/development/traffic-protocol.md). Clients can only watch them. */
+ * (doc/development/traffic-protocol.md). Clients can only read them. */
 #ifndef LBSTATE_ENTITY_TRAFFIC_H
 #define LBSTATE_ENTITY_TRAFFIC_H
 
@@ -45,6 +45,9 @@
 //
 //generate-database:mapper json -e traffic_health versions=2.0 *
 //generate-database:mapper client -e traffic_health health kind=6 in=network calls=no
+//
+//generate-database:mapper json -e checked_backend versions=2.0 *
+//generate-database:mapper json -e health_summary versions=2.0 *
 
 struct traffic_holder {
     int64_t id;
@@ -113,6 +116,28 @@ struct traffic_health_filter {
     struct opt_i64 id;
     struct opt_i64 network_id;
     struct opt_str listen_address;
+};
+
+struct checked_backend {
+    const char *name;
+    const char *status; /* A word of backend_health_word(). */
+    /* No target is offline, but none has the role that its check asks for. */
+    bool other_role; //db: omitempty=yes
+};
+
+/* The response to GET .../load-balancers/ADDRESS/health of /2.0. */
+struct health_summary {
+    bool served;        /* By lbtrafficd. Otherwise nobody checks the backends. */
+    const char *member; /* This and the next are those of the holder; "": there is none. */
+    bool stranded;
+    struct checked_backend *backends;
+    size_t n_backends;
+    /* The rest is that of the stored health; empty or 0 if there is none. */
+    struct traffic_target *targets;
+    size_t n_targets;
+    const char **drained;
+    size_t n_drained;
+    int64_t record_revision;
 };
 
 /* A problem of the status that has begun and not ended. traffic.sql reads and deletes it, also if an

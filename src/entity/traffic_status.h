@@ -20,6 +20,7 @@
 //generate-database:mapper json -e status_marked *
 //generate-database:mapper json -e status_database *
 //generate-database:mapper json -e traffic_status *
+//generate-database:mapper json -e status_summary versions=2.0 *
 
 struct held_address {
     const char *project;
@@ -170,6 +171,19 @@ struct traffic_status {
     struct status_marked *backups; //db: if=lists_backups
     size_t n_backups;
     const struct status_database *database;
+};
+
+/* The response to GET /2.0/status: those members of struct traffic_status that the API promises. */
+struct status_summary {
+    const char *member;
+    bool own_view;
+    enum problem_severity verdict; //db: values=unserved,unknown,served
+    struct status_problem *problems;
+    size_t n_problems;
+    int64_t omitted_problems;
+    int64_t unheld_addresses;
+    int64_t unknown_addresses;
+    int64_t offline_targets;
 };
 
 #endif

@@ -38,6 +38,9 @@
 
 #define SCHEMA_WITH_BACKEND_LEASES 9 /* networks_load_balancers_leases */
 
+/* Every leader has the routes of /2.0 for the status and for a load balancer's health. */
+#define SCHEMA_WITH_V2_STATUS 9
+
 /* That of release 0.6.0. */
 #define SCHEMA_OF_PREVIOUS_RELEASE 8
 

@@ -327,6 +327,11 @@ def test_schema(api):
     expect(api.call(200, "post", "/2.0/schema"), state)
 
 
+def test_health_and_status(api, urls):
+    api.call(200, "get", BALANCERS + "/198.18.0.1/health?project=default&consistency=local")
+    wait_for("a problem", lambda: api.call(200, "get", "/2.0/status?consistency=local")["problems"])
+
+
 def test_history(api, urls):
     api.server.call("PATCH", "/1.0", {"config": {"user.a": "1"}})
     items = api.call(200, "get", "/2.0/history?records=true&by=user")["items"]

@@ -127,6 +127,7 @@ FOR_TENANT_READERS = "|".join([
     r"GET /[12]\.0/networks/{}/" + FRONTENDS + r"(/{}(/state)?)?",
     r"GET /2\.0/networks/{}/(load-balancers|forwards)/{}/connections",
     r"GET " + BACKEND,
+    r"GET /2\.0/networks/{}/load-balancers/{}/health",
     r"GET /ui/ports",
     r"GET /internal/traffic/networks/{}/" + FRONTENDS + "/{}",
     r"GET /internal/traffic/members/{}/(addresses/{}/backends|connections/{})"])
@@ -138,7 +139,7 @@ FOR_TENANTS = "|".join([
     r"POST /2\.0/transactions"])
 FOR_READERS = "|".join([
     FOR_TENANT_READERS,
-    r"GET /2\.0/schema",
+    r"GET /2\.0/(schema|status)",
     r"GET /1\.0/(metrics|warnings|cluster/(members|groups)(/{}(/state)?)?)",
     r"GET /internal/(cluster/(status|view|version)|traffic/(status|members))"])
 FOR_ADMINISTRATORS = "|".join([

@@ -97,6 +97,7 @@ static bool is_for_readers(const char *pattern)
                 "^/internal/traffic/members/[{][}]/addresses/[{][}]/backends$|"
                 "^/internal/traffic/members/[{][}]/connections/[{][}]$|"
                 "^/2\\.0/networks/[{][}]/load-balancers/[{][}]/backends/[{][}]$|"
+                "^/2\\.0/networks/[{][}]/load-balancers/[{][}]/health$|"
                 "^/ui(/|/ports|/[{][}])?$|"
                 "^/1\\.0/network-allocations$|"
                 "^/$|^/internal/ready$|^/2\\.0/(watch|openapi\\.json|owners/[{][}])$|"

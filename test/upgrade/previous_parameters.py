@@ -56,6 +56,11 @@ def test_each_leader_takes_a_finding_and_records_its_problem():
             node.set(findings=[finding | {"cause": cause, "code": code}])
             problems = await_verdict(asked, "unserved", cause)["problems"]
             assert [each["backend"] for each in problems if cause in each["cause"]] == [HOST]
+            status = new.get("/2.0/status")
+            assert (status["member"], status["verdict"]) == (leader.name, "unserved")
+            assert any(cause in each["cause"] for each in status["problems"])
+            health = new.get(f"/2.0/networks/lan/load-balancers/{finding['address']}/health")
+            assert health["backends"] == [{"name": "a", "status": "unchecked"}]
             wait_for("the error", lambda: cause in lbctl(asked, "history", "--kind", "problem"))
         node.stop()
 

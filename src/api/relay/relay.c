@@ -85,6 +85,18 @@ static bool admit(struct relay *r)
     return true;
 }
 
+static void send_to_leader(struct relay *r)
+{
+    const int64_t schema = r->call->type->leader_schema;
+    struct error error;
+
+    if (schema != 0 && store_require_schema(r->call->api->store, schema, &error) != ERROR_NONE) {
+        relay_end_with_error(r, &error);
+    } else {
+        relay_send_to_leader(r);
+    }
+}
+
 static void start_attempt(struct relay *r)
 {
     if (!admit(r) || !prepare(r) || !relay_check_schema(r)) {
@@ -108,7 +120,7 @@ static void start_attempt(struct relay *r)
                !r->copy_lags && r->call->api->lags_until_us <= clock_monotonic_us()) {
         relay_ask_revision(r);
     } else if (r->view.place == LEADERSHIP_MEMBER) {
-        relay_send_to_leader(r);
+        send_to_leader(r);
     } else {
         relay_await_leader(r, 0);
     }

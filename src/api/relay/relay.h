@@ -37,6 +37,9 @@ struct request_type {
     /* The member reads for itself, before it admits the call. So the client's rights aren't checked,
      * its consistency=local doesn't count, and the leader gets only a GET of call->relay_target. */
     bool is_of_member;
+    /* Before this version of the schema, the leader may lack the route, and its 404 would seem to say
+     * that the record is missing. A request that this member can't answer itself then gets 503. */
+    int64_t leader_schema;
     unsigned status; /* Of a write of /1.0 that succeeds with 201 or 202; else 0. */
 
     /* Decodes the request, so that a member that only relays it needn't. Called once, on the loop,

@@ -1,10 +1,12 @@
-/* status.c - GET /internal/traffic/status, and the holder and health of one frontend. */
+/* status.c - GET /internal/traffic/status and /2.0/status, and the holder and health of one frontend. */
 #include "api/handlers.h"
 
+#include "api/query.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "api/traffic/recorder.h"
 #include "api/traffic/status_read.h"
+#include "base/json_read.h"
 #include "entity/traffic_status.mapper.h"
 #include "records/cluster/member_records.h"
 #include "records/frontends/frontends.h"
@@ -19,6 +21,7 @@
 #include "rules/traffic/assignment.h"
 #include "rules/traffic/move_outcome.h"
 #include "store/schema.h"
+#include "store/upgrade.h"
 #include "tunnel/address.h"
 
 #include <sys/param.h>
@@ -205,6 +208,47 @@ static const struct traffic_status *show(struct status_request *r, const char *m
     return show_staged(&shown->body, &found->result, arena) ? &shown->body : NULL;
 }
 
+static void send_summary(struct api_call *call, const struct traffic_status *status,
+                         int64_t revision)
+{
+    const struct status_summary summary = {.member = status->member,
+                                           .own_view = status->own_view,
+                                           .verdict = status->verdict,
+                                           .problems = status->problems,
+                                           .n_problems = status->n_problems,
+                                           .omitted_problems = status->omitted_problems,
+                                           .unheld_addresses = status->unheld_addresses,
+                                           .unknown_addresses = status->unknown_addresses,
+                                           .offline_targets = status->offline_targets};
+
+    response_begin_call(call);
+    status_summary_v2_0_to_json(&call->response.json, &summary);
+    response_send(&call->response, call, NULL, revision);
+}
+
+/* If the leader was asked for the whole status in place of /2.0's, this member makes the summary. */
+static void finish_relayed(struct api_call *call, const struct peer_request *answer)
+{
+    struct traffic_status status;
+    struct error error;
+    json_t *json;
+    int rv;
+
+    if (call->relay_target == NULL) {
+        relay_pass_on(call, answer);
+        return;
+    }
+    json = json_read(answer->response_body, answer->response_size, 0, NULL);
+    rv = json_type_read(&traffic_status_json, json_object_get(json, "metadata"), JSON_MODE_MESSAGE,
+                        &call->http->arena, &status, NULL, &error);
+    json_decref(json);
+    if (rv == ERROR_NONE) {
+        send_summary(call, &status, relay_revision(answer));
+    } else {
+        api_fail(call, ERROR_UNAVAILABLE, "The leader's status can't be read: %s", error.message);
+    }
+}
+
 static void finish_status(struct api_call *call, struct store_request *done)
 {
     struct status_request *r = (struct status_request *)done;
@@ -224,6 +268,10 @@ static void finish_status(struct api_call *call, struct store_request *done)
         response_error(call, &error);
         return;
     }
+    if (call->is_v2) {
+        send_summary(call, status, done->revision);
+        return;
+    }
     response_begin(&response);
     traffic_status_to_json(&response.json, status);
     response_send(&response, call, NULL, done->revision);
@@ -231,8 +279,10 @@ static void finish_status(struct api_call *call, struct store_request *done)
 
 static void on_roster(struct api_call *call)
 {
-    static const struct request_type type = {
-        .reads_records = true, .run = read_all, .finish = finish_status};
+    static const struct request_type type = {.reads_records = true,
+                                             .run = read_all,
+                                             .finish = finish_status,
+                                             .finish_relayed = finish_relayed};
     struct status_request *r = call->data;
 
     if (call->api->cluster == NULL) {
@@ -272,31 +322,53 @@ static int read_nothing(struct store_request *request, struct store_tx *tx, stru
 
 /* The records are read after the leases, because those tell which ones matter. So an empty read
  * takes the request to the member that has the leases. */
-void handle_traffic_status_get(struct api_call *call)
+static void get_status(struct api_call *call, size_t n_places)
 {
-    static const struct request_type type = {.run = read_nothing, .finish = on_located};
-    const char *places = http_query_get(call->http, "places");
-    uint64_t n_places = 0;
+    static const struct request_type type = {
+        .run = read_nothing, .finish = on_located, .finish_relayed = finish_relayed};
     struct status_request *r;
 
     if (call->api->cluster == NULL) {
         api_fail(call, ERROR_UNAVAILABLE, "Daemon is starting up");
         return;
     }
+    r = api_alloc(call, sizeof *r);
+    if (r != NULL) {
+        r->found.summary.own_id = (int64_t)cluster_own_id(call->api->cluster);
+        r->found.summary.offline_cache = call->api->offline;
+        r->found.n_wanted_places = n_places;
+        call->data = r;
+        call->min_schema = SCHEMA_WITH_LEASES;
+        api_submit(call, &r->locating, "traffic_locate", &type);
+    }
+}
+
+void handle_traffic_status_get(struct api_call *call)
+{
+    const char *places = http_query_get(call->http, "places");
+    uint64_t n_places = 0;
+
     if (places != NULL && !config_parse_uint(places, PROBLEM_WANTED_PLACES_MAX, &n_places)) {
         api_fail(call, ERROR_INVALID, "The parameter places must be a number up to %d",
                  PROBLEM_WANTED_PLACES_MAX);
         return;
     }
-    r = api_alloc(call, sizeof *r);
-    if (r != NULL) {
-        r->found.summary.own_id = (int64_t)cluster_own_id(call->api->cluster);
-        r->found.summary.offline_cache = call->api->offline;
-        r->found.n_wanted_places = (size_t)n_places;
-        call->data = r;
-        call->min_schema = SCHEMA_WITH_LEASES;
-        api_submit(call, &r->locating, "traffic_locate", &type);
+    get_status(call, (size_t)n_places);
+}
+
+void handle_status_get(struct api_call *call)
+{
+    struct error error;
+
+    if (query_check(call->http, "project consistency", &error) != ERROR_NONE) {
+        response_error(call, &error);
+        return;
     }
+    /* A monitor needs the status during an upgrade, too. */
+    if (store_schema_version(call->api->store) < SCHEMA_WITH_V2_STATUS) {
+        call->relay_target = "/internal/traffic/status";
+    }
+    get_status(call, 0);
 }
 
 /* -- One frontend ---------------------------------------------------------- */

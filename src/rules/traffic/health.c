@@ -44,6 +44,11 @@ static bool has_port(const uint64_t set[PORT_WORDS], unsigned port)
     return set[port / 64] >> port % 64 & 1;
 }
 
+static size_t count_bits(uint64_t word)
+{
+    return (size_t)__builtin_popcountll(word);
+}
+
 static void add_ports(uint64_t set[PORT_WORDS], uint16_t first, uint16_t last)
 {
     for (unsigned port = first; port <= last;) {
@@ -120,49 +125,64 @@ static bool write_ports(struct json_writer *w, const char *protocol, const char 
     return true;
 }
 
-/* True: each port of LIST is offline in SETS, and not merely in another role. */
-static bool have_failed(const struct port_sets *sets, const char *list)
+/* Adds the ports of LIST (comma-separated ranges) to TALLY, by their state in SETS. */
+static void count_ports(struct backend_health *tally, const struct port_sets *sets,
+                        const char *list)
 {
+    uint64_t listed[PORT_WORDS] = {0};
     struct port_range range;
 
     while (port_list_next(&list, &range)) {
-        for (unsigned port = range.first; port <= range.last; port++) {
-            if (!has_port(sets->offline, port) || has_port(sets->other_role, port)) {
-                return false;
-            }
+        add_ports(listed, range.first, range.last);
+    }
+    for (size_t i = 0; i < PORT_WORDS; i++) {
+        if (listed[i] != 0) {
+            const uint64_t offline = listed[i] & sets->offline[i];
+
+            tally->n_all += count_bits(listed[i]);
+            tally->n_online += count_bits(listed[i] & sets->online[i] & ~offline);
+            tally->n_offline += count_bits(offline & ~sets->other_role[i]);
+            tally->n_other_role += count_bits(offline & sets->other_role[i]);
         }
     }
-    return true;
+}
+
+struct backend_health backend_health_count(const struct network_load_balancer *lb,
+                                           const struct check_config *checks,
+                                           const struct network_load_balancer_backend *backend,
+                                           const struct traffic_health *health)
+{
+    struct backend_health tally = {0};
+
+    for (size_t i = 0; i < lb->n_ports; i++) {
+        const struct network_load_balancer_port *port = &lb->ports[i];
+        const struct check_keys *own =
+            check_config_find(checks, port->protocol, port->listen_port, NULL);
+
+        if (check_config_is_on(checks, own) && load_balancer_port_leads_to(port, backend->name)) {
+            struct port_sets sets = {0};
+
+            add_health(&sets, health, backend->target_address, port->protocol, own);
+            count_ports(&tally, &sets,
+                        backend->target_port[0] == '\0' ? port->listen_port : backend->target_port);
+        }
+    }
+    return tally;
 }
 
 bool backend_fails_all_checks(const struct network_load_balancer *lb,
                               const struct network_load_balancer_backend *backend,
                               const struct traffic_health *health)
 {
+    struct backend_health tally;
     struct check_config checks;
-    bool is_checked = false;
 
     if (health->n_offline == 0) {
         return false;
     }
     check_config_of_map(&checks, &lb->frontend.config);
-    for (size_t i = 0; i < lb->n_ports; i++) {
-        const struct network_load_balancer_port *port = &lb->ports[i];
-        const struct check_keys *own =
-            check_config_find(&checks, port->protocol, port->listen_port, NULL);
-
-        if (check_config_is_on(&checks, own) && load_balancer_port_leads_to(port, backend->name)) {
-            struct port_sets sets = {0};
-
-            add_health(&sets, health, backend->target_address, port->protocol, own);
-            if (!have_failed(&sets, backend->target_port[0] == '\0' ? port->listen_port
-                                                                    : backend->target_port)) {
-                return false;
-            }
-            is_checked = true;
-        }
-    }
-    return is_checked;
+    tally = backend_health_count(lb, &checks, backend, health);
+    return tally.n_all > 0 && tally.n_offline == tally.n_all;
 }
 
 /* A load balancer with its checks. */

@@ -8,6 +8,8 @@
 #include "entity/traffic.h"
 #include "rules/port_backends.h"
 
+struct check_config;
+
 /* Maximum number of ports in one answer, of all backends together. One backend with all ports of
  * both protocols has as many. */
 #define HEALTH_PORTS_MAX 131072
@@ -46,6 +48,12 @@ MUST_CHECK int load_balancer_health_to_json(struct json_writer *w,
                                             const struct network_load_balancer *lb,
                                             const struct traffic_health *health,
                                             struct error *error);
+
+/* Counts the checked targets of BACKEND of LB by their state in HEALTH. CHECKS are those of LB. */
+struct backend_health backend_health_count(const struct network_load_balancer *lb,
+                                           const struct check_config *checks,
+                                           const struct network_load_balancer_backend *backend,
+                                           const struct traffic_health *health);
 
 /* True: BACKEND of LB has checked targets, and HEALTH says that each of them has failed. */
 bool backend_fails_all_checks(const struct network_load_balancer *lb,
