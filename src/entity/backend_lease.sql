@@ -19,7 +19,7 @@ WHERE id = :id AND last_revision = :revision AND :since_revision BETWEEN first_r
 -- name: lease_index.count :one since=9 scan=networks_load_balancers_leases
 -- columns: n_leases integer
 SELECT CAST(coalesce(sum(n_leases), 0) AS INTEGER) FROM networks_load_balancers_leases
-WHERE n_leases > 0;
+INDEXED BY networks_load_balancers_leases_used WHERE n_leases > 0;
 
 -- Counts the leases in the project of a network.
 -- name: lease_index.count_in_project :one since=9 scan=i
