@@ -607,6 +607,7 @@ static void forget_vip(const struct vip *vip)
         queue_remove(&entry->in_waiting);
         answered_ports_forget(entry->owner->ports, &vip->address);
         free(entry->losses);
+        free(entry->target_losses);
         free(entry);
         vip->notes->host_path = NULL;
     }
