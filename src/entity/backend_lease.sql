@@ -16,7 +16,7 @@ ON CONFLICT (id) DO UPDATE SET n_leases = :n_leases, last_revision = :revision,
 SELECT count(*) > 0 FROM networks_load_balancers_leases
 WHERE id = :id AND last_revision = :revision AND :since_revision BETWEEN first_revision AND :revision;
 
--- name: lease_index.count :one since=9 scan=networks_load_balancers_leases
+-- name: lease_index.count :one since=9 scan=networks_load_balancers_leases index=networks_load_balancers_leases_used
 -- columns: n_leases integer
 SELECT CAST(coalesce(sum(n_leases), 0) AS INTEGER) FROM networks_load_balancers_leases
 INDEXED BY networks_load_balancers_leases_used WHERE n_leases > 0;

@@ -598,8 +598,7 @@ CREATE TABLE networks_load_balancers_leases (
     last_revision INTEGER NOT NULL,
     FOREIGN KEY (id) REFERENCES networks_load_balancers (id) ON DELETE CASCADE ON UPDATE CASCADE
 );
-CREATE INDEX networks_load_balancers_leases_used ON networks_load_balancers_leases (id, n_leases)
-    WHERE n_leases > 0;
+CREATE INDEX networks_load_balancers_leases_used ON networks_load_balancers_leases (n_leases);
 
 INSERT INTO projects (id, name, description, revision) VALUES (1, 'default', 'Default Incus project', 0);
 INSERT INTO projects_config (project_id, key, value) VALUES

@@ -9,5 +9,4 @@ CREATE TABLE networks_load_balancers_leases (
     last_revision INTEGER NOT NULL,
     FOREIGN KEY (id) REFERENCES networks_load_balancers (id) ON DELETE CASCADE ON UPDATE CASCADE
 );
-CREATE INDEX networks_load_balancers_leases_used ON networks_load_balancers_leases (id, n_leases)
-    WHERE n_leases > 0;
+CREATE INDEX networks_load_balancers_leases_used ON networks_load_balancers_leases (n_leases);
