@@ -38,6 +38,7 @@ struct ctl {
     FILE *in;
     FILE *out;
     FILE *err;
+    FILE *screen; /* Where OUT is shown later, if that is a buffer; else NULL. */
     const struct arguments *arguments;
     struct lbstate_client *client;
     char *remote;         /* The name of the remote in use; NULL for the socket. */

@@ -47,6 +47,7 @@ static int capture(const struct ctl *ctl, struct output *ret_output, struct lbst
     size_t err_size;
     int rv;
 
+    captured.screen = ctl->out;
     captured.out = xalloc_check(open_memstream(&ret_output->out, &out_size));
     captured.err = xalloc_check(open_memstream(&ret_output->err, &err_size));
     rv = ctl->arguments->verb->run(&captured, error);

@@ -106,6 +106,14 @@ def test_a_terminal_is_redrawn_within_its_size(root):
         assert ("more lines)" if rows == 10 else r"a\x1b[31m") in frame and "\033" not in frame
 
 
+def test_a_table_is_folded_for_the_terminal(root):
+    with Watch(root, "lb", "info", VIP, screen=(200, 50)) as watch:
+        watch.read_until(re.escape(CLEAR))
+        frame = watch.read_until(re.escape(CLEAR))
+        watch.interrupt()
+    assert "10.0.0.4" in frame and not re.search(r"^[+|].{51}", frame, re.MULTILINE), frame
+
+
 def test_it_outlasts_a_restart_and_a_failover(members, root):
     n1 = members[0]
     n1.take_lead()

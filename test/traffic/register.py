@@ -210,6 +210,44 @@ def test_a_vanished_backend_returns_as_it_was(site, address, register):
     assert remove_and_read() == ("drain", 5, ["tcp:81", "udp:81"])
 
 
+def test_a_successor_with_the_same_name_outlives_the_drain(site, address, register):
+    old = register("--ttl 1")
+    old.await_said("is active")
+    new = register("--ttl 1")
+    new.await_said("is active")
+    with connect_to_web(site, address):
+        old.send()
+        await_web(site, address, "drain")
+        time.sleep(0.8)  # Two renewals tell the successor of the drain.
+    assert old.wait() == 0
+    new.await_said("had vanished")
+    await_web(site, address, "active")
+
+
+def test_a_second_start_by_mistake_removes_nothing(site, address, register):
+    register("--ttl 600").await_said("is active")
+    assert register("--ttl 600 -- false").wait() == 1
+    assert read_backends(site, address)["web"]["state"] == "active"
+
+
+def test_a_stop_drains_a_backend_that_was_just_enabled(site, address, register):
+    running = register("--ttl 600 --drain-timeout 600", port=PORT)
+    await_web(site, address, "drain")
+    change(site, "backend disable", address, "web")
+    with Server(site.backends[1], PORT):
+        running.await_said("is disabled")
+        change(site, "backend enable", address, "web")
+        with connect_to_web(site, address):
+            running.send()
+            await_web(site, address, "drain")
+        assert running.wait() == 0
+
+
+def test_the_command_inherits_no_socket(register):
+    running = register("-- ls -l /proc/self/fd")
+    assert running.wait() == 0 and " 2 -> " in running.said() and "socket" not in running.said()
+
+
 def test_the_daemon_is_away(site, address, register):
     with without_daemon(site):
         running = register(f"--ttl 1 -- {COMMAND}")

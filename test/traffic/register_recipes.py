@@ -143,7 +143,8 @@ def test_a_canary(site):
         site.shell(site.node, script)
     assert "canary" not in read_backends(site, ADDRESS)
     judge.with_name("bad").write_text("none")
-    site.shell(site.node, f"{script}\n{script}")
+    interruption = f"lbctl lb backend drain lan {ADDRESS} canary"
+    site.shell(site.node, f"{script}\n{interruption}\n{script}")
     assert judge.with_name("weights").read_text().replace("canary,", "").split() == \
         ["1", "5"] + 2 * ["1", "5", "10"]
     site.await_backends(ADDRESS, b1, b2, b3)

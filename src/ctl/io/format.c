@@ -212,7 +212,7 @@ void format_table_init(const struct ctl *ctl, struct table *table, const char *c
         break;
     default:
         table->style = TABLE_GRID;
-        table->width_max = terminal_width(ctl->out);
+        table->width_max = terminal_width(ctl->screen != NULL ? ctl->screen : ctl->out);
         break;
     }
     table->with_headers =

@@ -38,6 +38,7 @@ struct lifetime {
     uint64_t drain_us;
 
     enum phase phase;
+    bool is_inherited; /* The backend existed before. Whoever registered it may still run. */
     /* Starting: when to warn of the server. Draining and removing: when to give up. */
     uint64_t deadline_us;
     uint64_t renewal_us;          /* When the next one is due. */
@@ -80,6 +81,19 @@ static void enter(struct lifetime *life, enum phase phase, uint64_t duration_us)
 
 /* -- The phases ------------------------------------------------------------ */
 
+/* A predecessor that stops drains the backend, and then removes it. That drain must not last. */
+static void note_return(struct lifetime *life)
+{
+    if (life->is_inherited && life->phase == PHASE_SERVING) {
+        enter(life, PHASE_STARTING, PATIENCE_US);
+    }
+    life->is_inherited = false;
+    tell(life, "Warning", "had vanished, and is registered again%s",
+         life->phase != PHASE_SERVING || has_state(life, "active")
+             ? ""
+             : ". It gets no clients until `lbctl lb backend enable`");
+}
+
 static int renew(struct lifetime *life, struct lbstate_error *error)
 {
     const bool is_first = life->registration->stored == NULL;
@@ -93,10 +107,13 @@ static int renew(struct lifetime *life, struct lbstate_error *error)
     if (life->renewal_us <= now_us) {
         life->renewal_us += ((now_us - life->renewal_us) / life->period_us + 1) * life->period_us;
     }
-    if (!is_first && life->registration->is_new) {
-        tell(life, "Warning", "had vanished, and is registered again");
-    } else if (is_first && !life->registration->is_new && has_state(life, "drain")) {
-        tell(life, "Warning", "was left drained. It is enabled when its server listens");
+    if (is_first) {
+        life->is_inherited = !life->registration->is_new;
+        if (life->is_inherited && has_state(life, "drain")) {
+            tell(life, "Warning", "was left drained. It is enabled when its server listens");
+        }
+    } else if (life->registration->is_new) {
+        note_return(life);
     }
     return LBSTATE_OK;
 }
@@ -224,12 +241,18 @@ static void await_turn(struct lifetime *life)
 {
     const enum supervision_event event =
         supervision_wait(&life->supervision, next_turn_us(life), &life->stop_signal);
+    struct lbstate_error ignored;
 
-    if (event == SUPERVISION_EXIT) {
+    if (event == SUPERVISION_EXIT && life->is_inherited && life->phase < PHASE_DRAINING &&
+        listening_test(life->registration->stored, &ignored)) {
+        tell(life, "Warning", "is left to its lease, because another server listens there");
+        life->phase = PHASE_ENDED;
+    } else if (event == SUPERVISION_EXIT) {
         /* Its connections have ended with it. */
         enter(life, PHASE_REMOVING, REMOVAL_US);
     } else if (event == SUPERVISION_STOP && life->phase < PHASE_DRAINING) {
         life->stop_us = clock_monotonic_us();
+        life->renewal_us = life->stop_us; /* Its answer has the present state. */
         enter(life, PHASE_DRAINING, life->drain_us);
         if (life->phase == PHASE_DRAINING) {
             tell(life, "Note", "is draining. A second signal ends the wait");

@@ -61,6 +61,8 @@ static _Noreturn void run_command(const struct supervision *supervision, pid_t p
         _exit(EXIT_NOT_RUNNABLE);
     }
     sigprocmask(SIG_SETMASK, &supervision->former_mask, NULL);
+    /* libcurl's sockets would outlive the exec. */
+    closefrom(STDERR_FILENO + 1);
     execvp(argv[0], argv);
     cause = errno;
     client_fail(&error, LBSTATE_REFUSED, "Can't run %s: %s", argv[0], strerror(cause));
