@@ -224,6 +224,17 @@ def test_a_successor_with_the_same_name_outlives_the_drain(site, address, regist
     await_web(site, address, "active")
 
 
+def test_a_stop_leaves_the_backend_to_a_successor_elsewhere(site, address, register):
+    old = register("--ttl 600")
+    with connect_to_web(site, address), Server(site.backends[1], PORT):
+        old.send()
+        await_web(site, address, "drain")
+        register("--ttl 600", port=PORT).await_said("is active")
+        assert old.wait() == 0 and "left to that server" in old.said()
+    web = read_backends(site, address)["web"]
+    assert (web["state"], web["target_port"]) == ("active", str(PORT))
+
+
 def test_a_second_start_by_mistake_removes_nothing(site, address, register):
     register("--ttl 600").await_said("is active")
     assert register("--ttl 600 -- false").wait() == 1

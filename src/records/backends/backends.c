@@ -59,7 +59,8 @@ static bool is_own(const struct store_backend_request *r,
 static int refuse_foreign(const struct store_backend_request *r, struct error *error)
 {
     return error_set(error, ERROR_FORBIDDEN,
-                     "This certificate hasn't registered backend %s, so it can't change it",
+                     "This certificate hasn't registered backend %s, so it can't change it. "
+                     "Choose another name, or have an administrator remove that backend",
                      TEXT_QUOTED(r->name));
 }
 

@@ -131,6 +131,23 @@ bool registration_is_refused(const struct registration *registration,
     return error->code == LBSTATE_INVALID || error->code == LBSTATE_TOO_LARGE;
 }
 
+int registration_check_successor(const struct registration *registration, bool *ret_has_successor,
+                                 struct lbstate_error *error)
+{
+    const json_t *own = registration->stored;
+    struct lbstate_response response = {0};
+    json_t *found = NULL;
+    int rv = call_backend(registration, "GET", NULL, NULL, &response, error);
+
+    rv = rv != LBSTATE_OK ? rv : record_decode(&response, JSON_OBJECT, &found, error);
+    *ret_has_successor = rv == LBSTATE_OK &&
+                         !(member_is(found, "target_address", member_text(own, "target_address")) &&
+                           member_is(found, "target_port", member_text(own, "target_port")));
+    json_decref(found);
+    lbstate_response_close(&response);
+    return has_status(rv, error, 404) ? LBSTATE_OK : rv;
+}
+
 int registration_set_state(struct registration *registration, const char *state,
                            struct lbstate_error *error)
 {

@@ -33,7 +33,11 @@ int registration_renew(struct registration *registration, struct lbstate_error *
 bool registration_is_refused(const struct registration *registration,
                              const struct lbstate_error *error);
 
-/* The next two need a stored backend. */
+/* The next three need a stored backend. */
+
+/* Finds out whether another server has registered under the backend's name since the last answer. */
+int registration_check_successor(const struct registration *registration, bool *ret_has_successor,
+                                 struct lbstate_error *error);
 
 /* LBSTATE_REFUSED with the status 404 or 412: another client has changed it since the last answer. */
 int registration_set_state(struct registration *registration, const char *state,
