@@ -6,7 +6,7 @@ EXTRA_DIST += bench/README.md bench/backend_costs.py bench/backend_faults.py ben
 	bench/lasting_lans.py bench/lone_node.py bench/member.py bench/open_loop.py bench/pools.py \
 	bench/processes.py bench/report.py bench/results bench/run bench/shares.py bench/stalls.py \
 	bench/sustained.py bench/systems.py bench/traffic_baseline.py bench/traffic_failover.py \
-	bench/waiting.py
+	bench/lease_clients.py bench/registrations.py bench/waiting.py
 
 # make bench builds what bench/run needs; make check builds it, too, so that it stays in order.
 bench_programs = bench/backend$(EXEEXT) bench/connect$(EXEEXT) bench/load$(EXEEXT) \

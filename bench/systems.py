@@ -177,10 +177,10 @@ class Cluster(abc.ABC):
 
     def _read_of_processes(self, file: str) -> list[str]:
         return [pathlib.Path(f"/proc/{daemon.running_process().pid}/{file}").read_text()
-                for daemon in self.daemons]
+                for daemon in self.daemons if daemon.process]
 
     def cpu(self) -> float:
-        """Seconds of processor time that the nodes have used, all together."""
+        """Seconds of processor time that the running nodes have used, all together."""
         ticks = sum(int(field) for stat in self._read_of_processes("stat")
                     for field in stat.rsplit(")", 1)[1].split()[11:13])
         return ticks / os.sysconf("SC_CLK_TCK")
