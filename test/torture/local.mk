@@ -35,6 +35,13 @@ test_torture_test_check_watch_SOURCES = \
 	$(TORTURE_CHECK_SOURCES)
 test_torture_test_check_watch_LDADD = $(JANSSON_LIBS) $(CMOCKA_LIBS)
 
+test_programs += test/torture/test_check_leases
+test_torture_test_check_leases_SOURCES = \
+	test/torture/test_check_leases.c \
+	test/torture/check_leases.c \
+	test/torture/check_leases.h
+test_torture_test_check_leases_LDADD = $(CMOCKA_LIBS)
+
 test_programs += test/torture/test_check_random
 test_torture_test_check_random_SOURCES = \
 	test/torture/test_check_random.c \
@@ -59,6 +66,8 @@ test_tools += test/torture/torture
 test_torture_torture_SOURCES = \
 	test/torture/call.c \
 	test/torture/call.h \
+	test/torture/check_leases.c \
+	test/torture/check_leases.h \
 	test/torture/client.c \
 	test/torture/client.h \
 	test/torture/damage.c \
@@ -98,6 +107,8 @@ test_torture_torture_SOURCES = \
 	test/torture/report.c \
 	test/torture/report.h \
 	test/torture/rng.h \
+	test/torture/services.c \
+	test/torture/services.h \
 	test/torture/stream.c \
 	test/torture/stream.h \
 	test/torture/torture.c \

@@ -34,6 +34,7 @@ static void usage(FILE *file)
         "      --keyed PERCENT   writes with an Idempotency-Key (default: 50)\n"
         "      --transactions PERCENT  of what clients do (default: 20)\n"
         "      --watchers N      0 to %d; the second one reads slowly (default: 4)\n"
+        "      --ttl S           of the backends with a lease; 0: there are none (default: 3)\n"
         "      --faults LIST     names with commas between them, or none (default: all of\n"
         "                        these but all9)\n"
         "      --lag N           entries of the log that a node lacks at \"lag\" (default: 8400)\n"
@@ -100,6 +101,7 @@ void options_read(int argc, char **argv, struct options *o)
         {"keyed", required_argument, NULL, 'i'},
         {"transactions", required_argument, NULL, 'T'},
         {"watchers", required_argument, NULL, 'a'},
+        {"ttl", required_argument, NULL, 'e'},
         {"faults", required_argument, NULL, 'f'},
         {"lag", required_argument, NULL, 'L'},
         {"leader-kills", required_argument, NULL, 'l'},
@@ -120,6 +122,7 @@ void options_read(int argc, char **argv, struct options *o)
                           .keyed_percent = 50,
                           .transaction_percent = 20,
                           .watchers = 4,
+                          .ttl_s = 3,
                           .lag_entries = 8400,
                           .min_ops = 1000,
                           .faults = FAULTS_NAMES};
@@ -169,6 +172,9 @@ void options_read(int argc, char **argv, struct options *o)
             break;
         case 'a':
             o->watchers = read_number(optarg, 0, HISTORY_WATCHERS_MAX);
+            break;
+        case 'e':
+            o->ttl_s = read_number(optarg, 0, 3600);
             break;
         case 'f':
             o->faults = optarg;

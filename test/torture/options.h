@@ -28,6 +28,7 @@ struct options {
     unsigned keyed_percent;
     unsigned transaction_percent;
     unsigned watchers;
+    unsigned ttl_s;        /* Of the services' leases; 0: there are none. */
     unsigned leader_kills; /* 0: faults by chance. */
     unsigned lag_entries;
     unsigned min_ops;

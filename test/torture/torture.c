@@ -7,6 +7,7 @@
 #include "test/torture/options.h"
 #include "test/torture/others.h"
 #include "test/torture/report.h"
+#include "test/torture/services.h"
 #include "test/torture/watcher.h"
 
 #include <errno.h>
@@ -32,7 +33,9 @@ struct run {
     struct client clients[OPTIONS_CLIENTS_MAX + 1]; /* The last one is the observer. */
     struct watcher watchers[HISTORY_WATCHERS_MAX];
     struct history history; /* Of one window. */
+    struct services services;
     struct report report;
+    struct lease_report leases;
     struct check_report violations;
 };
 
@@ -70,11 +73,11 @@ static void note_final_state(struct run *run)
     }
 }
 
-/* All clients under faults, until END_US. */
+/* All clients and services under faults, until END_US. */
 static int run_clients(struct run *run, int64_t end_us)
 {
     unsigned n_started = 0;
-    int rv = 0;
+    int rv = services_start(&run->services);
 
     atomic_store(&run->plan.finished, false);
     atomic_store(&run->plan.n_operations, 0);
@@ -86,6 +89,7 @@ static int run_clients(struct run *run, int64_t end_us)
         rv = faults_run(&faults, end_us, WINDOW_OPS);
     }
     atomic_store(&run->plan.finished, true);
+    services_stop(&run->services);
     for (unsigned i = 0; i < n_started; i++) {
         client_join(&run->clients[i]);
     }
@@ -152,11 +156,14 @@ static int run_window(struct run *run, int64_t end_us)
     status = run_watched(run, end_us) == 0 ? EXIT_SUCCESS : EXIT_CANT_RUN;
     report_add(&run->report, &run->history, start_us, nodes_now_us(),
                n_spans < faults.n_spans ? &faults.spans[n_spans] : NULL, faults.n_spans - n_spans);
-    if (write_history(run) != 0) {
+    if (write_history(run) != 0 || services_write_history(&run->services) != 0) {
         status = EXIT_CANT_RUN;
     }
     if (!check_history(&run->history, &run->violations)) {
         check_print(stdout, &run->violations);
+        status = EXIT_FAILURE;
+    }
+    if (!check_leases(&run->services.history, &run->leases, stdout)) {
         status = EXIT_FAILURE;
     }
     report_add_counts(&run->report, run->violations.counts);
@@ -179,6 +186,7 @@ static int run_windows(struct run *run)
         client_init(&run->clients[i], &run->plan, i);
     }
     client_init(&run->clients[OBSERVER], &run->plan, OBSERVER);
+    services_init(&run->services, &run->plan, o->ttl_s);
     for (unsigned i = 0; i < o->watchers; i++) {
         watcher_init(&run->watchers[i], &run->plan, i);
     }
@@ -223,6 +231,9 @@ static void print_excuses(const struct nodes *nodes)
 static int conclude(struct run *run, int status)
 {
     report_print(stdout, &run->report);
+    printf(
+        "leases: %zu renewals; %zu removals; %zu backends that stayed for longer than their ttl\n",
+        run->leases.n_renewals, run->leases.n_removals, run->leases.n_outlasted);
     print_excuses(&run->nodes);
     if (faults_have(&faults, FAULT_OF_DAMAGE)) {
         damage_print(&faults);
@@ -244,6 +255,10 @@ static int conclude(struct run *run, int status)
         return EXIT_FAILURE;
     }
     if (status == EXIT_SUCCESS && !report_is_enough(stdout, &run->report, run->options)) {
+        return EXIT_TOO_FEW;
+    }
+    if (status == EXIT_SUCCESS && run->options->ttl_s > 0 && run->leases.n_renewals == 0) {
+        printf("too few leases were checked: no renewal was acknowledged\n");
         return EXIT_TOO_FEW;
     }
     if (status == EXIT_SUCCESS && faults.n_impossible > 0) {
@@ -329,6 +344,7 @@ int main(int argc, char **argv)
     deaths_look(&faults.deaths, stdout);
     status = conclude(&run, status);
     history_close(&run.history);
+    services_close(&run.services);
     report_close(&run.report);
     faults_close(&faults);
     if (status == EXIT_SUCCESS && o.dir == NULL) {
