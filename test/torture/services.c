@@ -10,7 +10,7 @@
 
 #define NETWORK   "torture-leases"
 #define BALANCERS "/2.0/networks/" NETWORK "/load-balancers"
-#define ADDRESS   "198.18.0.%u" /* Below those of the clients' records. */
+#define ADDRESS   "198.18.0.5%u" /* Between those of late.c and of the clients' records. */
 #define PATH_SIZE 128
 
 #define STEP_MS       20 /* Between two looks at the clock, and before another node is asked. */
@@ -111,7 +111,7 @@ static bool renew(struct services_thread *t, struct lease_event event)
     char body[64];
     int status;
 
-    snprintf(path, sizeof path, BALANCERS "/" ADDRESS "/backends/%u", event.balancer + 1,
+    snprintf(path, sizeof path, BALANCERS "/" ADDRESS "/backends/%u", event.balancer,
              event.backend);
     snprintf(body, sizeof body, "{\"target_address\": \"10.10.30.%u\", \"ttl\": %u}",
              event.backend + 2, t->services->ttl_s);
@@ -176,7 +176,7 @@ static void *run_looks(void *data)
     struct services_thread *t = data;
     char path[PATH_SIZE];
 
-    snprintf(path, sizeof path, BALANCERS "/" ADDRESS, t->number + 1);
+    snprintf(path, sizeof path, BALANCERS "/" ADDRESS, t->number);
     do {
         struct lease_event look = {
             .type = LEASE_LOOK, .sent_us = nodes_now_us(), .balancer = t->number};
@@ -265,11 +265,11 @@ static int make_balancers(const struct services *services)
         char path[PATH_SIZE];
         char body[128];
 
-        snprintf(path, sizeof path, BALANCERS "/" ADDRESS, i + 1);
+        snprintf(path, sizeof path, BALANCERS "/" ADDRESS, i);
         snprintf(body, sizeof body,
                  "{\"listen_address\": \"" ADDRESS "\","
                  "\"ports\": [{\"protocol\": \"tcp\", \"listen_port\": \"80\"}]}",
-                 i + 1);
+                 i);
         rv = prepare_call(services, "DELETE", path, NULL, 404);
         rv = rv != 0 ? rv : prepare_call(services, "POST", BALANCERS, body, 0);
     }
