@@ -2,6 +2,7 @@
 import contextlib
 import json
 import signal
+import subprocess
 import time
 
 import pytest
@@ -68,6 +69,11 @@ def test_an_abandoned_backend_expires_with_a_reason(cluster, member, lb):
     with member.send("GET", f"/2.0/watch?since={since}&kind=load-balancer") as response:
         line = next(line for line in map(json.loads, response) if line["type"] == "update")
     equal((line["reason"], line["record"]), (reason, lb.record()))
+    with subprocess.Popen([CURRENT.lbctl, "--socket", member.socket, "watch", "--since", str(since),
+                           "--kind", "load-balancer"], stdout=subprocess.PIPE, text=True) as lbctl:
+        printed = lbctl.stdout.readline()
+        lbctl.terminate()
+    assert printed.endswith(f" ({reason})\n"), printed
     item = next(item for item in get(member, "/2.0/history")["items"]
                 if item["revision"] == since + 1)
     equal((item["by"], item["name"], item["reason"]), ("daemon", lb.address, reason))
