@@ -548,7 +548,10 @@ void reach_update(struct reach *reach, const struct reach_facts *facts, struct f
          * offline targets. So let a single passed probe bring such a target online. */
         health_recheck_offline(facts->health);
     }
-    (facts->is_held ? judge_holder : judge_other)(reach, facts, &summary, &finding);
+    /* The former holder's last report would make the next one unfit before it has probed. */
+    if (facts->is_held || !facts->is_arriving) {
+        (facts->is_held ? judge_holder : judge_other)(reach, facts, &summary, &finding);
+    }
     if (!needs_standby_probe(reach, facts, &summary)) {
         stop_standby_probe(reach);
     }

@@ -46,6 +46,7 @@ struct reach_facts {
     const struct plan *plan;
     const char *parent;
     bool is_held;
+    bool is_arriving;  /* The store names this node, which still waits for the flows. */
     bool is_confirmed; /* The store confirms that RECORD is up to date. */
     bool stands_in;    /* This node serves the address in place of its holder. Implies IS_HELD. */
     bool has_requested_handover;

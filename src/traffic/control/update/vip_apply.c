@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "traffic/control/bgp/advertisement.h"
+#include "traffic/control/copies/copies.h"
 #include "traffic/control/failover/vip_failover.h"
 #include "traffic/control/floating/floats.h"
 #include "traffic/control/floating/vip_subnets.h"
@@ -74,6 +75,7 @@ static void update_reach(struct vip *vip, const struct vip_facts *facts)
         .plan = vip->plan,
         .parent = facts->has_interface ? facts->route->parent : "",
         .is_held = is_checked_here(vip, facts),
+        .is_arriving = vip->is_assigned && copies_are_taking(vip),
         .is_confirmed = link_is_confirmed(vips->link),
         .stands_in = vip_stands_in(vip),
         .has_requested_handover = vip->failover->handover.state == HANDOVER_REQUESTED,

@@ -190,6 +190,19 @@ static void a_new_holder_is_not_judged_by_the_stored_health(void **state)
         queue_object(world.subscribers.next, struct probe_subscriber, link)->rechecks_status);
 }
 
+/* The leader would move the address on, although this node hasn't probed the second port yet. */
+static void nor_is_one_that_waits_for_its_flows(void **state)
+{
+    (void)state;
+    store(DOWN, "");
+    after(0);
+    probe("", "");
+    assert_int_equal(after(0), NONE);
+    facts.is_arriving = true;
+    store(DOWN, DOWN);
+    assert_int_equal(after(0), NONE);
+}
+
 static void another_node_is_fit_if_it_serves_more_ports_and_no_fewer(void **state)
 {
     (void)state;
@@ -487,6 +500,7 @@ int main(void)
         TEST(the_holder_gives_the_others_time_to_judge),
         TEST(a_slow_target_of_another_port_keeps_no_holder_fit),
         TEST(a_new_holder_is_not_judged_by_the_stored_health),
+        TEST(nor_is_one_that_waits_for_its_flows),
         TEST(another_node_is_fit_if_it_serves_more_ports_and_no_fewer),
         TEST(a_missing_way_back_moves_nothing),
         TEST(a_ban_that_spreads_to_the_node_moves_nothing),
