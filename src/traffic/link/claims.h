@@ -114,7 +114,8 @@ void claims_confirm(struct claims *claims, uint64_t until_us, uint64_t now_us);
 void claims_verify_again(struct claims *claims, uint64_t now_us);
 
 /* True: the node should answer FRAME, which is a request, a probe or a ping for the address of
- * CLAIM. The caller sends the answer, and then calls claims_answered(). */
+ * CLAIM. The caller sends the answer, and then calls claims_answered(). It also calls that for a
+ * FRAME_BLOCKED, which may follow an answer of the kernel. */
 bool claims_may_answer(const struct claims *claims, const struct claim *claim,
                        const struct frame *frame, uint64_t now_us);
 void claims_answered(struct claims *claims, struct claim *claim, const struct frame *frame,

@@ -263,6 +263,10 @@ bool holdings_hear(struct holdings *holdings, const struct received_frame *recei
     } else if (frame->kind == FRAME_REQUEST || frame->kind == FRAME_PING ||
                frame->kind == FRAME_PROBE) {
         answer(holdings, held, frame, sender, now_us);
+    } else if (frame->kind == FRAME_BLOCKED) {
+        /* The kernel answers probes for a floating address, so the next holder may take this node
+         * for a foreign machine. A challenge tells it otherwise. */
+        claims_answered(claims_of(holdings, held), &held->claim, frame, now_us);
     }
     return true;
 }

@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "test/unit/traffic/wire_fixture.h"
 #include "traffic/link/conflicts.h"
+#include "traffic/link/holdings.h"
 #include "traffic/link/pace.h"
 
 #include <net/if.h>
@@ -390,6 +391,50 @@ static void many_new_addresses_dont_hide_the_return_of_an_expected_machine(void 
     probe_many_beside_requests_on("eth0", EXPECTS_A_MACHINE, 300);
 }
 
+static bool count_challenge(void *data, const struct interface *interface,
+                            const struct frame *frame, bool is_paced)
+{
+    (void)interface;
+    (void)is_paced;
+    *(unsigned *)data += frame->kind == FRAME_CHALLENGE;
+    return true;
+}
+
+static void ignore_announcement(void *data, const struct ip *address)
+{
+    (void)data;
+    (void)address;
+}
+
+/* The next holder has heard only the former one's kernel, which answers for a floating address. */
+static void a_holder_without_a_leader_challenges_a_node_that_it_blocks(void **state)
+{
+    const struct ip address = wire_ip(IPV4);
+    const struct received_frame blocked = {
+        .frame = {.kind = FRAME_BLOCKED, .address = address, .is_private = true},
+        .interface = (int)if_nametoindex("eth0")};
+    unsigned n = 0;
+    struct holdings holdings = {.outlet = {.data = &n, .send = count_challenge},
+                                .segments = &segments,
+                                .on_announcing = ignore_announcement};
+
+    (void)state;
+    holdings_init(&holdings);
+    holdings_add(&holdings, interfaces, &address, "", (struct claim_terms){0}, now_us);
+    for (; now_us < 50 * TURN_US; now_us += TURN_US) {
+        holdings_run(&holdings, now_us);
+    }
+    n = 0;
+    assert_true(holdings_hear(&holdings, &blocked, SENDER_REACHED, now_us));
+    assert_int_equal(n, 1);
+
+    now_us += 50 * TURN_US;
+    holdings_confirm(&holdings, CLOCK_NEVER_US, now_us);
+    assert_true(holdings_hear(&holdings, &blocked, SENDER_REACHED, now_us));
+    assert_int_equal(n, 1);
+    holdings_close(&holdings);
+}
+
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 
 int main(void)
@@ -401,6 +446,7 @@ int main(void)
         TEST(a_silent_host_keeps_its_address_for_4_s),
         TEST(an_address_that_a_node_releases_is_free_before_arp_gives_up),
         TEST(one_answer_of_the_former_holder_hardly_delays_a_move),
+        TEST(a_holder_without_a_leader_challenges_a_node_that_it_blocks),
         TEST(addresses_that_awaited_the_link_dont_await_the_pace),
         TEST(conflicts_end_although_the_pace_is_used_up),
         TEST(many_new_addresses_dont_make_the_link_seem_silent),
