@@ -49,7 +49,7 @@ struct link_options {
     void (*on_reunion)(void *data);
 
     /* Called for each private frame of another daemon. May be NULL. */
-    void (*on_member)(void *data, uint64_t member_id);
+    void (*on_member)(void *data, uint64_t member_id, int interface);
 
     /* Called just before ADDRESS is announced. The callback may call no link function. */
     void (*on_announcing)(void *data, const struct ip *address);

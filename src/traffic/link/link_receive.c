@@ -84,7 +84,7 @@ static void handle_frame(struct link *link, struct received_frame *received, uin
             excuse(link, interface, frame);
         }
         if (frame->is_private && link->options.on_member != NULL) {
-            link->options.on_member(link->options.data, frame->speaker.member_id);
+            link->options.on_member(link->options.data, frame->speaker.member_id, interface->index);
         }
         sender = identify(link, received);
     }

@@ -76,6 +76,7 @@ bool copies_advance(struct copies *copies);
 
 struct copies_facts {
     const struct catalog_record *record;
+    const char *parent; /* Of the record's route, or "". */
     uint64_t successor; /* The machine that has replaced the holder, or 0. */
     bool is_mine;       /* This node is the holder and hasn't yielded the address, or stands in. */
     bool gives_way;     /* The record is staged, and leaves the address to another program. */
@@ -107,8 +108,8 @@ void copies_note_rival(struct vip *vip, uint64_t peer_id);
 /* Call it when another node may have had this node's addresses for a while. */
 void copies_note_doubt(struct vips *vips);
 
-/* Call it when the daemon of the member with ID is heard on a link. */
-void copies_note_member(struct vips *vips, uint64_t id);
+/* Call it when the daemon of the member with ID is heard on INTERFACE. */
+void copies_note_member(struct vips *vips, uint64_t id, int interface);
 
 /* -- For the exchange with other members (sync_peers.h) ----------------------- */
 

@@ -279,6 +279,11 @@ static void restart_drains(const struct vip *vip)
     }
 }
 
+static uint64_t bit_of(int interface)
+{
+    return UINT64_C(1) << interface % 64;
+}
+
 /* Asks the former holder of VIP for its last flows, if it lives. Returns it if the node should wait
  * for them. That is so at a planned move, in which the former holder gives the address up by
  * itself. Otherwise it does so only when this node announces the address. */
@@ -301,8 +306,16 @@ static struct peer_copies *ask_former_holder(const struct vip *vip,
     /* The pings may be rarer than that limit, and begin anew after a short loss of the carrier. */
     is_silent &=
         !is_planned || former->has_failed || now_us - former->answered_us > ANSWERING_MS * MS;
-    if (is_silent || former->settled_revision == EXCHANGE_FINAL) {
-        former->was_replaced = former->settled_revision != EXCHANGE_FINAL;
+    if (former->settled_revision == EXCHANGE_FINAL) {
+        former->replaced_on = 0;
+        return NULL;
+    }
+    /* The holder may be heard on another link while it serves beyond a split of this one. */
+    if (is_silent) {
+        const struct interface *place =
+            link_find_place(vip->vips->link, &vip->address, facts->parent);
+
+        former->replaced_on |= place == NULL ? UINT64_MAX : bit_of(place->index);
         return NULL;
     }
     peer_copies_await(
@@ -340,7 +353,9 @@ static void begin_taking(struct vip *vip, const struct copies_facts *facts)
     const bool restores = restore_own_flows(vip);
 
     lasting_flows_recheck(vip->vips->copies->lasting, &vip->address);
-    if (vip->copies->probe_us != 0) {
+    /* A node without a carrier has kept its flows, and has heard no claim of the other holder. */
+    if (vip->copies->probe_us != 0 ||
+        (vip->copies->state == COPIES_RELEASED && vip->copies->source != NULL)) {
         plan_probes(vip);
     }
     enter(vip, COPIES_SERVING);
@@ -667,23 +682,28 @@ bool copies_follow(struct vip *vip, const struct copies_facts *facts)
     return own->state == COPIES_TAKING && !vip->is_bgp && !vip->is_held && !facts->attracts;
 }
 
+/* A rival that has just sent its last flows is exiting. It would give no further answer, and the
+ * patient rules would drop the answers to its resets. */
 static void await_rival(struct peer_copies *rival)
 {
     const uint64_t now_us = clock_monotonic_us();
 
+    if (rival->settled_revision == EXCHANGE_FINAL && now_us < rival->answered_us + ASKING_MS * MS) {
+        return;
+    }
     peer_copies_hurry(rival, false);
     peer_copies_await(rival, (struct awaited_answer){.asked_us = now_us + YIELD_MS * MS,
                                                      .until_us = now_us + LATE_FLOWS_MS * MS});
 }
 
-void copies_note_member(struct vips *vips, uint64_t id)
+void copies_note_member(struct vips *vips, uint64_t id, int interface)
 {
     if (vips->copies == NULL) {
         return;
     }
     QUEUE_FOR_EACH(struct peer_copies, peer, &vips->copies->peers.all, link) {
-        if (peer->was_replaced && peer->member_id == id) {
-            peer->was_replaced = false;
+        if ((peer->replaced_on & bit_of(interface)) != 0 && peer->member_id == id) {
+            peer->replaced_on &= ~bit_of(interface);
             await_rival(peer);
         }
     }

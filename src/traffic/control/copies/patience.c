@@ -25,7 +25,8 @@ static void renew(struct copies *copies, uint32_t priority, uint64_t *due_us, ui
     static const struct ip loopback = {4, {127, 0, 0, 1}};
 
     if (now_us >= *due_us) {
-        *due_us = now_us + RENEWAL_US;
+        /* The first commit replaces the rules, and the new ones haven't been told. */
+        *due_us = copies->vips->rules->has_committed ? now_us + RENEWAL_US : 0;
         lasting_flows_hold_resets(copies->lasting, HELD_RESETS_MS);
         patience_tell(copies, &loopback, priority);
     }

@@ -35,9 +35,9 @@ struct peer_copies {
      * owner empties it. Without memory, some are missing. */
     struct buffer vanished;
 
-    /* Set by the owner: this node has taken an address from it while it was silent, so it may have
-     * gone on serving clients. Cleared when it is heard again. */
-    bool was_replaced;
+    /* Set by the owner: a bit for each interface on which this node has taken an address from it
+     * while it was silent, so it may have gone on serving clients. Cleared when it is heard there. */
+    uint64_t replaced_on;
 
     /* Set by the owner, for a shutdown of this node. */
     uint64_t question_us; /* When its last question came. */

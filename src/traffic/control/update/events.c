@@ -281,9 +281,9 @@ static void on_usage(void *data, const struct frame *frame)
     }
 }
 
-static void on_member(void *data, uint64_t member_id)
+static void on_member(void *data, uint64_t member_id, int interface)
 {
-    copies_note_member(data, member_id);
+    copies_note_member(data, member_id, interface);
 }
 
 static void on_silence(void *data)

@@ -123,6 +123,7 @@ static bool update_copies(struct vip *vip, const struct vip_facts *facts)
 {
     const struct copies_facts known = {
         .record = facts->record,
+        .parent = facts->route != NULL ? facts->route->parent : "",
         .successor = vip->failover->successor,
         .is_mine = facts->is_mine,
         .gives_way = vip_facts_give_way(vip, facts),

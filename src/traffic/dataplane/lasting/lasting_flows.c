@@ -205,6 +205,7 @@ static void take_insertion(struct lasting_flows *flows, const struct flow_operat
     const struct following following = get_following(flows, &flow->address);
     const struct flow_record record = flow_record_of(flow);
     const bool is_tcp = flow->protocol == IPPROTO_TCP;
+    struct flow inserted = *flow;
     struct lasting *lasting;
 
     if (insertion->result != FLOW_DONE) {
@@ -227,7 +228,10 @@ static void take_insertion(struct lasting_flows *flows, const struct flow_operat
         }
         return;
     }
-    lasting = put(flows, flow, following);
+    /* The kernel has even a half-open copy as established. Published as half-open, it wouldn't
+     * replace the outdated flow of the node that has seen only the SYN. */
+    inserted.tcp_state = is_tcp ? MAX(flow->tcp_state, TCP_CONNTRACK_ESTABLISHED) : 0;
+    lasting = put(flows, &inserted, following);
     if (lasting != NULL) {
         flows->counts.n_carried += lasting->inserted_s == 0;
         lasting->inserted_s = get_now_s(flows);

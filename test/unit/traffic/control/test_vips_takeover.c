@@ -2,13 +2,17 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "test/unit/traffic/vips_fixture.h"
-#include "traffic/control/copies/copies.h"
+#include "traffic/control/copies/copies_private.h"
 #include "traffic/control/update/controller.h"
 #include "traffic/control/vip/report_lists.h"
 #include "traffic/control/update/vip_update.h"
 #include "traffic/control/failover/vip_failover.h"
 #include "traffic/control/session/reports.h"
+#include "traffic/dataplane/flows/flow_hints.h"
+#include "traffic/dataplane/lasting/lasting_private.h"
+#include "traffic/net/socket_marks.h"
 
+#include <linux/netfilter/nf_conntrack_tcp.h>
 #include <string.h>
 
 static void test_a_new_address_is_translated_only_when_it_is_free(void **state)
@@ -685,6 +689,150 @@ static void test_a_fault_for_one_such_address_keeps_its_group_waiting(void **sta
     assert_int_equal(confirm_after(1), 0);
 }
 
+/* -- The flows of an address that is taken ------------------------------------ */
+
+static struct copies *all_copies;
+static unsigned n_patient; /* How often the rules were told to wait for flows. */
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+// clang-format off
+bool flow_reader_submit(struct flow_reader *reader, struct flow_reader_request *request, uint64_t delay_ms, uint64_t limit_ms) { return true; }
+void flow_reader_observe(struct flow_reader *reader, void (*on_deleted)(void *data, const struct flow *flow, bool was_reset), void *data) {}
+int flow_hints_open(struct flow_hints **ret_hints, struct error *error) { *ret_hints = NULL; return ERROR_NONE; }
+void flow_hints_close(struct flow_hints *hints) {}
+int flow_hints_read(struct flow_hints *hints, bool includes_young, struct buffer *keys, bool *ret_is_complete, struct error *error) { return ERROR_NONE; }
+int socket_marks_send(const struct ip *address, uint32_t priority, struct error *error) { n_patient += priority == RULESET_PATIENCE; return ERROR_NONE; }
+// clang-format on
+#pragma GCC diagnostic pop
+
+static int set_up_copies(void **state)
+{
+    static struct timeouts timeouts;
+    struct error error;
+
+    assert_int_equal(set_up(state), 0);
+    vips.loop = uv_default_loop();
+    n_patient = 0;
+    timeouts_read_host(&timeouts);
+    return copies_open(&vips, NULL, NULL, &timeouts, &all_copies, &error);
+}
+
+static int tear_down_copies(void **state)
+{
+    tear_down(state);
+    copies_free(all_copies);
+    return 0;
+}
+
+static struct vip *get_vip(void)
+{
+    const struct ip address = world_ip(VIP);
+
+    return vips_find(&vips, &address);
+}
+
+static bool awaits_member_2(void)
+{
+    return peer_copies_are_awaited(copies_get_peer(all_copies, 2), clock_monotonic_us());
+}
+
+static void test_the_first_rules_are_told_at_once_to_wait_for_flows(void **state)
+{
+    (void)state;
+    controller_set_member(&vips, 1);
+    network("lan", LAN);
+    put("load-balancer", PLAIN);
+    put("holder", MINE);
+    deliver(NULL);
+    copies_note_rival(get_vip(), 2);
+    copies_advance(all_copies);
+    finish_commit(NULL, NULL);
+    n_patient = 0;
+    copies_advance(all_copies);
+    copies_advance(all_copies);
+    assert_int_equal(n_patient, 1);
+}
+
+static void test_no_flows_are_awaited_from_a_rival_that_has_sent_its_last(void **state)
+{
+    struct peer_copies *rival;
+
+    (void)state;
+    start_as(MINE, PLAIN);
+    rival = copies_get_peer(all_copies, 2);
+    rival->settled_revision = EXCHANGE_FINAL;
+    rival->answered_us = clock_monotonic_us();
+    copies_note_rival(get_vip(), 2);
+    assert_false(awaits_member_2());
+
+    rival->answered_us -= 10000000; /* It may have booted since. */
+    copies_note_rival(get_vip(), 2);
+    assert_true(awaits_member_2());
+}
+
+static void
+test_a_silent_holder_is_awaited_when_it_is_heard_on_the_link_of_its_address(void **state)
+{
+    (void)state;
+    start_as(THEIRS, PLAIN);
+    put("holder", MINE);
+    deliver(NULL);
+    world.link.on_member(&vips, 2, 5);
+    assert_false(awaits_member_2());
+    world.link.on_member(&vips, 2, 0);
+    assert_true(awaits_member_2());
+}
+
+/* Without a carrier, the node has heard no claim, and so has kept its flows. */
+static void test_flows_are_probed_if_their_address_returns_before_any_claim(void **state)
+{
+    (void)state;
+    start_as(MINE, PLAIN);
+    put("holder", THEIRS);
+    deliver(NULL);
+    finish_commit(NULL, NULL);
+    copies_advance(all_copies);
+    all_copies->lasting->done_flush = all_copies->lasting->last_flush;
+    copies_advance(all_copies);
+    assert_int_equal(get_vip()->copies->state, COPIES_RELEASED);
+    put("holder", MINE);
+    deliver(NULL);
+    assert_int_not_equal(get_vip()->copies->probe_us, 0);
+}
+
+static void test_a_half_open_copy_is_published_as_the_kernel_has_it(void **state)
+{
+    const struct flow_operation insertion = {.flow = {.protocol = IPPROTO_TCP,
+                                                      .client = world_ip("198.51.100.1"),
+                                                      .client_port = 40000,
+                                                      .address = world_ip(VIP),
+                                                      .port = 80,
+                                                      .is_translated = true,
+                                                      .target = world_ip("10.0.0.1"),
+                                                      .target_port = 8080,
+                                                      .source = world_ip(VIP),
+                                                      .source_port = 40000,
+                                                      .is_open = true,
+                                                      .is_opening = true,
+                                                      .left_s = 100,
+                                                      .tcp_state = TCP_CONNTRACK_SYN_SENT},
+                                             .action = FLOW_INSERT,
+                                             .result = FLOW_DONE};
+    const struct flow_key key = flow_key_of(&insertion.flow);
+    const struct lasting *lasting;
+
+    (void)state;
+    start_as(MINE, PLAIN);
+    buffer_append(&all_copies->lasting->results, &insertion, sizeof insertion);
+    copies_advance(all_copies);
+    lasting = lasting_table_find(lasting_flows_get_table(all_copies->lasting), &key);
+    assert_non_null(lasting);
+    assert_int_equal(lasting->entry.record.tcp_state, TCP_CONNTRACK_ESTABLISHED);
+}
+
+#define COPIES_TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up_copies, tear_down_copies)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -717,6 +865,11 @@ int main(void)
         TEST(test_such_an_address_is_pinged_apart_from_the_others_on_its_link),
         TEST(test_a_node_with_a_fault_first_waits_for_the_successors_id),
         TEST(test_a_fault_for_one_such_address_keeps_its_group_waiting),
+        COPIES_TEST(test_the_first_rules_are_told_at_once_to_wait_for_flows),
+        COPIES_TEST(test_no_flows_are_awaited_from_a_rival_that_has_sent_its_last),
+        COPIES_TEST(test_a_silent_holder_is_awaited_when_it_is_heard_on_the_link_of_its_address),
+        COPIES_TEST(test_flows_are_probed_if_their_address_returns_before_any_claim),
+        COPIES_TEST(test_a_half_open_copy_is_published_as_the_kernel_has_it),
     };
 
     log_configure(LOG_LEVEL_ERROR, LOG_TARGET_STDERR, LOG_FORMAT_TEXT);
