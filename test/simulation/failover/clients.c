@@ -185,6 +185,7 @@ static void rest(struct connection *connection, enum side side)
 
     end->state = END_OPEN;
     end->n_tries = 0;
+    connection->is_accepted |= side == SIDE_BACKEND;
     schedule(end,
              MIN(talk_ms, side == connection->closer ? MAX(connection->closes_ms, world.now_ms + 1)
                                                      : NEVER));
@@ -307,6 +308,7 @@ static void open_connection(const struct address *address)
 
     *connection = (struct connection){.port = (uint16_t)(PORT_FIRST + n_connections++),
                                       .address = address,
+                                      .began_ms = world.now_ms,
                                       .intact_ms = world.now_ms};
     connection->closes_ms = world.now_ms + clients_random_below(lifetime_ms);
     connection->closer = is_likely(70) ? SIDE_CLIENT : SIDE_BACKEND;

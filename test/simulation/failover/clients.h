@@ -37,9 +37,11 @@ struct connection {
     const struct address *address;
     struct end ends[N_SIDES];
     const struct node *source; /* The backend sees this node's address. NULL: the listen address. */
+    uint64_t began_ms;         /* When the client has sent its first SYN. */
     uint64_t opened_ms;        /* When the client has got the SYN-ACK. 0: not yet. */
     uint64_t closes_ms;
     enum side closer;
+    bool is_accepted;     /* The backend has seen the end of the handshake. */
     bool is_ending;       /* An end has sent a FIN, or got a reset. */
     bool was_unreachable; /* The link has lost a packet that may have told an end of a close. */
     bool is_abandoned;    /* Its ends are silent, and no rule applies to it. */
@@ -48,7 +50,11 @@ struct connection {
     uint64_t intact_ms;  /* When the node that answers last had its flow. */
     unsigned copied_by;  /* The daemon has had the time and the contact to copy its flow. */
     unsigned dropped_by; /* It had a copy, until another node answered without the flow. */
-    unsigned known_by; /* The kernel has had its flow while the daemon ran, and that still runs. */
+    unsigned known_by;  /* The kernel has had its flow while the daemon ran, and that still runs. */
+    unsigned served_by; /* The same, while the node answered for the address or passed a packet. */
+    bool was_sent;      /* An answer about flows has had it, even if that was lost. */
+    const char *loss_limit;    /* A limit of the manual by which it may be lost, or NULL. */
+    const char *hanging_limit; /* One by which an end or a flow may stay, or NULL. */
 };
 
 /* The connections that have an end, and aren't abandoned. */

@@ -134,6 +134,13 @@ bool conntrack_carries(const struct node *node, const struct connection *connect
            entry->source == connection->source;
 }
 
+bool conntrack_has_only_syn(const struct node *node, const struct connection *connection)
+{
+    const struct entry *entry = find(node, connection);
+
+    return entry != NULL && entry->state == TCP_CONNTRACK_SYN_SENT;
+}
+
 void conntrack_visit_established(const struct node *node,
                                  void (*visit)(const struct node *node,
                                                struct connection *connection, uint64_t used_ms))
@@ -234,6 +241,7 @@ static void forward(const struct node *node, struct entry *entry, enum side side
         return;
     }
     note_known(node, entry);
+    entry->connection->served_by |= entry->connection->known_by & 1U << node->index;
     entry->used_ms = world.now_ms;
     entry->expires_ms =
         world.now_ms + UINT64_C(1000) * (entry->state == TCP_CONNTRACK_ESTABLISHED ? ESTABLISHED_S

@@ -23,6 +23,9 @@ void conntrack_receive(const struct node *node, struct connection *connection, e
 /* True: NODE has an open flow that would carry CONNECTION. */
 bool conntrack_carries(const struct node *node, const struct connection *connection);
 
+/* True: NODE has a flow that has seen only the SYN of CONNECTION, and so drops its other segments. */
+bool conntrack_has_only_syn(const struct node *node, const struct connection *connection);
+
 /* Calls VISIT for each flow of NODE that would last for days. USED_MS is the time of its last packet, or
  * of its insertion. */
 void conntrack_visit_established(const struct node *node,

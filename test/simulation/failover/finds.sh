@@ -29,6 +29,6 @@ expect unread-self-test "clean status" 2 --no-connections
 expect standby-outage "false outage" 35 --no-connections
 expect hasty-takeover "lost connection" 82
 expect unread-adoption "stale flow" 71
-expect unprobed-contest "hanging connection" 904
+expect unprobed-contest "hanging connection" 906
 expect doubting-stand-in "split group" 14 --tied
 expect lasting-diversion "worse off" 1 --half-dead

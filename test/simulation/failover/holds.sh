@@ -59,9 +59,9 @@ for seed in $rare; do
     report=$("$simulate" --no-connections --seed "$seed") || fail "$report"
 done
 
-# The same for the copies.
+# The same for runs with connections.
 for seed in 502 795 904 906 1598 2152 2202 2204 2522 3305 3323 4287 4315 4329 4891 5001 6926 7129 \
-    8178 9803 10142; do
+    8178 9803 10142 17423 17818 36845 51489 54529 74751 94584; do
     report=$("$simulate" --seed "$seed") || fail "$report"
 done
 

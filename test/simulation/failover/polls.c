@@ -4,6 +4,7 @@
 #include "test/simulation/failover/clients.h"
 #include "test/simulation/failover/store.h"
 #include "traffic/control/copies/copies.h"
+#include "traffic/control/copies/exchange.h"
 #include "traffic/control/vip/vips.h"
 
 #include <sys/param.h>
@@ -22,6 +23,7 @@ struct poll {
     uint64_t idle_due_ms;
     unsigned repeat_ms;
     json_t *answer;
+    bool is_lost; /* Its answer is. The asker sends no other request before the deadline. */
 };
 
 static struct poller {
@@ -64,7 +66,8 @@ bool polls_have_contact(const struct node *asker, const struct node *partner)
 
     return process_is_awake(&asker->lbtrafficd) && process_is_awake(&partner->lbtrafficd) &&
            store_calls(asker, partner) && !member->loses_answers && !member->is_slow &&
-           !replicas.members[partner->index].is_slow && get_lost_percent() == 0;
+           !replicas.members[partner->index].is_slow && get_lost_percent() == 0 &&
+           !pollers[asker->index].polls[partner->index].is_lost;
 }
 
 static void wake(struct wakeup *wakeup)
@@ -77,9 +80,24 @@ static void on_answer(struct wakeup *wakeup)
     struct poll *poll = (struct poll *)wakeup;
 
     poll->idle_due_ms = world.now_ms + IDLE_MS;
+    poll->is_lost = false;
     copies_take_answer(own()->vips->copies, (uint64_t)poll->partner->id, poll->answer);
     json_decref(poll->answer);
     poll->answer = NULL;
+}
+
+static void note_sent(const json_t *answer)
+{
+    struct exchange_answer read;
+    const struct flow_record *records;
+    struct error error;
+
+    must(exchange_read_answer(json_object_get(answer, "copies"), &read, &error), &error);
+    records = (const void *)read.records.data;
+    for (size_t i = 0; i < read.records.size / sizeof *records; i++) {
+        clients_find(records[i].key.client_port)->was_sent = true;
+    }
+    buffer_close(&read.records);
 }
 
 static json_t *get_answer(const struct poll *poll)
@@ -102,6 +120,7 @@ static json_t *get_answer(const struct poll *poll)
     }
     answer = json_loadb(text.data, text.size, 0, NULL);
     buffer_close(&text);
+    note_sent(answer);
     return answer;
 }
 
@@ -134,6 +153,7 @@ static void on_request(struct wakeup *wakeup)
         wakeup_set(wakeup, THAW_MS, on_request);
     } else if (replicas.members[node->index].loses_answers) {
         json_decref(get_answer(poll));
+        poll->is_lost = true;
         wakeup_set(wakeup, left_ms, on_answer);
     } else {
         const bool is_slow =

@@ -133,6 +133,10 @@ const char *refusals_find(const struct node *node, const struct address *address
         if (holder != NULL && watch_revision(holder) == 0 && kernel_serves(holder, address)) {
             return "refusal: no leader, and the holder has no records";
         }
+        if (holder != NULL && lbtrafficd_answers_for(holder, address) &&
+            store_is_answered(holder) && watch_revision(holder) > 0) {
+            return "refusal: only the holder has a leader";
+        }
         if (holder != NULL && facts_has_dead_port(address)) {
             return "refusal: no leader, and a port is down at each node";
         }

@@ -4,12 +4,15 @@
 #include "rules/traffic/traffic_body.h"
 #include "test/simulation/failover/backends.h"
 #include "test/simulation/failover/conntrack.h"
+#include "test/simulation/failover/daemon.h"
 #include "test/simulation/failover/facts.h"
 #include "test/simulation/failover/kernel.h"
 #include "test/simulation/failover/leader.h"
 #include "test/simulation/failover/polls.h"
 #include "test/simulation/failover/rules.h"
 #include "test/simulation/failover/watch.h"
+#include "traffic/control/vip/vips.h"
+#include "traffic/dataplane/flows/flow_hints.h"
 
 #include <assert.h>
 #include <string.h>
@@ -21,6 +24,9 @@
 #define COPIED_MS    (2000 - CHECK_MS) /* An older connection has its copies. */
 #define CONTACT_MS   4000  /* TCP may take so long to repeat a request from before a repair. */
 #define AFTERMATH_MS 15000 /* A fault still counts for this time after its end. */
+#define LEFT_MS      7500  /* A former holder keeps its flows so long after a claim, */
+#define KEPT_MS      13000 /* and so long if no node claims the address. */
+#define PROBED_MS    11000 /* After a move, both ends of a silent connection have had a probe. */
 
 /* From these times on, a rule must hold. */
 #define TOLD_MS   20000
@@ -38,6 +44,8 @@ static struct judge {
     uint64_t contact_ms[NODES_MAX]
                        [NODES_MAX]; /* When the first last had no contact with the second, */
     uint64_t silence_ms[NODES_MAX][NODES_MAX]; /* and when it last might have had an answer. */
+    uint64_t apart_ms[LINKS_MAX][NODES_MAX]
+                     [NODES_MAX]; /* When frames from the second to the first were last in doubt. */
 
     struct holding {
         const struct node *node; /* The only one that answers, or NULL. */
@@ -47,6 +55,15 @@ static struct judge {
         unsigned copiers;     /* A bit for each node that has had the time to copy its flows. */
         int64_t assigned_id;  /* The holder in the store, */
         uint64_t assigned_ms; /* since this time. */
+        uint64_t answered_ms; /* When some node last answered. */
+
+        unsigned answerers;   /* A bit for each node that answered in the last tick, */
+        unsigned late_takers; /* and for each of those that began during its shutdown. */
+
+        /* For each node. */
+        unsigned unheard[NODES_MAX];    /* The answerers that it must take for dead. */
+        uint64_t began_ms[NODES_MAX];   /* When it last began to answer. */
+        uint64_t refused_ms[NODES_MAX]; /* When it last couldn't have served the address. */
     } holdings[ADDRESSES_MAX];
 } judge;
 
@@ -73,9 +90,22 @@ void survival_end_fault(size_t number)
     judge.faults[number].end_ms = world.now_ms;
 }
 
+/* The next run of the daemon doesn't know that the flow's probe is due. */
+static void forget_probe(const struct node *node, struct connection *connection, uint64_t used_ms)
+{
+    const uint64_t began_ms = judge.holdings[connection->address->index].began_ms[node->index];
+
+    if (connection->is_ending && connection->intact_ms <= began_ms && used_ms <= began_ms &&
+        world.now_ms < began_ms + PROBED_MS) {
+        connection->hanging_limit = "connections: not probed, because the daemon has restarted";
+    }
+}
+
 void survival_note_exit(const struct node *node)
 {
+    conntrack_visit_established(node, forget_probe);
     QUEUE_FOR_EACH(struct connection, connection, &clients_watched, link) {
+        connection->served_by &= ~bit_of(node);
         connection->copied_by &= ~bit_of(node);
         connection->dropped_by &= ~bit_of(node);
         connection->known_by &= ~bit_of(node);
@@ -127,16 +157,41 @@ static bool can_move(const struct address *address)
 
 /* -- Connections ----------------------------------------------------------- */
 
-/* Returns a node that has had the flow of CONNECTION, and that NODE hears and could ask. NULL: none. */
+/* True: NODE must still take OTHER for dead, because no frame has come since their link failed. */
+static bool is_unheard(const struct node *node, const struct node *other,
+                       const struct address *address)
+{
+    const uint64_t heard_ms = wire_port(node, address->link)->heard_ms[other->index];
+
+    return heard_ms <= judge.apart_ms[address->link][node->index][other->index] &&
+           world.now_ms >= heard_ms + world_failover_ms(address->network);
+}
+
+/* True: CONNECTION is too young for a copy, and its address has gone from FORMER to a third node before
+ * it came to NODE. A next holder waits only for the flows of the last one. */
+static bool has_moved_twice(const struct connection *connection, const struct node *former,
+                            const struct node *node)
+{
+    const uint64_t *began_ms = judge.holdings[connection->address->index].began_ms;
+    bool has = false;
+
+    FOR_NODES(third) {
+        has |= third != node && began_ms[third->index] > began_ms[former->index];
+    }
+    return has && connection->intact_ms < connection->opened_ms + COPIED_MS;
+}
+
+/* Returns a node that has served CONNECTION, and that NODE hears and could ask. NULL: none. */
 static const struct node *find_informant(const struct connection *connection,
                                          const struct node *node)
 {
     const unsigned link = connection->address->link;
 
     FOR_NODES(other) {
-        if ((connection->known_by & bit_of(other)) != 0 &&
+        if ((connection->served_by & bit_of(other)) != 0 &&
             (other == node || (polls_have_contact(node, other) &&
-                               wire_connects(wire_port(node, link), wire_port(other, link))))) {
+                               wire_connects(wire_port(node, link), wire_port(other, link)) &&
+                               !is_unheard(node, other, connection->address)))) {
             return other;
         }
     }
@@ -165,6 +220,8 @@ void survival_judge_loss(const struct connection *connection, const struct node 
     TRACE("#%u to %s is lost at %s", connection->port, address->text, node->name);
     if (!can_move(address)) {
         world_count("connections: lost, because they can't move");
+    } else if (connection->loss_limit != NULL) {
+        world_count(connection->loss_limit);
     } else if (is_planned(connection) && !has_rebooted_alone(connection, node)) {
         world_fail("lost connection: a planned move of %s loses #%u at %s", address->text,
                    connection->port, node->name);
@@ -173,6 +230,9 @@ void survival_judge_loss(const struct connection *connection, const struct node 
                    address->text);
     } else if (count_faults(connection->intact_ms) > 1) {
         world_count("connections: lost in several faults");
+    } else if (informant != NULL && informant != node &&
+               has_moved_twice(connection, informant, node)) {
+        world_count("connections: lost in two quick moves");
     } else if (informant != NULL) {
         world_fail("lost connection: %s could have fetched #%u to %s from %s", node->name,
                    connection->port, address->text, informant->name);
@@ -207,9 +267,40 @@ static bool can_be_told(const struct connection *connection, enum side side)
     return can;
 }
 
+/* True: HOLDER has had no contact with a former holder of CONNECTION for as long as that has kept the
+ * flow. That one has sent the flow to some node, so HOLDER may have it, and the backend gets no reset. */
+static bool is_kept_from(const struct connection *connection, const struct node *holder)
+{
+    const unsigned knowers = connection->known_by | connection->copied_by | connection->dropped_by;
+    const uint64_t began_ms = judge.holdings[connection->address->index].began_ms[holder->index];
+    bool is_kept = false;
+
+    FOR_NODES(former) {
+        is_kept |= (connection->served_by & bit_of(former)) != 0 &&
+                   judge.contact_ms[holder->index][former->index] >= began_ms + LEFT_MS;
+    }
+    return is_kept && connection->was_sent && can_move(connection->address) &&
+           (knowers & bit_of(holder)) == 0;
+}
+
 /* Returns why no daemon has to tell the end at SIDE, or NULL. */
 static const char *excuse_hanging(const struct connection *connection, enum side side)
 {
+    const struct node *holder = judge.holdings[connection->address->index].node;
+
+    if (connection->hanging_limit != NULL) {
+        return connection->hanging_limit;
+    }
+    if (side == SIDE_BACKEND && is_kept_from(connection, holder)) {
+        return "connections: hanging at the backend, because the holder has had no copy";
+    }
+    if (!can_move(connection->address) && conntrack_has_only_syn(holder, connection)) {
+        return "connections: hanging, because the holder has seen only their SYN";
+    }
+    if (!connection->is_accepted && !conntrack_carries(holder, connection) &&
+        connection->opened_ms >= connection->began_ms + FLOW_HINTS_KEPT_MS) {
+        return "connections: hanging, because a slow handshake has met a move";
+    }
     if (connection->was_unreachable) {
         return "connections: hanging, because an end was unreachable";
     }
@@ -246,11 +337,31 @@ static void check_broken(struct connection *connection)
     }
 }
 
+/* True: a node has given the address up, and has kept the flow for a successor as long as it does. */
+static bool has_waited_in_vain(const struct connection *connection)
+{
+    const struct holding *holding = &judge.holdings[connection->address->index];
+    bool has = false;
+
+    if (world.now_ms < holding->answered_ms + KEPT_MS + world_extra_ms()) {
+        return false;
+    }
+    FOR_NODES(node) {
+        has |= (connection->served_by & bit_of(node)) != 0 && !conntrack_carries(node, connection);
+    }
+    return has;
+}
+
 static void check_connection(struct connection *connection)
 {
     const struct holding *holding = &judge.holdings[connection->address->index];
     struct end *ends = connection->ends;
 
+    connection->served_by |= connection->known_by & holding->answerers;
+    if (has_waited_in_vain(connection)) {
+        connection->loss_limit = connection->hanging_limit =
+            "connections: ended, because no node has taken the address in time";
+    }
     /* A holder that is back from a reboot tells the others that it has no flows. */
     if (holding->node == NULL && holding->last != NULL && holding->last->lbtrafficd.runs &&
         (connection->known_by & bit_of(holding->last)) == 0 &&
@@ -264,7 +375,7 @@ static void check_connection(struct connection *connection)
     if (ends[SIDE_CLIENT].state != END_CLOSED && ends[SIDE_BACKEND].state != END_CLOSED &&
         conntrack_carries(holding->node, connection)) {
         connection->intact_ms = world.now_ms;
-        connection->was_unreachable &= connection->is_ending;
+        connection->was_unreachable &= connection->is_ending || !connection->is_accepted;
         if (world.now_ms >= connection->opened_ms + COPIED_MS &&
             ends[SIDE_BACKEND].state == END_OPEN) {
             connection->copied_by |= holding->copiers;
@@ -284,6 +395,7 @@ static void check_flow(const struct node *node, struct connection *connection, u
 
     if (connection->is_abandoned || !queue_empty(&connection->link) ||
         holding->reached_ms == world.now_ms || connection->was_unreachable ||
+        connection->hanging_limit != NULL ||
         !facts_is_reached(node, connection->ends[SIDE_BACKEND].host) ||
         (count_faults(MIN(used_ms, connection->intact_ms)) > 1)) {
         return;
@@ -310,6 +422,77 @@ static void follow_contacts(void)
             }
         }
     }
+}
+
+/* NODE has kept the flow of a connection that has closed at a rival, of which it knows nothing. */
+static void miss_rival(const struct node *node, struct connection *connection, uint64_t used_ms)
+{
+    const struct address *address = connection->address;
+    const struct holding *holding = &judge.holdings[address->index];
+
+    (void)used_ms;
+    if (!connection->is_ending || (holding->answerers & bit_of(node)) == 0 ||
+        !facts_attracts(node, address) ||
+        wire_port(node, address->link)->contested_ms[address->index] >= holding->answered_ms) {
+        return;
+    }
+    FOR_NODES(rival) {
+        if ((holding->unheard[node->index] & bit_of(rival)) != 0 &&
+            !facts_attracts(rival, address)) {
+            connection->hanging_limit = "connections: closed at a rival that was never heard";
+        }
+    }
+}
+
+static void follow_frames(void)
+{
+    for (unsigned link = 0; link < world.n_links; link++) {
+        const bool is_bad = wires[link].late_percent + wires[link].lost_percent > 0;
+
+        FOR_NODES(node) {
+            FOR_NODES(other) {
+                if (is_bad || !wire_carries(wire_port(other, link), wire_port(node, link))) {
+                    judge.apart_ms[link][node->index][other->index] = world.now_ms;
+                }
+            }
+        }
+    }
+}
+
+/* A node may answer for less than CHECK_MS, so this runs in each tick. */
+static void follow_answerers(const struct address *address)
+{
+    struct holding *holding = &judge.holdings[address->index];
+    unsigned answerers = 0;
+
+    FOR_NODES(node) {
+        answerers |= facts_attracts(node, address) ? bit_of(node) : 0;
+    }
+    FOR_NODES(node) {
+        if ((answerers & holding->answerers & bit_of(node)) != 0 &&
+            (holding->answerers & ~answerers) != 0) {
+            conntrack_visit_established(node, miss_rival);
+        }
+        if ((answerers & ~holding->answerers & bit_of(node)) != 0) {
+            holding->began_ms[node->index] = world.now_ms;
+            holding->late_takers |= lbtrafficd_is_shutting_down(node) ? bit_of(node) : 0;
+        }
+        holding->unheard[node->index] = 0;
+        FOR_NODES(other) {
+            if ((answerers & bit_of(other)) != 0 && is_unheard(node, other, address)) {
+                holding->unheard[node->index] |= bit_of(other);
+            }
+        }
+    }
+    holding->answerers = answerers;
+    QUEUE_FOR_EACH(struct connection, connection, &clients_watched, link) {
+        if (connection->address == address && (connection->known_by & holding->late_takers) != 0) {
+            connection->loss_limit = connection->hanging_limit =
+                "connections: at a node that has taken the address during its shutdown";
+        }
+    }
+    holding->late_takers &= answerers;
+    holding->answered_ms = answerers != 0 ? world.now_ms : holding->answered_ms;
 }
 
 static bool has_had_contact(const struct node *node, const struct node *other, uint64_t for_ms)
@@ -380,9 +563,14 @@ static void check_warning(const struct node *node, const struct lease *lease)
     const struct node *silent = NULL;
 
     FOR_ADDRESSES(address) {
-        const struct holding *holding = &judge.holdings[address->index];
+        struct holding *holding = &judge.holdings[address->index];
         const struct node *holder = world_find_node(store_record(address)->holder.member_id);
+        const struct vip *vip = lbtrafficd_find_vip(node, address);
 
+        /* A node that couldn't take the address, as without a working link, needs no copies. */
+        if (vip != NULL && vip->refusal != NULL) {
+            holding->refused_ms[node->index] = world.now_ms;
+        }
         may_be_late |= world.now_ms < holding->assigned_ms + WARNED_MS;
         if (holder == NULL || address->is_floating || address->has_no_copies) {
             continue;
@@ -395,7 +583,7 @@ static void check_warning(const struct node *node, const struct lease *lease)
             may_be_late = true;
             if (world.now_ms >= judge.silence_ms[node->index][holder->index] + WARNED_MS &&
                 holder != node && store_is_answered(node) &&
-                !wire_port(node, address->link)->is_unplugged &&
+                world.now_ms >= holding->refused_ms[node->index] + WARNED_MS &&
                 watch_revision(node) == store_head()->revision) {
                 silent = holder;
             }
@@ -415,8 +603,17 @@ static void check_warning(const struct node *node, const struct lease *lease)
 
 bool survival_check(void)
 {
-    if (!world.has_connections || world.now_ms < judge.check_ms) {
-        return judge.holds || !world.has_connections;
+    if (!world.has_connections) {
+        return true;
+    }
+    follow_frames();
+    FOR_ADDRESSES(address) {
+        if (address->network != NETWORK_BGP && !address->is_floating) {
+            follow_answerers(address);
+        }
+    }
+    if (world.now_ms < judge.check_ms) {
+        return judge.holds;
     }
     judge.check_ms = world.now_ms + CHECK_MS;
     judge.holds = true;

@@ -126,6 +126,18 @@ static const char *excuse_dropped_port(const struct address *address, const stru
     return excuse;
 }
 
+/* True: NODE stands in for a holder that it hears, but that can't hear it and has no lbstated. The
+ * status takes that one for the node with the clients. */
+static bool is_behind_deaf_holder(const struct address *address, const struct node *node)
+{
+    const struct node *holder = world_find_node(store_record(address)->holder.member_id);
+
+    return holder != NULL && holder != node && lbtrafficd_answers_for(holder, address) &&
+           !store_calls(holder, holder) && !lbtrafficd_has_reached_gateway(holder, address) &&
+           wire_carries(wire_port(holder, address->link), wire_port(node, address->link)) &&
+           !wire_carries(wire_port(node, address->link), wire_port(holder, address->link));
+}
+
 /* Only the packets of clients would show that some are behind a gateway that NODE hasn't seen at work, or
  * that no rule routes its replies. */
 static const char *excuse_gateway(const struct address *address, const struct node *node)
@@ -139,6 +151,9 @@ static const char *excuse_gateway(const struct address *address, const struct no
     if (lbtrafficd_answers_for(node, address) && !lbtrafficd_has_reached_gateway(node, address) &&
         (lacks_route || !has_better_node)) {
         return "unseen failure: no gateway has answered the node since its start";
+    }
+    if (is_behind_deaf_holder(address, node)) {
+        return "unseen failure: the stand-in for a deaf holder has lost its gateway";
     }
     return lacks_route && !has_better_node ? "unseen failure: no node has a default route" : NULL;
 }
@@ -184,6 +199,17 @@ static bool is_out_of_sight(const struct node *node, unsigned link)
     return is_out;
 }
 
+/* True: NODE has missed the move of ADDRESS, and a split keeps it from the holder. So no lease says
+ * that it serves the address. */
+static bool serves_unknown_to_holder(const struct node *node, const struct address *address)
+{
+    const struct node *holder = world_find_node(store_record(address)->holder.member_id);
+
+    return holder != NULL && facts_has_missed_move(node, store_head(), address) &&
+           wire_is_split(address->link) &&
+           !wire_connects(wire_port(node, address->link), wire_port(holder, address->link));
+}
+
 static void try_link(struct outcome *outcome, const struct address *address)
 {
     const struct node *node = wire_router(address->link)->entries[address->index];
@@ -207,7 +233,8 @@ static void try_link(struct outcome *outcome, const struct address *address)
         wire_is_split(address->link) && is_out_of_sight(node, address->link);
     /* Leases don't say who hears the holder of a stranded address. */
     if (is_out_of_sight(node, address->link) ||
-        (store_record(address)->holder.is_stranded && !store_reaches_leader(node))) {
+        (!store_reaches_leader(node) &&
+         (store_record(address)->holder.is_stranded || serves_unknown_to_holder(node, address)))) {
         outcome->unreported |= 1U << address->index;
     }
 }

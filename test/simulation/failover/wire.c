@@ -272,6 +272,21 @@ uint64_t wire_due_ms(void)
     return queue_empty(&flights) ? NEVER : flight_of(flights.next)->due_ms;
 }
 
+static void note_arrival(struct port *port, const struct flight *flight)
+{
+    const struct frame *frame = &flight->frame;
+    const bool is_contest =
+        frame->kind == FRAME_CHALLENGE || (frame->kind == FRAME_CLAIM && !frame->is_unicast);
+    const struct address *address = is_contest ? world_find_address(&frame->address) : NULL;
+
+    if (frame->is_private) {
+        port->heard_ms[flight->from - wires[port->link].ports] = world.now_ms;
+    }
+    if (address != NULL) {
+        port->contested_ms[address->index] = world.now_ms;
+    }
+}
+
 void wire_deliver(void)
 {
     while (wire_due_ms() <= world.now_ms) {
@@ -281,6 +296,7 @@ void wire_deliver(void)
         FOR_NODES(node) {
             if (node->has_power && arrives(flight, &wire->ports[node->index])) {
                 pass_to_node(node, &wire->ports[node->index], &flight->frame);
+                note_arrival(&wire->ports[node->index], flight);
             }
         }
         if (staging_get_owner() != NULL) {

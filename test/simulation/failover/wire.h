@@ -21,6 +21,9 @@ struct port {
     bool is_unplugged;
     bool drops_received;
     bool drops_sent;
+
+    uint64_t heard_ms[NODES_MAX];         /* When a private frame of that node has last arrived. */
+    uint64_t contested_ms[ADDRESSES_MAX]; /* When a node's claim or challenge has last arrived. */
 };
 
 struct host {
