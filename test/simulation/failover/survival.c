@@ -63,6 +63,7 @@ static struct judge {
         /* For each node. */
         unsigned unheard[NODES_MAX];    /* The answerers that it must take for dead. */
         uint64_t began_ms[NODES_MAX];   /* When it last began to answer. */
+        uint64_t until_ms[NODES_MAX];   /* When each has last answered. */
         uint64_t refused_ms[NODES_MAX]; /* When it last couldn't have served the address. */
     } holdings[ADDRESSES_MAX];
 } judge;
@@ -176,7 +177,8 @@ static bool has_moved_twice(const struct connection *connection, const struct no
     bool has = false;
 
     FOR_NODES(third) {
-        has |= third != node && began_ms[third->index] > began_ms[former->index];
+        has |= third != node && began_ms[third->index] > began_ms[former->index] &&
+               began_ms[node->index] < began_ms[third->index] + COPIED_MS;
     }
     return has && connection->intact_ms < connection->opened_ms + COPIED_MS;
 }
@@ -283,6 +285,18 @@ static bool is_kept_from(const struct connection *connection, const struct node 
            (knowers & bit_of(holder)) == 0;
 }
 
+/* True: another node than HOLDER has answered for the address since CONNECTION began. */
+static bool has_met_other(const struct connection *connection, const struct node *holder)
+{
+    const struct holding *holding = &judge.holdings[connection->address->index];
+    bool has = false;
+
+    FOR_NODES(node) {
+        has |= node != holder && holding->until_ms[node->index] >= connection->began_ms;
+    }
+    return has;
+}
+
 /* Returns why no daemon has to tell the end at SIDE, or NULL. */
 static const char *excuse_hanging(const struct connection *connection, enum side side)
 {
@@ -298,7 +312,8 @@ static const char *excuse_hanging(const struct connection *connection, enum side
         return "connections: hanging, because the holder has seen only their SYN";
     }
     if (!connection->is_accepted && !conntrack_carries(holder, connection) &&
-        connection->opened_ms >= connection->began_ms + FLOW_HINTS_KEPT_MS) {
+        connection->opened_ms >= connection->began_ms + FLOW_HINTS_KEPT_MS &&
+        has_met_other(connection, holder)) {
         return "connections: hanging, because a slow handshake has met a move";
     }
     if (connection->was_unreachable) {
@@ -341,15 +356,16 @@ static void check_broken(struct connection *connection)
 static bool has_waited_in_vain(const struct connection *connection)
 {
     const struct holding *holding = &judge.holdings[connection->address->index];
-    bool has = false;
+    bool is_kept = false;
 
     if (world.now_ms < holding->answered_ms + KEPT_MS + world_extra_ms()) {
         return false;
     }
     FOR_NODES(node) {
-        has |= (connection->served_by & bit_of(node)) != 0 && !conntrack_carries(node, connection);
+        is_kept |= (connection->served_by & bit_of(node)) != 0 &&
+                   process_is_awake(&node->lbtrafficd) && conntrack_carries(node, connection);
     }
-    return has;
+    return connection->served_by != 0 && !is_kept;
 }
 
 static void check_connection(struct connection *connection)
@@ -375,6 +391,9 @@ static void check_connection(struct connection *connection)
     if (ends[SIDE_CLIENT].state != END_CLOSED && ends[SIDE_BACKEND].state != END_CLOSED &&
         conntrack_carries(holding->node, connection)) {
         connection->intact_ms = world.now_ms;
+        if (!connection->is_ending && (connection->known_by & holding->late_takers) == 0) {
+            connection->loss_limit = connection->hanging_limit = NULL;
+        }
         connection->was_unreachable &= connection->is_ending || !connection->is_accepted;
         if (world.now_ms >= connection->opened_ms + COPIED_MS &&
             ends[SIDE_BACKEND].state == END_OPEN) {
@@ -476,6 +495,9 @@ static void follow_answerers(const struct address *address)
         if ((answerers & ~holding->answerers & bit_of(node)) != 0) {
             holding->began_ms[node->index] = world.now_ms;
             holding->late_takers |= lbtrafficd_is_shutting_down(node) ? bit_of(node) : 0;
+        }
+        if ((answerers & bit_of(node)) != 0) {
+            holding->until_ms[node->index] = world.now_ms;
         }
         holding->unheard[node->index] = 0;
         FOR_NODES(other) {
