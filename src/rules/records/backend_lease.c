@@ -40,12 +40,13 @@ bool backend_lease_is_abandoned(const struct backend_lease *lease, const struct 
 
     for (size_t i = 0; now_us >= backend_lease_end_us(lease) && i < n; i++) {
         const struct backend_lease *other = &all[i];
-        /* A lease with a longer ttl may have slept through an outage that ended just now. */
+        /* A lease with a longer ttl may have slept through an outage that ended just now. Then only its
+         * renewal before counts yet. */
         const bool hides_outage =
             other->interval_us > patience_us && now_us < other->renewed_us + patience_us;
+        const uint64_t renewed_us = other->renewed_us - (hides_outage ? other->interval_us : 0);
 
-        if (other->renewed_us >= MAX(lease->renewed_us, other->regular_us) + patience_us &&
-            !hides_outage) {
+        if (renewed_us >= MAX(lease->renewed_us, other->regular_us) + patience_us) {
             return true;
         }
     }

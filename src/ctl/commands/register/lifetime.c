@@ -160,10 +160,29 @@ static int drain(struct lifetime *life, struct lbstate_error *error)
     return rv;
 }
 
+/* A server that stops must neither take its name back from a successor, nor drain or remove that. */
+static int yield_to_successor(struct lifetime *life, struct lbstate_error *error)
+{
+    bool has_successor = false;
+    const int rv = life->registration->stored == NULL
+                       ? LBSTATE_OK
+                       : registration_check_successor(life->registration, &has_successor, error);
+
+    if (has_successor) {
+        tell(life, "Warning", "has got another target, and is left to that server");
+        life->phase = PHASE_ENDED;
+    }
+    return rv;
+}
+
 static int remove_backend(struct lifetime *life, struct lbstate_error *error)
 {
-    const int rv = registration_remove(life->registration, error);
+    int rv = yield_to_successor(life, error);
 
+    if (life->phase == PHASE_ENDED) {
+        return rv;
+    }
+    rv = rv != LBSTATE_OK ? rv : registration_remove(life->registration, error);
     if (rv == LBSTATE_OK) {
         tell(life, "Note", "is removed");
     }
@@ -191,21 +210,6 @@ static void note_outcome(struct lifetime *life, int code, const struct lbstate_e
     life->failure = code == LBSTATE_OK ? (struct lbstate_error){0} : *error;
 }
 
-/* A server that stops must neither take its name back from a successor, nor drain or remove that. */
-static int yield_to_successor(struct lifetime *life, struct lbstate_error *error)
-{
-    bool has_successor = false;
-    const int rv = life->registration->stored == NULL
-                       ? LBSTATE_OK
-                       : registration_check_successor(life->registration, &has_successor, error);
-
-    if (has_successor) {
-        tell(life, "Warning", "has got another target, and is left to that server");
-        life->phase = PHASE_ENDED;
-    }
-    return rv;
-}
-
 /* Returns only an error that ends the registration. */
 static int take_turn(struct lifetime *life, struct lbstate_error *error)
 {
@@ -215,7 +219,7 @@ static int take_turn(struct lifetime *life, struct lbstate_error *error)
         tell(life, "Warning", "isn't drained after --drain-timeout, and may still have clients");
         enter(life, PHASE_REMOVING, REMOVAL_US);
     }
-    if (life->phase == PHASE_DRAINING || life->phase == PHASE_REMOVING) {
+    if (life->phase == PHASE_DRAINING) {
         rv = yield_to_successor(life, error);
     }
     /* After a failure, the answer also tells what has become of the backend. */

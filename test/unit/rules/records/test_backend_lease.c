@@ -126,6 +126,20 @@ static void a_long_lease_does_not_hide_an_outage(void **state)
     }
 }
 
+/* The other renewals are too rare to show that the API has worked all the time. */
+static void an_earlier_renewal_still_counts(void **state)
+{
+    struct backend_lease leases[2] = {0};
+    const uint64_t interval_us = TTL_US / 2 + STEP_US;
+
+    (void)state;
+    backend_lease_grant(&leases[0], TTL_US, 0);
+    backend_lease_grant(&leases[1], 2 * TTL_US, 0);
+    backend_lease_renew(&leases[1], 2 * TTL_US, interval_us);
+    backend_lease_renew(&leases[1], 2 * TTL_US, 2 * interval_us);
+    assert_true(backend_lease_is_abandoned(&leases[0], leases, 2, 2 * interval_us));
+}
+
 static void a_lasting_outage_removes_no_service_that_renews_rarely(void **state)
 {
     (void)state;
@@ -160,6 +174,7 @@ int main(void)
         cmocka_unit_test(a_dead_service_goes_at_the_end_of_its_lease),
         cmocka_unit_test(an_outage_of_any_length_removes_nothing),
         cmocka_unit_test(a_long_lease_does_not_hide_an_outage),
+        cmocka_unit_test(an_earlier_renewal_still_counts),
         cmocka_unit_test(a_lasting_outage_removes_no_service_that_renews_rarely),
         cmocka_unit_test(a_service_that_dies_in_an_outage_goes_after_it),
     };
