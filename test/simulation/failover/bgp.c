@@ -66,6 +66,13 @@ bool bgp_was_listed(const struct node *node, unsigned link)
     return sessions[link][node->index].was_listed;
 }
 
+void bgp_note_exit(const struct node *node)
+{
+    for (unsigned link = 0; link < world.n_uplinks; link++) {
+        sessions[link][node->index].was_listed = false;
+    }
+}
+
 enum offer_rank bgp_get_rank(const struct node *node, unsigned link, const struct address *address)
 {
     return sessions[link][node->index].ranks[address->index];

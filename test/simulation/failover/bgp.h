@@ -42,4 +42,7 @@ static inline bool bgp_is_next_hop(const struct node *node, unsigned link,
 /* True: the lbtrafficd of NODE has seen a session on LINK since it has had its records. */
 bool bgp_was_listed(const struct node *node, unsigned link);
 
+/* The lbtrafficd of NODE has ended. The next one may have its records before the next tick. */
+void bgp_note_exit(const struct node *node);
+
 #endif

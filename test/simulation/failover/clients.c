@@ -282,6 +282,7 @@ void clients_deliver(const struct node *node, struct connection *connection, enu
     trace_packet(connection, side, segment, "<-", node, is_lost);
     if (is_lost) {
         note_loss(connection, segment);
+        connection->lacks_syn_ack |= segment == SEGMENT_SYN_ACK;
     } else if (connection->is_abandoned || segment == SEGMENT_STRAY_RESET) {
         return;
     } else if (segment == SEGMENT_SYN) {

@@ -44,6 +44,7 @@ struct connection {
     bool is_accepted;     /* The backend has seen the end of the handshake. */
     bool is_ending;       /* An end has sent a FIN, or got a reset. */
     bool was_unreachable; /* The link has lost a packet that may have told an end of a close. */
+    bool lacks_syn_ack;   /* The link has lost one on its way to the client. */
     bool is_abandoned;    /* Its ends are silent, and no rule applies to it. */
 
     /* For survival.h. Each mask has a bit for each node. */

@@ -1,6 +1,7 @@
 #include "test/simulation/failover/daemon.h"
 
 #include "base/random.h"
+#include "test/simulation/failover/bgp.h"
 #include "test/simulation/failover/conntrack.h"
 #include "test/simulation/failover/exports.h"
 #include "test/simulation/failover/kernel.h"
@@ -56,6 +57,7 @@ static void exit_daemon(struct node *node)
     own()->lingers = false;
     shutdown_close(&own()->shutdown);
     survival_note_exit(node);
+    bgp_note_exit(node);
 }
 
 /* A killed daemon takes this way too, to free its memory. It has no effects then. */

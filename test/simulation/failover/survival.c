@@ -415,6 +415,7 @@ static void check_flow(const struct node *node, struct connection *connection, u
     if (connection->is_abandoned || !queue_empty(&connection->link) ||
         holding->reached_ms == world.now_ms || connection->was_unreachable ||
         connection->hanging_limit != NULL ||
+        (connection->opened_ms == 0 && connection->lacks_syn_ack) ||
         !facts_is_reached(node, connection->ends[SIDE_BACKEND].host) ||
         (count_faults(MIN(used_ms, connection->intact_ms)) > 1)) {
         return;
