@@ -186,6 +186,11 @@ static unsigned count_heard(const struct node *node, unsigned link)
 static const char *find_unchecked_refusal(const struct node *node, const struct address *address,
                                           const struct node *hop)
 {
+    if (!store_is_answered(node) && store_is_answered(hop) &&
+        store_record(address)->holder.member_id == hop->id &&
+        exports_get_rank(hop, address) == OFFER_STANDBY) {
+        return "refusal: only the holder has a leader, and it stays a standby";
+    }
     if (wire_port(hop, address->link)->is_unplugged) {
         return NULL;
     }
