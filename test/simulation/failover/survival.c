@@ -356,16 +356,21 @@ static void check_broken(struct connection *connection)
 static bool has_waited_in_vain(const struct connection *connection)
 {
     const struct holding *holding = &judge.holdings[connection->address->index];
+    bool is_deleted = false;
     bool is_kept = false;
 
     if (world.now_ms < holding->answered_ms + KEPT_MS + world_extra_ms()) {
         return false;
     }
     FOR_NODES(node) {
-        is_kept |= (connection->served_by & bit_of(node)) != 0 &&
-                   process_is_awake(&node->lbtrafficd) && conntrack_carries(node, connection);
+        if ((connection->served_by & bit_of(node)) != 0) {
+            const bool carries = conntrack_carries(node, connection);
+
+            is_deleted |= !carries;
+            is_kept |= carries && process_is_awake(&node->lbtrafficd);
+        }
     }
-    return connection->served_by != 0 && !is_kept;
+    return is_deleted && !is_kept;
 }
 
 static void check_connection(struct connection *connection)
