@@ -54,15 +54,15 @@ static int write_health(struct api_call *call, struct store_request *done, struc
         return rv;
     }
     body = (struct health_summary){.served = network_is_served(&network),
-                                         .member = holder.member != NULL ? holder.member : "",
-                                         .stranded = holder.stranded,
-                                         .backends = judge_backends(lb, &health, tx->arena),
-                                         .n_backends = lb->n_backends,
-                                         .targets = health.targets,
-                                         .n_targets = health.n_targets,
-                                         .drained = health.drained,
-                                         .n_drained = health.n_drained,
-                                         .record_revision = health.record_revision};
+                                   .member = holder.member != NULL ? holder.member : "",
+                                   .stranded = holder.stranded,
+                                   .backends = judge_backends(lb, &health, tx->arena),
+                                   .n_backends = lb->n_backends,
+                                   .targets = health.targets,
+                                   .n_targets = health.n_targets,
+                                   .drained = health.drained,
+                                   .n_drained = health.n_drained,
+                                   .record_revision = health.record_revision};
     if (body.backends == NULL) {
         return error_no_memory(error);
     }
