@@ -16,6 +16,7 @@ N_SERVERS = 10
 N_CLIENTS = 8
 THINKING_S = 0.3  # Between a handshake and its request. A stop without a drain would hit that.
 UNCOPIED_S = 2  # A holder's youngest connections die with it (doc/reference/connections.md).
+UNCOPIED_ERRORS = ("ConnectionResetError", "TimeoutError")  # The second: it has sent its request.
 
 
 @pytest.fixture(scope="module")
@@ -111,7 +112,7 @@ def test_no_client_fails(site, keep_for_test):
     await_states(site, address, {f"new-{i}": "active" for i in range(N_SERVERS)})
 
     assert not [(began, page) for began, page in results if page[:4] not in ("old-", "new-") and
-                not (uncopied_from < began < uncopied_to and "ConnectionResetError" in page)]
+                not (uncopied_from < began < uncopied_to and page.startswith(UNCOPIED_ERRORS))]
     for each in old + new:
         assert "vanished" not in each.said() and "isn't drained" not in each.said(), each.said()
     holder.boot()
