@@ -19,6 +19,7 @@ struct conversion {
     size_t n_directives;
     size_t n_files;
     size_t input_size;
+    struct missing_include *missing_includes;
 
     /* The names of the nodes are sorted, and begin at 1. The node 0 has the files that name none. */
     const char *nodes[1 + CONVERT_NODES_MAX];

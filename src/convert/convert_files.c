@@ -173,6 +173,7 @@ static int check_flags_apply(const struct conversion *c, struct error *error)
 
 static int translate(struct conversion *c, struct convert_result *result, struct error *error)
 {
+    keepalived_judge_includes(c);
     fill_vip_table(c);
     if (!c->has_failed && c->n_vips > 0) {
         int rv = check_flags_apply(c, error);

@@ -53,6 +53,9 @@ static inline const struct vip_list *vrrp_instance_vips(const struct vrrp_instan
 /* keepalived_read.c: adds the statements of FILE and of its includes. ERROR_INVALID. */
 MUST_CHECK int keepalived_read(struct conversion *c, struct input_file *file, struct error *error);
 
+/* Gives a verdict on each include that has matched no file. All files must have been read. */
+void keepalived_judge_includes(struct conversion *c);
+
 /* keepalived_vrrp.c: adds the VIPs of the instances. */
 void keepalived_add_vips(struct conversion *c);
 

@@ -220,46 +220,68 @@ static int read_statements(struct reader *r, const char *text, struct place plac
     return rv != ERROR_NONE ? rv : end_statement(r, &words, place, error);
 }
 
-/* Returns a further file that the command names for this node, and whose last name fits PATTERN; or
- * NULL. Such files are read at the top level. */
-static const char *find_named_file(const struct reader *r, const char *pattern, struct place place)
-{
-    const struct convert_options *options = r->c->options;
-    const char *own = r->c->nodes[r->c->node];
+/* An include that matches no file here. */
+struct missing_include {
+    struct missing_include *next;
+    struct directive *directive;
+    const char *pattern;
+};
 
-    for (size_t i = 0; r->n_blocks == 0 && i < options->files.n_items; i++) {
+/* Returns a further file of keepalived that the command names for the node of MISSING, whose last
+ * name fits, and that stands for no other pattern; or NULL. Such files are read at the top level. */
+static const char *take_named_file(struct conversion *c, struct missing_include *missing)
+{
+    const struct convert_options *options = c->options;
+    const struct directive *d = missing->directive;
+    const char *own = c->nodes[d->node];
+
+    for (size_t i = 0; d->parent == c->keepalived && i < options->files.n_items; i++) {
         const char *node = i < options->nodes.n_items ? options->nodes.items[i] : NULL;
         const char *file = options->files.items[i];
+        const struct missing_include *taker = conversion_get(c, &c->missing_includes, file);
 
         if ((node == NULL || own == NULL || strcmp(node, own) == 0) &&
-            strcmp(file, place.file) != 0 &&
-            fnmatch(input_base_name(pattern), input_base_name(file), 0) == 0) {
+            strcmp(file, d->place.file) != 0 && conversion_get(c, &options->files, file) != NULL &&
+            (taker == NULL || strcmp(taker->pattern, missing->pattern) == 0) &&
+            fnmatch(input_base_name(missing->pattern), input_base_name(file), 0) == 0) {
+            conversion_put(c, &c->missing_includes, file, missing);
             return file;
         }
     }
     return NULL;
 }
 
-/* Gives a verdict on an include whose PATTERN matches no file here. */
-static void judge_missing(struct reader *r, const char *pattern, struct place place)
+void keepalived_judge_includes(struct conversion *c)
 {
-    const char *named = find_named_file(r, pattern, place);
-    struct directive *d = r->block->last_child;
+    for (struct missing_include *each = c->missing_includes; each != NULL; each = each->next) {
+        const char *named = take_named_file(c, each);
 
-    if (r->c->options->has_empty_includes) {
-        verdict_give(r->c, d, CONVERT_CARRIED,
-                     "No file matches %s, so keepalived reads none either.", pattern);
-    } else if (named != NULL) {
-        verdict_give(
-            r->c, d, CONVERT_CARRIED,
-            "No file matches %s. The files of the command, such as %s, are taken for those.",
-            pattern, named);
-    } else {
-        verdict_unsafe(r->c, d, LOSS_INCLUDE,
-                       "No file matches %s. If the nodes have such files, name them in the "
-                       "command. If they have none, give --empty-includes.",
-                       pattern);
+        if (c->options->has_empty_includes) {
+            verdict_give(c, each->directive, CONVERT_CARRIED,
+                         "No file matches %s, so keepalived reads none either.", each->pattern);
+        } else if (named != NULL) {
+            verdict_give(
+                c, each->directive, CONVERT_CARRIED,
+                "No file matches %s. The files of the command, such as %s, are taken for those.",
+                each->pattern, named);
+        } else {
+            verdict_unsafe(c, each->directive, LOSS_INCLUDE,
+                           "No file matches %s. If the nodes have such files, name them in the "
+                           "command. If they have none, give --empty-includes.",
+                           each->pattern);
+        }
     }
+}
+
+/* Its verdict must wait until the format of each file of the command is known. */
+static void note_missing(struct reader *r, const char *pattern)
+{
+    struct missing_include *missing = conversion_alloc(r->c, sizeof *missing);
+
+    *missing = (struct missing_include){.next = r->c->missing_includes,
+                                        .directive = r->block->last_child,
+                                        .pattern = conversion_copy(r->c, pattern, strlen(pattern))};
+    r->c->missing_includes = missing;
 }
 
 static int read_include(struct reader *r, char *pattern, struct place place, struct error *error)
@@ -279,7 +301,7 @@ static int read_include(struct reader *r, char *pattern, struct place place, str
     xalloc_check_buffer(&paths);
     verdict_carry(r->block->last_child);
     if (paths.size == 0) {
-        judge_missing(r, full.data, place);
+        note_missing(r, full.data);
     } else if (pattern[0] == '/' && r->c->node != 0) {
         verdict_give(r->c, r->block->last_child, CONVERT_LOST,
                      "%s gets the files of this machine. If its own differ, copy them beside this "
@@ -446,6 +468,7 @@ int keepalived_read(struct conversion *c, struct input_file *file, struct error 
                                                                   : c->nodes[c->node]};
     int rv = read_text(&r, file, NULL, error);
 
+    conversion_put(c, &c->options->files, file->place.file, c); /* For take_named_file(). */
     if (rv == ERROR_NONE && r.n_blocks > 0) {
         verdict_unsafe(c, r.block, LOSS_SYNTAX,
                        "The block lacks its }. Check that the file is whole.");

@@ -398,6 +398,17 @@ def test_an_absolute_include_is_of_this_machine(convert, tmp_path):
     assert convert(text).noted("lost") == []
 
 
+@pytest.mark.parametrize("includes, other", [
+    ("include /missing/conf.d/*", f"listen a\n bind {VIP}:80\n server a 192.0.2.4\n"),
+    ("include /missing/a/*.conf\ninclude /missing/b/*.conf", GATEWAY)])
+def test_an_unrelated_file_stands_for_no_include(convert, includes, other):
+    (convert.folder / "main").write_text(INSTANCE % "" + includes)
+    (convert.folder / "other.conf").write_text(other)
+    result = convert.lbctl("convert", "main", "other.conf")
+    assert result.returncode == 1 and result.stdout == "", result.stderr
+    assert result.stderr.count("give --empty-includes") == 1, result.stderr
+
+
 def test_a_condition_for_no_node_is_named_once(convert):
     text = INSTANCE % "@lb1 priority 150\n@^lb1 priority 100\n@n2 advert_int 1"
     assert convert(("n1", text), ("n2", text)).output.count("has the name lb1") == 1
