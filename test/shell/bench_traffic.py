@@ -121,7 +121,7 @@ def test_the_highest_rate_holds_for_the_whole_time():
 
     for first_rate in 1000, 9000:
         trials = sustained.search(hold, first_rate, 300)
-        assert trials[-1].seconds == 300 and 4500 / 1.13 < trials[-1].rate <= 4500
+        assert trials[-1].seconds == 300 and 4500 / 1.07 < trials[-1].rate <= 4500
         assert sustained.summarize(OURS, trials, 300, 100) == [
             "lbstate", f"{trials[-1].rate:,} /s", f"{trials[-2].rate:,} /s", "the table of flows"]
 
