@@ -61,13 +61,20 @@ def copy_tree(tree):
     succeed(tree, "chmod", "-R", "u+w", ".")
 
 
+def unfreeze(folder):
+    """A release has frozen its own schema, and the next one hasn't begun."""
+    (folder / f"released/schema-{VERSION}.sql").unlink(missing_ok=True)
+    lines = (folder / "checksums").read_text().splitlines(keepends=True)
+    (folder / "checksums").write_text(
+        "".join(line for line in lines if not line.endswith(f"-{VERSION}.sql\n")))
+
+
 @pytest.fixture(scope="module")
 def new(tmp_path_factory):
     """The programs with the new columns."""
-    if (TOP / f"src/schema/released/schema-{VERSION}.sql").exists():
-        pytest.skip("the schema is frozen, and the next release hasn't begun")
     tree = tmp_path_factory.mktemp("new_column") / "tree"
     copy_tree(tree)
+    unfreeze(tree / "src/schema")
     for (name, struct), line in LINES.items():
         header = tree / "src/entity" / name
         text, n = re.subn(rf"(?s)(\nstruct {struct} {{.*?)\n}};", rf"\1\n    {line}\n}};",
