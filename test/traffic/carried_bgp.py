@@ -6,7 +6,7 @@ from carried_lab import (COPIED_S, STYLES, Download, Idle, Sessions, Talking, aw
                          create, find_unreset, list_targets, revive, set_evacuated, set_targets)
 from fixture import FAMILIES
 from lab import Failure, running_lab, wait_for
-from peers import await_answer
+from peers import Server, ask, await_answer
 from routing import Bird
 
 
@@ -69,7 +69,9 @@ def test_the_connections_of_a_source_pool_survive_evacuations_and_a_crash():
 
 
 def test_a_standby_resets_nothing_while_a_pool_address_is_local():
-    """The kernel makes a new IPv6 offer local for a moment, and the rules may list it later."""
+    """The kernel makes a new IPv6 offer local for a moment, and the rules may list it later.
+
+    If the address stays local, it is the node's own, and its services must go on."""
     with running_lab() as lab:
         site = RoutedSite(lab, 2, [Bird] * 2, default_failover=True)
         old, new = site.nodes
@@ -88,6 +90,8 @@ def test_a_standby_resets_nothing_while_a_pool_address_is_local():
             new.ip(f"route add local {source} dev lo")
             backend.ip(f"route add {source} via {new.on(lab.lan).ipv6}")
             time.sleep(0.5)
+            with Server(new, 8090):
+                assert ask(backend, source, 8090)[0] == new.name
             backend.ip(f"route delete {source}")
             sessions.check([session])
 
