@@ -16,7 +16,6 @@ N_SERVERS = 10
 N_CLIENTS = 8
 THINKING_S = 0.3  # Between a handshake and its request. A stop without a drain would hit that.
 UNCOPIED_S = 2  # A holder's youngest connections die with it (doc/reference/connections.md).
-UNCOPIED_ERRORS = ("ConnectionResetError", "TimeoutError")  # The second: it has sent its request.
 
 
 @pytest.fixture(scope="module")
@@ -111,8 +110,10 @@ def test_no_client_fails(site, keep_for_test):
             assert old[i].wait() == 0
     await_states(site, address, {f"new-{i}": "active" for i in range(N_SERVERS)})
 
+    # Only a client that has sent its request before the cut gets no reset.
+    last_starts = {"ConnectionResetError": uncopied_to, "TimeoutError": uncopied_to - THINKING_S}
     assert not [(began, page) for began, page in results if page[:4] not in ("old-", "new-") and
-                not (uncopied_from < began < uncopied_to and page.startswith(UNCOPIED_ERRORS))]
+                not uncopied_from < began < last_starts.get(page.partition("(")[0], 0)]
     for each in old + new:
         assert "vanished" not in each.said() and "isn't drained" not in each.said(), each.said()
     holder.boot()
