@@ -30,7 +30,7 @@ def shared_site(released, keep):
 
 def test_a_node_returns_with_both_daemons(keep_for_test, released):
     """The previous release reads what this lbtrafficd has reported. This test and the next
-    five come first, so that the shared site doesn't run beside theirs."""
+    six come first, so that the shared site doesn't run beside theirs."""
     def install(folder):
         restart(node, folder, lambda: node.member.restart(Release.in_folder(folder)))
 
@@ -217,6 +217,47 @@ def test_connections_move_between_the_releases(keep_for_test, released):
                 assert all(translates(taker, address) for address in addresses)
                 connections.check()
                 giver.lbctl("cluster", "restore", giver.name)
+
+
+def test_connections_outlive_an_upgrade_the_way_back_and_another_upgrade(keep_for_test, released):
+    """Each stage opens connections, and ends with moves of all addresses."""
+    def install(folder):
+        holders = [site.holder(address) for address in addresses]
+        for node in site.nodes:
+            restart(node, folder, lambda: node.member.restart(Release.in_folder(folder)))
+            node.run(folder / "lbctl", "--socket", node.socket, "status", "--ready", "--check",
+                     "--wait", "--timeout", LIMIT_S)
+            open_and_check()
+        assert [site.holder(address) for address in addresses] == holders
+
+    def open_and_check():
+        opened.append(keep_for_test(Connections(site.client, addresses, 80, 6)))
+        for connections in opened:
+            connections.check()
+
+    def move_all():
+        site.lab.await_serving()
+        for giver in {site.holder(address) for address in addresses}:
+            giver.lbctl("cluster", "evacuate", giver.name)
+            assert not any(translates(giver, address) for address in addresses)
+            open_and_check()
+            giver.lbctl("cluster", "restore", giver.name)
+
+    site, current = Site(keep_for_test(running_lab(released)), 3), pathlib.Path.cwd()
+    site.add_network()
+    addresses = [site.serve(site.backends, family, config=CHECKED) for family in FAMILIES]
+    opened = []
+    open_and_check()
+    for name, folder in ("upgrade", current), ("way back", released), ("upgrade", current):
+        step(name)
+        install(folder)
+        addresses.append(site.serve(site.backends, config=CHECKED))
+        move_all()
+
+    step("the new schema")
+    site.node.lbctl("cluster", "update-schema")
+    site.node.lbctl("lb", "set", "lan", addresses[0], "traffic.port_reuse=false")
+    move_all()
 
 
 def test_upgrade_at_2000_connections_a_second(keep_for_test, released):
