@@ -3,6 +3,7 @@
 
 #include "api/query.h"
 #include "api/records/backends.h"
+#include "api/records/record_call.h"
 #include "api/relay/relay.h"
 #include "api/response.h"
 #include "api/url.h"
@@ -11,7 +12,6 @@
 #include "rules/records/body.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,11 +26,6 @@ struct backend_call {
     struct lifecycle_origin origin;
     struct lease_table *leases;
 };
-
-static void format_etag(int64_t revision, char out[ETAG_SIZE])
-{
-    snprintf(out, ETAG_SIZE, "%" PRId64, revision);
-}
 
 /* -- On the store's thread ------------------------------------------------- */
 
@@ -47,7 +42,7 @@ static int write_found(struct api_call *call, struct store_request *done, struct
 
     (void)tx;
     (void)error;
-    format_etag(found->revision, call->etag);
+    call_v2_format_etag(found->revision, call->etag);
     backend_resource_v2_0_to_json(&call->response.json, found);
     return ERROR_NONE;
 }
@@ -59,8 +54,8 @@ static int get_etag(const struct api_call *call, struct store_request *request, 
 
     (void)call;
     if (rv == ERROR_NONE) {
-        format_etag(backend_op_request(&((struct backend_call *)request)->op)->found->revision,
-                    ret_etag);
+        call_v2_format_etag(
+            backend_op_request(&((struct backend_call *)request)->op)->found->revision, ret_etag);
     }
     return rv;
 }
@@ -116,7 +111,7 @@ static void send_backend(struct api_call *call, const struct backend_call *b,
         json_write_integer_member(w, "revision", revision);
         json_write_object_end(w);
     }
-    format_etag(revision, call->etag);
+    call_v2_format_etag(revision, call->etag);
     if (!is_new) {
         response_send(&call->response, call, call->etag, b->base.revision);
         return;
@@ -129,16 +124,11 @@ static void send_backend(struct api_call *call, const struct backend_call *b,
 static void finish_write(struct api_call *call, struct store_request *done)
 {
     const struct backend_call *b = (const struct backend_call *)done;
-    const char *notes = done->result;
     struct record_result result;
-    struct error error;
+    const char *rest = call_v2_read_result(call, &b->op, done, &result);
 
-    if (record_op_read_note(&b->op, &notes, &result, &error) != ERROR_NONE) {
-        response_error(call, &error);
-    } else if (b->op.type == RECORD_OP_DELETE) {
-        response_no_content(call, done->revision);
-    } else {
-        send_backend(call, b, &result, notes);
+    if (rest != NULL) {
+        send_backend(call, b, &result, rest);
     }
 }
 

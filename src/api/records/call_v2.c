@@ -17,7 +17,7 @@
 /* A write that changes nothing logs no record. Its stored result has the record, up to this size. */
 #define STORED_RECORD_SIZE_MAX (STORE_RESULT_SIZE_MAX - 1024)
 
-static void format_etag(int64_t revision, char out[ETAG_SIZE])
+void call_v2_format_etag(int64_t revision, char out[ETAG_SIZE])
 {
     snprintf(out, ETAG_SIZE, "%" PRId64, revision);
 }
@@ -54,7 +54,7 @@ static int write_found(struct api_call *call, struct store_request *done, struct
 
     (void)tx;
     (void)error;
-    format_etag(r->view.revision, call->etag);
+    call_v2_format_etag(r->view.revision, call->etag);
     record_v2_write(&call->response.json, call->collection->kind, r->view.object);
     return ERROR_NONE;
 }
@@ -68,7 +68,7 @@ static int get_etag(const struct api_call *call, struct store_request *request, 
 
     (void)call;
     if (rv == ERROR_NONE) {
-        format_etag(((struct record_call *)request)->view.revision, ret_etag);
+        call_v2_format_etag(((struct record_call *)request)->view.revision, ret_etag);
     }
     return rv;
 }
@@ -142,7 +142,7 @@ static void send_record(struct api_call *call, const struct record_call *r,
         json_write_integer_member(w, "revision", revision);
         json_write_object_end(w);
     }
-    format_etag(revision, call->etag);
+    call_v2_format_etag(revision, call->etag);
     if (r->op.type != RECORD_OP_CREATE) {
         response_send(&call->response, call, call->etag, r->base.revision);
         return;
@@ -152,19 +152,31 @@ static void send_record(struct api_call *call, const struct record_call *r,
     response_send_created(call, &location, r->base.revision);
 }
 
+const char *call_v2_read_result(struct api_call *call, const struct record_op *op,
+                                const struct store_request *done, struct record_result *ret_result)
+{
+    const char *notes = done->result;
+    struct error error;
+
+    if (record_op_read_note(op, &notes, ret_result, &error) != ERROR_NONE) {
+        response_error(call, &error);
+        return NULL;
+    }
+    if (op->type == RECORD_OP_DELETE) {
+        response_no_content(call, done->revision);
+        return NULL;
+    }
+    return notes;
+}
+
 static void finish_write(struct api_call *call, struct store_request *done)
 {
     const struct record_call *r = (const struct record_call *)done;
-    const char *notes = done->result;
     struct record_result result;
-    struct error error;
+    const char *rest = call_v2_read_result(call, &r->op, done, &result);
 
-    if (record_op_read_note(&r->op, &notes, &result, &error) != ERROR_NONE) {
-        response_error(call, &error);
-    } else if (r->op.type == RECORD_OP_DELETE) {
-        response_no_content(call, done->revision);
-    } else {
-        send_record(call, r, &result, notes);
+    if (rest != NULL) {
+        send_record(call, r, &result, rest);
     }
 }
 

@@ -21,6 +21,15 @@ struct record_call {
 void call_v1_submit(struct api_call *call, struct record_call *r);
 void call_v2_submit(struct api_call *call, struct record_call *r);
 
+/* The next two also serve the requests for a backend. */
+
+void call_v2_format_etag(int64_t revision, char out[ETAG_SIZE]);
+
+/* Reads the note of OP in the result of DONE, and returns the text after it. NULL: CALL is answered,
+ * because OP is a delete, or the result is that of another request. */
+const char *call_v2_read_result(struct api_call *call, const struct record_op *op,
+                                const struct store_request *done, struct record_result *ret_result);
+
 /* A store_run that reads the record of a struct record_call. */
 static inline int record_call_find(struct store_request *request, struct store_tx *tx,
                                    struct error *error)
