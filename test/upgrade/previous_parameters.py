@@ -65,6 +65,25 @@ def test_each_leader_takes_a_finding_and_records_its_problem():
         node.stop()
 
 
+def test_an_error_of_the_previous_leader_has_the_form_of_its_route():
+    with running_cluster(build_release(), CURRENT) as cluster:
+        old, new = cluster.members
+        wait_for("a leader", lambda: new.call("GET", "/2.0"))
+        old.take_lead()
+        health = "/2.0/networks/lan/load-balancers/198.18.0.1/health"
+        status, body = new.request("GET", health)
+        assert status in (404, 503) and body["status"] == status, body
+        old.call("POST", "/internal/sql",
+                 {"database": "global", "query": "DROP TABLE traffic_problems"})
+        status, body = new.request("GET", "/internal/traffic/status")
+        assert status >= 400 and "traffic_problems" in body["error"], body
+        with new.send("GET", "/2.0/status") as response:
+            problem = json.load(response)
+        assert (response.status, response.getheader("Content-Type")) == (
+            status, "application/problem+json")
+        assert (problem["status"], problem["detail"]) == (status, body["error"])
+
+
 def test_the_previous_release_passes_over_the_reason_of_a_move():
     lan = {"kind": "network", "name": "lan", "type": "lan", "config": {"ipv4.routes": ROUTES[0]}}
     with running_cluster(build_release(), CURRENT) as cluster:

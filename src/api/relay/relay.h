@@ -130,7 +130,7 @@ int64_t relay_revision(const struct peer_request *answer);
 size_t relay_get_headers(const struct peer_request *answer,
                          struct http_header headers[RELAY_PASSED_HEADERS_MAX]);
 
-/* Answers the call with a copy of the leader's answer. */
+/* Answers the call with a copy of the leader's answer. An error has the form of the call's version. */
 void relay_pass_on(struct api_call *call, const struct peer_request *answer);
 
 #endif

@@ -1,6 +1,9 @@
 /* relay_answer.c - passes the leader's answer on to the client. */
 #include "api/relay/relay.h"
 
+#include "api/problem.h"
+#include "base/json_read.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -51,10 +54,37 @@ size_t relay_get_headers(const struct peer_request *answer,
     return n_headers;
 }
 
+/* Writes the error in the envelope of ANSWER as /2.0 has it. False: ANSWER has none, or no memory. */
+static bool write_as_problem(const struct peer_request *answer, struct buffer *body)
+{
+    json_t *json = json_read(answer->response_body, answer->response_size, 0, NULL);
+    const char *message = json_string_value(json_object_get(json, "error"));
+
+    if (message != NULL) {
+        problem_write(body, answer->status, message, "");
+    }
+    json_decref(json);
+    return body->size > 0 && !buffer_failed(body);
+}
+
 void relay_pass_on(struct api_call *call, const struct peer_request *answer)
 {
     struct http_header headers[RELAY_PASSED_HEADERS_MAX];
+    const size_t n_headers = relay_get_headers(answer, headers);
+    struct buffer problem = {0};
 
-    http_respond(call->http, answer->status, headers, relay_get_headers(answer, headers),
-                 answer->response_body, answer->response_size);
+    /* The leader's errors have the form of the target that it got. */
+    if (call->is_v2 && call->relay_target != NULL && answer->status >= 400 &&
+        write_as_problem(answer, &problem)) {
+        for (size_t i = 0; i < n_headers; i++) {
+            if (strcasecmp(headers[i].name, "Content-Type") == 0) {
+                headers[i].value = PROBLEM_CONTENT_TYPE;
+            }
+        }
+        http_respond_take(call->http, answer->status, headers, n_headers, &problem);
+        return;
+    }
+    buffer_close(&problem);
+    http_respond(call->http, answer->status, headers, n_headers, answer->response_body,
+                 answer->response_size);
 }
