@@ -81,6 +81,7 @@ struct status_store {
     int64_t client_certificate_end_s; /* The earliest one. */
     /* The load balancers that keep backends whose leases have ended. */
     const struct held_address *overdue;
+    const char *const *overdue_backends; /* For each: "", or a colon and some of their names. */
     size_t n_overdue;
 };
 

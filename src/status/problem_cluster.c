@@ -187,8 +187,10 @@ static void check_leases(struct problem_search *search)
     const struct status_store *store = search->facts->store;
 
     for (size_t i = 0; i < store->n_overdue; i++) {
-        search_add_place(search, search_add(search, CODE_BACKENDS_OVERDUE, NULL, NULL),
-                         &store->overdue[i]);
+        struct traffic_problem *problem = search_add(search, CODE_BACKENDS_OVERDUE, NULL,
+                                                     FIELDS(.details = store->overdue_backends[i]));
+
+        search_add_place(search, problem, &store->overdue[i]);
     }
 }
 

@@ -115,6 +115,38 @@ def test_all_stay_if_nobody_renews(cluster, member, lb):
     assert 201 not in of_a + of_b
 
 
+def test_the_warning_names_the_overdue_backends(member, lb):
+    def await_cause(details):
+        wait_for(f"the names{details}", lambda: [
+            problem["cause"].partition(". They")[0] for problem in member.get(STATUS)["problems"]
+            if problem["code"] == "backends_overdue"] == [
+                f"Backends haven't renewed their leases{details}"])
+
+    lb.add("static")
+    lb.add("lasting", ttl=LONG)
+    lb.add("x" * 200, ttl=1)
+    await_cause("")
+    lb.add("a", ttl=1)
+    await_cause(': "a" and 1 more')
+    for name in "bcdef":
+        lb.add(name, ttl=1)
+    details = ': "a", "b", "c", "d", "e" and 2 more'
+    await_cause(details)
+    for words in ["status"], ["lb", "info", "lan", lb.address]:
+        printed = subprocess.run([CURRENT.lbctl, "--socket", member.socket, *words],
+                                 stdout=subprocess.PIPE, text=True).stdout
+        assert details in " ".join(printed.split()), printed
+
+
+def test_overdue_backends_leave_room_for_other_warnings(member):
+    balancers = [Balancer(member, backends=[target(name=f"b{i}", ttl=1)]) for i in range(13)]
+    wait_for("the warnings", lambda: len(overdue(member)) == 13)
+    equal(sorted(len(problem["places"]) for problem in member.get(STATUS)["problems"]
+                 if problem["code"] == "backends_overdue"), [1] * 10 + [3])
+    for each in balancers:
+        expect(204, member, "DELETE", each.url)
+
+
 def test_only_a_successful_put_renews(member, lb):
     lb.add("alive", 2, ttl=TTL)
     lb.add("dead", ttl=TTL)

@@ -265,9 +265,10 @@ static int read_store(struct reading *r, struct error *error)
                                      .server_certificate_end_s = ends.server_s,
                                      .client_certificate_end_s = ends.client_s};
     r->facts.store = &r->store;
-    return rv != ERROR_NONE ? rv
-                            : overdue_leases_find(r->tx, &r->request->overdue, &r->store.overdue,
-                                                  &r->store.n_overdue, error);
+    return rv != ERROR_NONE
+               ? rv
+               : overdue_leases_find(r->tx, &r->request->overdue, &r->store.overdue,
+                                     &r->store.overdue_backends, &r->store.n_overdue, error);
 }
 
 int status_read(struct store_request *request, struct store_tx *tx, struct error *error)

@@ -10,10 +10,12 @@
 #include "rules/traffic/health.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 #define EXAMINED_MAX 16                 /* Load balancers that one run reads. */
 #define RETRY_US     UINT64_C(10000000) /* After an error with one of them. */
+#define NAMES_MAX    5 /* Overdue backends of a load balancer that the status names. */
 
 /* Gives LEASES a group for each load balancer of the index, and no other. Marks those whose record or
  * health has changed. */
@@ -157,6 +159,34 @@ static int examine(struct store_expiry_request *r, struct store_tx *tx, struct l
     return rv;
 }
 
+static void name_overdue(const struct lease_group *group, uint64_t now_us,
+                         char out[OVERDUE_NAMES_SIZE])
+{
+    const size_t room = OVERDUE_NAMES_SIZE - sizeof ",  and 18446744073709551615 more";
+    size_t size = 0;
+    size_t n_named = 0;
+    size_t n_more = 0;
+
+    out[0] = '\0';
+    for (size_t i = 0; i < group->n_leases; i++) {
+        const struct backend_lease *lease = &group->leases[i];
+        struct text_quoted name;
+
+        if (now_us < backend_lease_end_us(lease)) {
+            continue;
+        }
+        if (n_named < NAMES_MAX && size + strlen(text_quote(&name, lease->name)) <= room) {
+            size += (size_t)snprintf(out + size, OVERDUE_NAMES_SIZE - size, "%s %s",
+                                     n_named++ == 0 ? ":" : ",", name.text);
+        } else {
+            n_more++;
+        }
+    }
+    if (n_named > 0 && n_more > 0) {
+        snprintf(out + size, OVERDUE_NAMES_SIZE - size, " and %zu more", n_more);
+    }
+}
+
 static void find_overdue(const struct lease_table *leases, uint64_t now_us,
                          struct overdue_leases *overdue)
 {
@@ -168,6 +198,9 @@ static void find_overdue(const struct lease_table *leases, uint64_t now_us,
             i++;
         }
         if (i < group->n_leases && overdue->n_ids < OVERDUE_LISTED_MAX) {
+            if (overdue->n_ids < OVERDUE_NAMED_MAX) {
+                name_overdue(group, now_us, overdue->names[overdue->n_ids]);
+            }
             overdue->ids[overdue->n_ids++] = group->id;
         }
     }

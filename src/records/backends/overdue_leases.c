@@ -3,13 +3,15 @@
 #include "entity/backend_lease.queries.h"
 
 int overdue_leases_find(struct store_tx *tx, const struct overdue_leases *overdue,
-                        const struct held_address **ret_places, size_t *ret_n_places,
-                        struct error *error)
+                        const struct held_address **ret_places, const char *const **ret_backends,
+                        size_t *ret_n_places, struct error *error)
 {
     struct held_address *places = arena_calloc(tx->arena, overdue->n_ids, sizeof *places);
+    const char **backends =
+        (const char **)arena_calloc(tx->arena, overdue->n_ids, sizeof *backends);
     size_t n = 0;
 
-    if (places == NULL) {
+    if (places == NULL || backends == NULL) {
         return error_no_memory(error);
     }
     for (size_t i = 0; i < overdue->n_ids; i++) {
@@ -21,10 +23,12 @@ int overdue_leases_find(struct store_tx *tx, const struct overdue_leases *overdu
             return rv;
         }
         if (found) {
+            backends[n] = i < OVERDUE_NAMED_MAX ? overdue->names[i] : "";
             places[n++] = (struct held_address){row.project, row.network, row.address};
         }
     }
     *ret_places = places;
+    *ret_backends = backends;
     *ret_n_places = n;
     return ERROR_NONE;
 }

@@ -1138,10 +1138,10 @@ ROW(SHRINKING_STOPPED, "shrinking_stopped", FINDING_DATABASE, SEVERITY_WARNING, 
     "Run `lbctl cluster verify`, make a backup, and report the error in the leader's log")
 ROW(BACKENDS_OVERDUE, "backends_overdue", FINDING_BACKENDS, SEVERITY_WARNING, 0,
     "reference/leases.md#expiry",
-    "Backends haven't renewed their leases. They stay, because no other backend renews either",
+    "Backends haven't renewed their leases{details}. They stay, because no other backend renews "
+    "either",
     "Check that the services run, reach the API and have a valid certificate. Remove a backend "
-    "that "
-    "is gone with `lbctl lb backend remove`")
+    "that is gone with `lbctl lb backend remove`")
 ROW(SERVER_CERTIFICATE_EXPIRES, "server_certificate_expires", FINDING_CERTIFICATE, SEVERITY_WARNING,
     0, "reference/https.md#the-servers-certificate",
     "The server's certificate expires within {count} days",

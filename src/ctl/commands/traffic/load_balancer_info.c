@@ -15,6 +15,7 @@
 #include "rules/keys/per_port_key.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* NULL: none of TARGETS has PORT of BACKEND, with its status. */
@@ -178,14 +179,55 @@ static int print_holder(struct ctl *ctl, const json_t *info, const json_t *lb,
     return rv;
 }
 
+static bool has_place(const struct status_problem *problem, const json_t *network, const json_t *lb)
+{
+    for (size_t i = 0; i < problem->n_places; i++) {
+        const struct held_address *place = &problem->places[i];
+
+        if (member_is(network, "project", place->project) &&
+            member_is(network, "name", place->network) &&
+            member_is(lb, "listen_address", place->address)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Only the leader knows the renewals, and it tells of them in the status. */
+static void append_overdue(struct buffer *out, struct traffic_reader *reader, const json_t *lb)
+{
+    struct status_reading status = {0};
+    struct lbstate_error ignored; /* The rest of the output is of use without it. */
+    json_t *network = NULL;       /* It may belong to another project than the client's. */
+    char *path = NULL;
+
+    if (lbstate_path(&path, &ignored, "2.0", "networks", reader->ctl->arguments->words[0], NULL) ==
+            LBSTATE_OK &&
+        traffic_read_path(reader, path, &network, &ignored) == LBSTATE_OK) {
+        (void)traffic_read_optional_status(reader, &status, &ignored);
+    }
+    for (size_t i = 0; i < status.body.n_problems; i++) {
+        const struct status_problem *problem = &status.body.problems[i];
+
+        if (strcmp(problem->code, "backends_overdue") == 0 && has_place(problem, network, lb)) {
+            text_escape_string(out, problem->cause);
+            buffer_append_string(out, ". See `lbctl status`.\n");
+        }
+    }
+    status_reading_close(&status);
+    json_decref(network);
+    free(path);
+}
+
 /* LB is the record of /2.0, or NULL. */
-static int print_health(struct ctl *ctl, const json_t *info, const json_t *lb,
+static int print_health(struct traffic_reader *reader, const json_t *info, const json_t *lb,
                         struct lbstate_error *error)
 {
     const json_t *targets = json_object_get(json_object_get(info, "health"), "targets");
     json_t *health = json_object_get(info, "backend_health");
     json_t *marked = backend_state_new_marked(lb);
     json_t *leased = leased_new_index(lb);
+    const bool has_leases = json_object_size(leased) > 0;
     struct buffer text = {0};
     const char *name;
     json_t *backend;
@@ -204,6 +246,9 @@ static int print_health(struct ctl *ctl, const json_t *info, const json_t *lb,
         append_heading(&text, name, member_text(backend, "target_address"), backend);
     }
     json_decref(marked);
+    if (has_leases && !reader->is_own_view) {
+        append_overdue(&text, reader, lb);
+    }
     if (member_flag(info, "own_view")) {
         buffer_append_string(
             &text, "No leader answered in time. This is only this member's own view:\n"
@@ -214,12 +259,13 @@ static int print_health(struct ctl *ctl, const json_t *info, const json_t *lb,
                                  "Only the tables are current: they come from the stand-in.\n");
         }
     }
-    return traffic_text_print(ctl, &text, error);
+    return traffic_text_print(reader->ctl, &text, error);
 }
 
-static int print_info(struct ctl *ctl, const json_t *info, const json_t *lb,
+static int print_info(struct traffic_reader *reader, const json_t *info, const json_t *lb,
                       struct lbstate_error *error)
 {
+    struct ctl *ctl = reader->ctl;
     int rv = LBSTATE_OK;
 
     if (ctl->arguments->format != FORMAT_DEFAULT) {
@@ -233,7 +279,7 @@ static int print_info(struct ctl *ctl, const json_t *info, const json_t *lb,
                          "No load-balancer health information available. To enable it, run `lbctl "
                          "load-balancer set ... healthcheck=true`");
     }
-    return rv != LBSTATE_OK ? rv : print_health(ctl, info, lb, error);
+    return rv != LBSTATE_OK ? rv : print_health(reader, info, lb, error);
 }
 
 /* Adds what only lbstate has to INFO, which is Incus' state. A daemon of an earlier release refuses
@@ -271,7 +317,7 @@ int verb_load_balancer_info(struct ctl *ctl, struct lbstate_error *error)
 
     rv = rv != LBSTATE_OK ? rv : traffic_read_state(&reader, &info, error);
     rv = rv != LBSTATE_OK ? rv : add_traffic(&reader, info, &lb, error);
-    rv = rv != LBSTATE_OK ? rv : print_info(ctl, info, lb, error);
+    rv = rv != LBSTATE_OK ? rv : print_info(&reader, info, lb, error);
     json_decref(info);
     json_decref(lb);
     return rv;
