@@ -113,6 +113,8 @@ static const struct {
     {400, "add", "Invalid target address",
      "It is an IP address, and no host name. Write a target as one word, such as 192.0.2.4:8080"},
     {400, "add", "Invalid", "For the order of the arguments, see `^ add --help`"},
+    {500, NULL, "disk image is malformed",
+     "Run `lbctl cluster verify`: it finds the damaged copies, and says what to do"},
     {503, "connections", "may still be open", NULL},
     {503, NULL, "Too many connections",
      "Nothing was changed. Other clients use all connections: try again in a few seconds. If the "

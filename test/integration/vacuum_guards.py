@@ -109,6 +109,7 @@ def test_verify_finds_equal_copies_that_are_malformed(monkeypatch, tmp_path):
         assert "Its copy is malformed" in n2.lbctl("cluster", "list", "--format=json")
 
         # The remedy of doc/how-to/damage.md.
-        assert lbctl(n2, "export", "--local", tmp_path / "all.json").returncode != 0
+        result = lbctl(n2, "export", "--local", tmp_path / "all.json")
+        assert result.returncode != 0 and "`lbctl cluster verify`" in result.stderr, result.stderr
         assert not (tmp_path / "all.json").exists()
         assert "description: small" in n2.lbctl("lb", "show", "ovn0", SMALL)

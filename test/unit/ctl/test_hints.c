@@ -92,6 +92,8 @@ static void refusals_have_hints(void **state)
          "list` says what holds the update back"},
         {503, "The request needs a newer schema. It follows after `lbctl cluster update-schema`",
          ". Nothing was changed"},
+        {500, "Failed fetching: database disk image is malformed (code 11)",
+         ". Run `lbctl cluster verify`: it finds the damaged copies, and says what to do"},
         {500, "Something else", ""},
     };
     const struct refusal *refusal = NULL;
