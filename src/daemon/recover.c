@@ -259,14 +259,17 @@ int recover_confirm(const struct daemon_settings *settings, const char *action, 
 
 static int commit(const struct recovery *r, struct error *error)
 {
+    /* As check_key() in recover_undo.c will find. */
+    const bool needs_old_key = r->has_new_key && r->directory->n_members > 0;
     char backup[RECOVERY_BACKUP_SIZE];
     int rv = recovery_commit(node_state_dir(r->node), backup, error);
 
     if (rv == ERROR_NONE) {
         printf("\n"
                "Done. Start the service, then add members (lbctl cluster add NAME).\n"
-               "The earlier state is in %s/%s; lbstated --undo-recovery returns to it.\n",
-               node_state_dir(r->node)->path, backup);
+               "The earlier state is in %s/%s; lbstated --undo-recovery returns to it%s.\n",
+               node_state_dir(r->node)->path, backup,
+               needs_old_key ? " only if you restore " MEMBER_KEY_FILE " into that folder" : "");
     }
     return rv;
 }

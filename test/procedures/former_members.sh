@@ -113,6 +113,12 @@ the_last_member_is_recovered_without_a_file() {
         rm "$(state_of n3)/$file"
         refuses "Restore $file" on n3 lbstated --recover --yes
         must on n3 lbstated --recover --yes --accept-loss
+        if [[ $file == member.pem ]]; then
+            said 'returns to it only if you restore member.pem'
+            refuses 'Restore the earlier key' on n3 lbstated --undo-recovery --yes
+        else
+            said 'returns to it\.$'
+        fi
         must on n3 systemctl start lbstated
         join n4 n3
         has n4 a
