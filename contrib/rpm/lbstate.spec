@@ -117,6 +117,15 @@ fi
 %postun
 %reload_units
 
+%preun -n lbctl
+# An upgrade leaves the registrations running, because a restart would drain their backends.
+if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then
+    systemctl stop 'lbctl-register@*.service' || :
+fi
+
+%postun -n lbctl
+%reload_units
+
 %post traffic
 systemd-sysusers lbstate-traffic.conf
 # As the next boot would, so the administrator's own files take precedence. A container may forbid it.
