@@ -181,14 +181,27 @@ static int usage(const struct arguments *arguments, struct lbstate_error *error,
     return client_fail(error, LBSTATE_INVALID, "%s%s. See `%s --help`", what, which, path);
 }
 
-/* The same as usage(), but with the guessed word if there is one. */
+/* The same as usage(), for a word that may belong to a command. */
+static int unexpected(const struct arguments *arguments, struct lbstate_error *error,
+                      const char *what, const char *word)
+{
+    char which[400];
+
+    if (!arguments->verb->takes_command || arguments->n_command_words > 0) {
+        return usage(arguments, error, what, word);
+    }
+    snprintf(which, sizeof which, "%.300s. " ARGS_HINT_OF_COMMAND, word);
+    return usage(arguments, error, what, which);
+}
+
+/* The same as unexpected(), but with the guessed word if there is one. */
 static int unknown(const struct arguments *arguments, struct lbstate_error *error, const char *what,
                    const struct guess *guess)
 {
     char path[128];
 
     if (guess->best[0] == '\0') {
-        return usage(arguments, error, what, guess->word);
+        return unexpected(arguments, error, what, guess->word);
     }
     verb_path(arguments->verbs, arguments->n_verbs, path, sizeof path);
     return client_fail(error, LBSTATE_INVALID, "%s%s. Did you mean %s? See `%s --help`", what,
@@ -424,8 +437,8 @@ static int check_words(const struct arguments *arguments, struct lbstate_error *
         return usage(arguments, error, "Arguments are missing. Expected: ", verb->words);
     }
     if (arguments->n_words > verb->n_words_max) {
-        return usage(arguments, error, "Too many arguments. The first unexpected one is ",
-                     arguments->words[verb->n_words_max]);
+        return unexpected(arguments, error, "Too many arguments. The first unexpected one is ",
+                          arguments->words[verb->n_words_max]);
     }
     return LBSTATE_OK;
 }
@@ -484,9 +497,11 @@ static int parse_options(int argc, char **argv, struct arguments *arguments,
             if (c == '?' && is_long) {
                 return unknown_option(arguments, argv[optind - 1], error);
             }
+            if (c == '?') {
+                return unexpected(arguments, error, "Unknown option: ", letter);
+            }
             return usage(arguments, error,
-                         c == ':' ? "This option needs a value: " : "Unknown option: ",
-                         is_long ? argv[optind - 1] : letter);
+                         "This option needs a value: ", is_long ? argv[optind - 1] : letter);
         }
         id = c >= LONG_BASE ? (enum option_id)(c - LONG_BASE) : tables.of_letter[c];
         arguments->values[id] = optarg != NULL ? optarg : "";

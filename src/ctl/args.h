@@ -18,6 +18,8 @@
 #define ARGS_DRAIN_S_DEFAULT 30
 #define ARGS_CONNECTIONS_MAX LBSTATE_CONNECTIONS_MAX
 
+#define ARGS_HINT_OF_COMMAND "A command needs `--` before it"
+
 enum format {
     FORMAT_DEFAULT, /* A table for lists, YAML for records. */
     FORMAT_TABLE,

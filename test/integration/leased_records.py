@@ -1,15 +1,18 @@
 """lbctl's verbs and files beside backends with a lease. test/traffic/register.py has their life."""
 import concurrent.futures
 import contextlib
+import http.server
 import itertools
 import json
+import socketserver
 import subprocess
+import tempfile
 import threading
 
 import pytest
 import yaml
 
-from cluster import CURRENT, running_cluster
+from cluster import CURRENT, running_cluster, wait_for
 from first_mistakes import balancer, check
 
 VIP = "192.0.2.80"
@@ -91,7 +94,6 @@ def registrations(member):
     ("192.0.2.6 --port 80", 2, "80"),
     ("192.0.2.6 --", 2, "A command is missing after --"),
     ("-- 192.0.2.6", 2, "Arguments are missing"),
-    ("a 192.0.2.6 server", 2, "Too many arguments"),
     ("192.0.2.6 --once -- true", 2, "--once takes no command"),
     ("example.org:80 --once", 2, "example.org"),
     ("192.0.2.6 --port tcp:81 --no-probe -- true", 1, "81"),
@@ -101,6 +103,74 @@ def test_bad_input_changes_nothing(member, lb, words, code, message):
     before = last_revision(member)
     lb("backend register", words, message, code=code)
     assert last_revision(member) == before
+
+
+@pytest.mark.parametrize("words", [
+    f"{VIP} 192.0.2.6:8080 server", f"{VIP} 192.0.2.6:8080 python3 app.py",
+    f"{VIP} 192.0.2.6:8080 server 0.0.0.0:8080", f"{VIP} a 192.0.2.6 server",
+    f"{LB} 192.0.2.6:8080 server", f"{LB} a 192.0.2.6 server",
+    f"{LB} 192.0.2.6:8080 python3 -m http.server", f"{LB} 192.0.2.6:8080 server --listen-at 8080"])
+def test_a_command_needs_its_dashes(member, lb, words):
+    check(member, f"lb backend register {words}", 2, "A command needs `--` before it")
+
+
+@contextlib.contextmanager
+def registering(socket, words):
+    with subprocess.Popen([CURRENT.lbctl, "--socket", socket, "lb", "backend", "register",
+                           *f"{LB} --quiet --no-probe {words}".split()],
+                          stderr=subprocess.PIPE, text=True) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def test_two_servers_with_one_name_get_one_warning(member, lb):
+    def await_target(address):
+        wait_for(address, lambda: any(
+            (each["name"], each["target_address"]) == ("clone", address)
+            for each in member.get(PATH)["backends"]))
+
+    with registering(member.socket, "--ttl 1 clone 192.0.2.6") as first:
+        await_target("192.0.2.6")
+        with (registering(member.socket, "--ttl 2 clone 192.0.2.7") as second,
+              registering(member.socket, "--ttl 1 single 192.0.2.8") as single):
+            for address in ["192.0.2.7", "192.0.2.6"] * 4:
+                await_target(address)
+            for process in first, second, single:
+                process.kill()
+            said = second.stderr.read()
+            assert said.count("Give each server its own NAME") == 1, said
+            assert "NAME" not in single.stderr.read()
+
+
+def test_no_removal_follows_a_failed_check_for_a_successor():
+    own = {"name": "web", "target_address": "192.0.2.6", "target_port": "", "state": "active"}
+    answers = {"PUT": [(201, own)], "DELETE": [(404, {"status": 404, "detail": "Gone"})],
+               "GET": [(500, {"status": 500, "detail": "It has failed"}),
+                       (200, own | {"target_address": "192.0.2.7"})]}
+    methods = []
+
+    class Daemon(http.server.BaseHTTPRequestHandler):
+        def answer(self):
+            self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            methods.append(self.command)
+            status, body = answers[self.command].pop(0)
+            self.send_response_only(status)
+            self.end_headers()
+            self.wfile.write(json.dumps(body).encode())
+
+        do_PUT = do_GET = do_DELETE = answer
+
+    with (tempfile.TemporaryDirectory(dir="/tmp") as folder,
+          socketserver.UnixStreamServer(f"{folder}/socket", Daemon) as daemon):
+        threading.Thread(target=daemon.serve_forever, args=(0.01,)).start()
+        try:
+            with registering(daemon.server_address, "--ttl 600 web 192.0.2.6 -- true") as process:
+                said = process.stderr.read()
+        finally:
+            daemon.shutdown()
+    assert methods == ["PUT", "GET", "GET"] and "is left to that server" in said, said
 
 
 def test_lists_show_the_lease(member, lb):

@@ -22,6 +22,10 @@
 #define REMOVAL_US  (5 * SECOND_US) /* Afterwards the removal is left to the expiry. */
 #define ECHO_US     (SECOND_US / 2) /* timeout(1) and others send their signal twice. */
 
+/* Between two looks for another server with the backend's name, and after a warning of one. */
+#define RIVAL_CHECK_US (60 * SECOND_US)
+#define RIVAL_QUIET_US (3600 * SECOND_US)
+
 enum phase {
     PHASE_STARTING, /* The backend is drained, until its server listens. */
     PHASE_SERVING,
@@ -42,6 +46,7 @@ struct lifetime {
     /* Starting: when to warn of the server. Draining and removing: when to give up. */
     uint64_t deadline_us;
     uint64_t renewal_us;          /* When the next one is due. */
+    uint64_t rival_check_us;      /* The first renewal from then on has that check before it. */
     struct lbstate_error failure; /* Of the last turn; its code is LBSTATE_OK if there was none. */
     int stop_signal;              /* The last one; 0: none has come. */
     uint64_t stop_us;             /* When the first one came. */
@@ -92,6 +97,25 @@ static void note_return(struct lifetime *life)
          life->phase != PHASE_SERVING || has_state(life, "active")
              ? ""
              : ". It gets no clients until `lbctl lb backend enable`");
+}
+
+/* A renewal overwrites the other server's target, so its answer doesn't show that server. */
+static void check_for_rival(struct lifetime *life)
+{
+    struct lbstate_error ignored; /* The renewal reports it. */
+    bool has_rival = false;
+
+    if (life->registration->stored == NULL || life->phase >= PHASE_DRAINING ||
+        life->failure.code != LBSTATE_OK || clock_monotonic_us() < life->rival_check_us) {
+        return;
+    }
+    if (registration_check_successor(life->registration, &has_rival, &ignored) == LBSTATE_OK &&
+        has_rival) {
+        tell(life, "Warning",
+             "has got another target, and gets this one back. If two servers register with this "
+             "name, they replace each other. Give each server its own NAME");
+    }
+    life->rival_check_us = clock_monotonic_us() + (has_rival ? RIVAL_QUIET_US : RIVAL_CHECK_US);
 }
 
 static int renew(struct lifetime *life, struct lbstate_error *error)
@@ -225,6 +249,7 @@ static int take_turn(struct lifetime *life, struct lbstate_error *error)
     /* After a failure, the answer also tells what has become of the backend. */
     if (rv == LBSTATE_OK && life->phase < PHASE_REMOVING &&
         (life->failure.code != LBSTATE_OK || clock_monotonic_us() >= life->renewal_us)) {
+        check_for_rival(life);
         rv = renew(life, error);
     }
     if (rv != LBSTATE_OK && registration_is_refused(life->registration, error)) {

@@ -4,6 +4,7 @@
 #include "ctl/commands/frontends/record_parts.h"
 #include "ctl/commands/register/lifetime.h"
 #include "ctl/io/xjson.h"
+#include "rules/ip.h"
 
 #include <sys/param.h>
 
@@ -19,6 +20,33 @@ static int read_seconds(const struct ctl *ctl, enum option_id id, const char *na
     const char *text = ctl->arguments->values[id];
 
     return text != NULL ? arguments_number(name, text, max, seconds, error) : LBSTATE_OK;
+}
+
+/* Without `--`, a short command passes for NAME and TARGET, and may shift the other words. The daemon's
+ * error would be about those. */
+static int check_for_command(const struct arguments *arguments, struct lbstate_error *error)
+{
+    json_t *backend = NULL;
+    int rv;
+
+    if (arguments->n_command_words > 0 || arguments->n_words < arguments->verb->n_words_max) {
+        return LBSTATE_OK;
+    }
+    rv = endpoint_new_backend(arguments->words[3], &backend, error);
+    json_decref(backend);
+    if (rv != LBSTATE_OK) {
+        return client_fail(
+            error, LBSTATE_INVALID,
+            "The target \"%.200s\" isn't an IP address with optional ports. " ARGS_HINT_OF_COMMAND,
+            arguments->words[3]);
+    }
+    if (!ip_parse(arguments->words[1], &(struct ip){0})) {
+        return client_fail(
+            error, LBSTATE_INVALID,
+            "The listen address \"%.200s\" isn't an IP address. " ARGS_HINT_OF_COMMAND,
+            arguments->words[1]);
+    }
+    return LBSTATE_OK;
 }
 
 /* Without "ports", the backend joins all. */
@@ -76,6 +104,7 @@ int verb_backend_register(struct ctl *ctl, struct lbstate_error *error)
     unsigned ttl_s = ARGS_TTL_S_DEFAULT;
     int rv = read_seconds(ctl, OPTION_TTL, "--ttl", ARGS_TTL_S_MAX, &ttl_s, error);
 
+    rv = rv != LBSTATE_OK ? rv : check_for_command(ctl->arguments, error);
     rv = rv != LBSTATE_OK ? rv : load_balancer_new_backend(ctl, &registration.wanted, error);
     rv = rv != LBSTATE_OK ? rv : add_ports(&ctl->arguments->ports, registration.wanted, error);
     if (rv == LBSTATE_OK) {
