@@ -35,3 +35,13 @@ def test_leases_wait_for_the_upgrade():
         equal(new.get(SCHEMA)["can_downgrade"], False)
         with renewing(cluster.members, lb.backend("b"), target(2, ttl=2)):
             wait_for("the expiry", lambda: lb.names() == ["b"])
+
+
+def test_a_spare_doesnt_take_a_missing_route_for_a_missing_backend():
+    with running_cluster(build_release()) as cluster:
+        old = cluster.members[0]
+        wait_for("the network", lambda: [old.call("POST", "/2.0/networks", LAN)])
+        lb = Balancer(old)
+        old.call("PATCH", lb.url, {"backends": [target(name="a")]})
+        spare = cluster.add_spare(CURRENT)
+        await_refusal(spare, "n1 (older version)", "GET", lb.backend("a"))

@@ -10,6 +10,7 @@
 #include "base/utf8.h"
 #include "entity/network_frontend.mapper.h"
 #include "rules/records/body.h"
+#include "store/schema.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -189,8 +190,11 @@ static void submit(struct api_call *call, enum record_op_type op_type,
     api_submit(call, &b->base, record_op_step(&b->op)->name, type);
 }
 
-static const struct request_type read_type = {
-    .reads_records = true, .run = find, .write = write_found, .finish = response_send_written};
+static const struct request_type read_type = {.reads_records = true,
+                                              .leader_schema = SCHEMA_WITH_BACKEND_LEASES,
+                                              .run = find,
+                                              .write = write_found,
+                                              .finish = response_send_written};
 static const struct request_type write_type = {.is_write = true,
                                                .rarely_changes = true,
                                                .get_etag = get_etag,
