@@ -144,6 +144,13 @@ def test_two_servers_with_one_name_get_one_warning(member, lb):
             assert "NAME" not in single.stderr.read()
 
 
+def test_an_inherited_backend_in_no_port_goes_with_its_command(member, lb):
+    lb("port set", "tcp:80 target_backend=static --quiet")
+    with registering(member.socket, "--ttl 600 web 192.0.2.5:8080 -- true") as process:
+        assert process.stderr.read() == ""
+    assert [each["name"] for each in member.get(PATH)["backends"]] == ["static"]
+
+
 def test_no_removal_follows_a_failed_check_for_a_successor():
     own = {"name": "web", "target_address": "192.0.2.6", "target_port": "", "state": "active"}
     answers = {"PUT": [(201, own)], "DELETE": [(404, {"status": 404, "detail": "Gone"})],

@@ -230,7 +230,7 @@ def test_a_stop_leaves_the_backend_to_a_successor_elsewhere(site, address, regis
         old.send()
         await_web(site, address, "drain")
         register("--ttl 600", port=PORT).await_said("is active")
-        assert old.wait() == 0 and "left to that server" in old.said()
+        assert old.wait() == 0 and "left to that server. If it stays drained" in old.said()
     web = read_backends(site, address)["web"]
     assert (web["state"], web["target_port"]) == ("active", str(PORT))
 

@@ -193,7 +193,10 @@ static int yield_to_successor(struct lifetime *life, struct lbstate_error *error
                        : registration_check_successor(life->registration, &has_successor, error);
 
     if (has_successor) {
-        tell(life, "Warning", "has got another target, and is left to that server");
+        /* A successor that already served doesn't end this server's drain. */
+        tell(life, "Warning", "has got another target, and is left to that server%s",
+             has_state(life, "drain") ? ". If it stays drained, run `lbctl lb backend enable`"
+                                      : "");
         life->phase = PHASE_ENDED;
     }
     return rv;
@@ -291,6 +294,7 @@ static void await_turn(struct lifetime *life)
     struct lbstate_error ignored;
 
     if (event == SUPERVISION_EXIT && life->is_inherited && life->phase < PHASE_DRAINING &&
+        json_array_size(json_object_get(life->registration->stored, "ports")) > 0 &&
         listening_test(life->registration->stored, &ignored)) {
         tell(life, "Warning", "is left to its lease, because another server listens there");
         life->phase = PHASE_ENDED;
