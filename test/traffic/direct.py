@@ -11,6 +11,7 @@ import select
 import signal
 import socket
 import struct
+import time
 
 import pytest
 
@@ -735,6 +736,31 @@ def test_a_node_serves_what_another_has_balanced(site, routed_pair):
                 getattr(site.far, family)}
             assert count(second, "connections", address) == before
             site.write("DELETE", f"networks/routed/load-balancers/{address}")
+
+
+def test_a_client_that_another_node_has_balanced_counts_as_no_failure(site, routed_pair):
+    """The router first uses the node that is the backend, which so gets to know the client."""
+    def use(seconds):
+        for _ in range(3 * seconds):  # The rules sample a client every 0.3 s.
+            assert outcome(ask, site.far, address, PORT) == second.name
+            assert [each["cause"] for each in first.request("GET", "/internal/traffic/status")[
+                "problems"] if "now reach the node" in each["cause"]] == []
+            time.sleep(1 / 3)
+
+    first, second = routed_pair
+    address = "203.0.113.3"
+    with Server(second, PORT):
+        site.router.ip(f"route add {address} via {second.ipv4}")
+        prepare(second, address)
+        site.write("POST", "networks/routed/load-balancers", {
+            "listen_address": address, "config": {**DIRECT, **PATIENT},
+            **targets([direct_backend(second)])})
+        wait_for("the rules", lambda: holds(first, address) and holds(second, address))
+        wait_for("the first node", lambda: first.mac in list_nodes(second))
+        await_backends(site.far, address, second)
+        use(4)
+        site.router.ip(f"route replace {address} via {first.ipv4}")
+        use(15)
 
 
 def test_a_bridge_passes_what_another_node_has_balanced(site, routed_pair):

@@ -147,8 +147,11 @@ static void take_attempt(void *data, const struct attempt *attempt)
     struct answered_port *port;
     struct watched watched;
 
+    /* With direct return, the table inet samples the SYNs for a backend on this node, too, but it
+     * never sees their answers. Only the node that has balanced them knows their outcome. */
     if (!find_watched(watch, &key, &watched) ||
-        (is_unanswered(outcome.kind) && is_refused_here(&watched, attempt))) {
+        (is_unanswered(outcome.kind) &&
+         (watched.vip->is_direct || is_refused_here(&watched, attempt)))) {
         return;
     }
     port = get_port(watch, &key, &watched, &outcome);
