@@ -94,6 +94,15 @@ def test_a_port_that_keeps_only_inactive_backends(member, lb):
     check(member, "apply -", 0, "has no active backend", records=balancer(VIP) | record)
 
 
+def test_a_saved_record_undoes_no_later_drain(member, lb):
+    lb("create", WEB)
+    record = stored(lb)
+    assert record == member.get(f"/1.0/networks/lan/load-balancers/{VIP}")
+    lb("backend drain", A)
+    lb("edit", records=record)
+    assert [each.get("state") for each in stored(lb)["backends"]] == ["drain", None]
+
+
 def test_one_way_to_write_ports_and_backends(lb):
     lb("create")
     lb("port add", f"tcp:80,443 {A}:8080,8443,{B}:8080,8443")

@@ -154,7 +154,7 @@ def test_states_and_weights_are_shown(member):
 
     expect(lbctl(member, "lb list lan -f csv -c lb"), cells)
     expect(yaml.safe_load(lbctl(member, f"lb show {lb} -f yaml")), record({}))
-    expect(json.loads(lbctl(member, f"lb show {lb} -f json")), record(DEFAULTS))
+    expect(json.loads(lbctl(member, f"lb show {lb} -f json")), record({}))
     for options in "-f json", "-f yaml", "-f json --problems":
         expect(yaml.safe_load(lbctl(member, f"lb list lan {options}")), [record(DEFAULTS)])
     info = json.loads(lbctl(member, f"lb info {lb} -f json --timeout 60"))

@@ -104,8 +104,8 @@ static int get_marked(struct ctl *ctl, const json_t *lb, json_t **ret_marked,
     return rv;
 }
 
-/* YAML lacks the default values. So a client that refuses these fields, as lbctl 0.6.0 does, takes each
- * record that it can store without a loss. */
+/* The output lacks the default values. So a client that refuses these fields, as incus and lbctl 0.6.0
+ * do, takes each record that it can store without a loss. And a saved record undoes no later drain. */
 int verb_load_balancer_show(struct ctl *ctl, struct lbstate_error *error)
 {
     json_t *marked = NULL;
@@ -115,9 +115,6 @@ int verb_load_balancer_show(struct ctl *ctl, struct lbstate_error *error)
     rv = rv != LBSTATE_OK ? rv : get_marked(ctl, lb, &marked, error);
     if (rv == LBSTATE_OK) {
         backend_state_copy(lb, marked);
-        if (ctl->arguments->format == FORMAT_JSON) {
-            backend_state_add_defaults(lb);
-        }
         rv = format_record(ctl, lb, error);
     }
     if (rv == LBSTATE_OK && ctl->arguments->format == FORMAT_DEFAULT) {

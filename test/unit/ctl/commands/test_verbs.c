@@ -52,7 +52,7 @@ static void lists_and_records_are_shown(void **state)
     assert_int_equal(ctl_printed.out[0], '[');
     assert_whole_record(ctl_printed.out + 1);
     assert_int_equal(lbctl(socket, "lb", "show", "ovn0", "192.0.2.1", "--format=json"), 0);
-    assert_whole_record(ctl_printed.out);
+    assert_memory_equal(ctl_printed.out, ctl_record_text, strlen(ctl_record_text));
     assert_int_equal(lbctl(socket, "network", "show", "ovn0"), 0);
     assert_string_equal(ctl_printed.out, "config:\n"
                                          "  ipv4.address: 10.10.10.1/24\n"
