@@ -293,6 +293,8 @@ def test_since_takes_an_age_a_time_or_a_revision(past):
     for since in "20270104", int(time.time()):
         result = lbctl(past, "history", f"--since={since}")
         assert result.returncode == 1 and f"no revision {since}: the newest" in result.stderr
+    result = lbctl(past, "history", f"--since={past.get('/2.0')['revision'] + 1}", "--format=csv")
+    assert (result.returncode, result.stdout) == (0, ""), result
 
 
 def test_filters_pages_and_formats(past):

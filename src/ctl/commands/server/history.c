@@ -496,12 +496,12 @@ static int print(struct listing *listing, struct lbstate_error *error)
     return rv != LBSTATE_OK ? rv : print_note(listing, is_empty, error);
 }
 
-/* A number beyond the newest revision is rather a time, such as 20270104. A local copy may be behind. */
+/* A number beyond the next revision is rather a time, such as 20270104. A local copy may be behind. */
 static int check_start(const struct listing *listing, struct lbstate_error *error)
 {
     const json_int_t newest = member_integer(listing->reader.page, "revision");
 
-    if (listing->start.revision <= newest ||
+    if (listing->start.revision <= newest + 1 ||
         listing->reader.ctl->arguments->values[OPTION_LOCAL] != NULL) {
         return LBSTATE_OK;
     }
