@@ -530,9 +530,11 @@ def test_each_live_member_behind_bgp_counts(server):
                 "backends": {"a": {"open_connections": n}}}
 
     transact(server, [balancer("203.0.113.1", backend("a", H4, state="drain"), backend("b", H5))])
-    # The codes decide, whatever the sentences say.
+    # The codes decide, whatever the sentences say. Release 0.5.0 sends none.
     busy = {"unanswered": "It has no time", "code": "busy", "remedy": "Wait"}
     dead = {"unanswered": "Its lbstated doesn't answer", "code": "other", "remedy": "Try again"}
+    old_busy = {"unanswered": "Its lbstated is starting, stopping or busy", "remedy": "Try again"}
+    old_dead = {"unanswered": "Its lbstated doesn't answer", "remedy": "See `lbctl status`"}
     unknown = "draining,unknown\n"
     at_n2 = "The connections are unknown at n2 ({}). ".format
     host_wait, lb_wait = f"host wait {H4}", "lb backend wait lan 203.0.113.1 a"
@@ -554,6 +556,7 @@ def test_each_live_member_behind_bgp_counts(server):
         for connections, cause, listed in [
                 (counted(0), None, "drained,0\n"), (dead, None, unknown),
                 (503, at_n2("Refused"), unknown), (busy, at_n2(busy["unanswered"]), unknown),
+                (old_dead, None, unknown), (old_busy, at_n2(old_busy["unanswered"]), unknown),
                 (counted(2), "2 connections are still open", "draining,2\n"),
                 ({**counted(0), "revision": 1}, "The members haven't confirmed", "drained,0\n")]:
             with interrupted(server, answers={

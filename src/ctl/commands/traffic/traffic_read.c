@@ -305,6 +305,11 @@ int traffic_take_answer(struct traffic_question *question, const char *name, jso
         rv = decode(&rpc_check_json, json, arena, &question->check, error);
     }
     rv = rv != LBSTATE_OK ? rv : decode(&rpc_refusal_json, json, arena, &question->refusal, error);
+    /* A remote cluster with 0.5.0 sends no code. Its busy member must not count as drained. */
+    if (rv == LBSTATE_OK && question->refusal.code[0] == '\0' &&
+        strcmp(question->refusal.remedy, "Try again") == 0) {
+        question->refusal.code = RPC_CODE_BUSY;
+    }
     question->answer = rv == LBSTATE_OK ? json_incref(json) : NULL;
     json_decref(json);
     return rv;
