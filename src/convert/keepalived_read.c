@@ -16,6 +16,7 @@ struct reader {
     unsigned n_blocks;       /* Open ones. */
     unsigned n_texts;        /* Open includes, and variables of several lines. */
     const char *config_id;   /* NULL: unknown. */
+    const char *named_file;  /* The one of the command, whose includes are read. */
     const void *variables;   /* Their scope in the index. */
 };
 
@@ -225,6 +226,7 @@ struct missing_include {
     struct missing_include *next;
     struct directive *directive;
     const char *pattern;
+    const char *named_file; /* As in struct reader. */
 };
 
 /* Returns a further file of keepalived that the command names for the node of MISSING, whose last
@@ -241,7 +243,8 @@ static const char *take_named_file(struct conversion *c, struct missing_include 
         const struct missing_include *taker = conversion_get(c, &c->missing_includes, file);
 
         if ((node == NULL || own == NULL || strcmp(node, own) == 0) &&
-            strcmp(file, d->place.file) != 0 && conversion_get(c, &options->files, file) != NULL &&
+            strcmp(file, missing->named_file) != 0 &&
+            conversion_get(c, &options->files, file) != NULL &&
             (taker == NULL || strcmp(taker->pattern, missing->pattern) == 0) &&
             fnmatch(input_base_name(missing->pattern), input_base_name(file), 0) == 0) {
             conversion_put(c, &c->missing_includes, file, missing);
@@ -253,6 +256,12 @@ static const char *take_named_file(struct conversion *c, struct missing_include 
 
 void keepalived_judge_includes(struct conversion *c)
 {
+    /* A wildcard must not take the only file that fits a plain name. */
+    for (struct missing_include *each = c->missing_includes; each != NULL; each = each->next) {
+        if (strpbrk(input_base_name(each->pattern), "*?[") == NULL) {
+            take_named_file(c, each);
+        }
+    }
     for (struct missing_include *each = c->missing_includes; each != NULL; each = each->next) {
         const char *named = take_named_file(c, each);
 
@@ -280,6 +289,7 @@ static void note_missing(struct reader *r, const char *pattern)
 
     *missing = (struct missing_include){.next = r->c->missing_includes,
                                         .directive = r->block->last_child,
+                                        .named_file = r->named_file,
                                         .pattern = conversion_copy(r->c, pattern, strlen(pattern))};
     r->c->missing_includes = missing;
 }
@@ -463,6 +473,7 @@ int keepalived_read(struct conversion *c, struct input_file *file, struct error 
 {
     struct reader r = {.c = c,
                        .block = c->keepalived,
+                       .named_file = file->place.file,
                        .variables = file->rest,
                        .config_id = c->options->config_id != NULL ? c->options->config_id
                                                                   : c->nodes[c->node]};

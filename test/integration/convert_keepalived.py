@@ -409,6 +409,22 @@ def test_an_unrelated_file_stands_for_no_include(convert, includes, other):
     assert result.stderr.count("give --empty-includes") == 1, result.stderr
 
 
+def test_named_files_stand_for_includes_in_any_order(convert):
+    (convert.folder / "main").write_text("include /missing/global.conf\ninclude /missing/d/*.conf")
+    (convert.folder / "global.conf").write_text("global_defs { }")
+    (convert.folder / "web.conf").write_text(INSTANCE % "")
+    for files in ("global.conf", "web.conf"), ("web.conf", "global.conf"):
+        result = convert.lbctl("convert", "main", *files)
+        assert result.returncode == 0 and VIP in result.stdout, result.stderr
+
+
+def test_the_main_file_stands_for_no_nested_include(convert):
+    (convert.folder / "main.conf").write_text(INSTANCE % "" + "include part")
+    (convert.folder / "part").write_text("include /missing/*.conf")
+    result = convert.lbctl("convert", "main.conf")
+    assert result.returncode == 1 and "give --empty-includes" in result.stderr, result.stderr
+
+
 def test_a_condition_for_no_node_is_named_once(convert):
     text = INSTANCE % "@lb1 priority 150\n@^lb1 priority 100\n@n2 advert_int 1"
     assert convert(("n1", text), ("n2", text)).output.count("has the name lb1") == 1
