@@ -738,18 +738,24 @@ def test_a_node_serves_what_another_has_balanced(site, routed_pair):
             site.write("DELETE", f"networks/routed/load-balancers/{address}")
 
 
-def test_a_client_that_another_node_has_balanced_counts_as_no_failure(site, routed_pair):
-    """The router first uses the node that is the backend, which so gets to know the client."""
+@pytest.mark.parametrize("has_floating", [False, True])
+def test_a_client_that_another_node_has_balanced_counts_as_no_failure(site, routed_pair,
+                                                                      has_floating):
+    """The router first uses the node that is the backend, which so gets to know the client.
+
+    With a floating address, the table inet also sees that backend's SYN-ACKs."""
     def use(seconds):
         for _ in range(3 * seconds):  # The rules sample a client every 0.3 s.
             assert outcome(ask, site.far, address, PORT) == second.name
             assert [each["cause"] for each in first.request("GET", "/internal/traffic/status")[
-                "problems"] if "now reach the node" in each["cause"]] == []
+                "problems"] if each["code"] in ("tcp_answers_ended", "handshakes_ended")] == []
             time.sleep(1 / 3)
 
     first, second = routed_pair
-    address = "203.0.113.3"
+    address = f"203.0.113.{10 + has_floating}"
     with Server(second, PORT):
+        if has_floating:
+            site.write("POST", "networks/lan/addresses", {"listen_address": site.free_address()})
         site.router.ip(f"route add {address} via {second.ipv4}")
         prepare(second, address)
         site.write("POST", "networks/routed/load-balancers", {

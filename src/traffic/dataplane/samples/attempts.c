@@ -138,6 +138,7 @@ static struct attempt describe(const struct reading *reading, const struct sampl
         .protocol = protocol[0],
         .port = (uint16_t)(protocol[4] << 8 | protocol[5]),
         .age_ms = sample->age_ms,
+        .is_direct = reading->set.is_direct,
         .outcome = {.kind = find_kind(sample, protocol[0], reading->set.is_direct),
                     .client = read_address(reading, protocol + 8),
                     .is_routed = has_reached(sample, STAGE_ROUTED),

@@ -32,6 +32,7 @@ struct attempt {
     uint8_t protocol;
     uint16_t port;
     uint32_t age_ms;
+    bool is_direct;     /* The table netdev has sampled it. */
     uint32_t target_id; /* With direct return: the direct_target_id() of its backend, else 0. */
     /* Lacks BEGUN_US and MAY_BE_BANNED, and with direct return BACKEND. IS_KNOWN is set only for a
      * failure. */

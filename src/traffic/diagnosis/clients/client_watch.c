@@ -148,10 +148,9 @@ static void take_attempt(void *data, const struct attempt *attempt)
     struct watched watched;
 
     /* With direct return, the table inet samples the SYNs for a backend on this node, too, but it
-     * never sees their answers. Only the node that has balanced them knows their outcome. */
-    if (!find_watched(watch, &key, &watched) ||
-        (is_unanswered(outcome.kind) &&
-         (watched.vip->is_direct || is_refused_here(&watched, attempt)))) {
+     * never sees their handshakes end. Only the node that has balanced them knows their outcome. */
+    if (!find_watched(watch, &key, &watched) || attempt->is_direct != watched.vip->is_direct ||
+        (is_unanswered(outcome.kind) && is_refused_here(&watched, attempt))) {
         return;
     }
     port = get_port(watch, &key, &watched, &outcome);
