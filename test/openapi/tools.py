@@ -24,12 +24,12 @@ def run(*command):
 
 def node_version():
     text = subprocess.check_output(["node", "--version"], text=True)
-    return tuple(map(int, text.removeprefix("v").split(".")[:2]))
+    return int(text.removeprefix("v").split(".")[0])
 
 
 def test_the_document_passes_the_linter_and_gives_a_client():
-    if not shutil.which("npm") or node_version() < (20, 19):
-        pytest.skip("this test needs Node.js 20.19 or later, and npm")
+    if not shutil.which("npm") or node_version() < 26:
+        pytest.skip("this test needs Node.js 26 or later, and npm")
     WORK.mkdir(parents=True, exist_ok=True)
     for name in "package.json", "package-lock.json", "client.ts":
         shutil.copyfile(HERE / name, WORK / name)
@@ -37,7 +37,8 @@ def test_the_document_passes_the_linter_and_gives_a_client():
     run("npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund")
     run("node_modules/.bin/redocly", "lint", "--extends", "recommended-strict", "openapi.json")
     run("node_modules/.bin/openapi-typescript", "openapi.json", "--output", "lbstate.d.ts")
-    run("node_modules/.bin/tsc", "--strict", "--module", "nodenext", "--target", "es2022",
-        "--lib", "es2022,dom,dom.iterable,dom.asynciterable", "client.ts")
+    # openapi-typescript needs TypeScript 5 for itself. Users compile its output with the newest.
+    run("node_modules/typescript-newest/bin/tsc", "--noEmit", "--strict", "--module", "nodenext",
+        "--types", "node", "client.ts")
     with running_cluster(CURRENT) as cluster:
-        run("node", "client.js", cluster.members[0].socket)
+        run("node", "client.ts", cluster.members[0].socket)
