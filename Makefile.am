@@ -96,7 +96,7 @@ include contrib/local.mk
 include doc/local.mk
 
 # Finds what compilers don't warn of (.clang-tidy). contrib/lint passes new files and further checks.
-# Tests get paths as macros, whose values don't matter here.
+# Tests get paths as macros, whose values don't matter here. Debian 12's clang-tidy calls C23 gnu2x.
 CLANG_TIDY = clang-tidy
 TIDY_FILES = $$(find $(srcdir)/src -name '*.c' ! -name 'llhttp_*' ! -name '*.mapper.c' ! -name '*.queries.c' \
 	! -name schema_sql.c ! -name traffic_rules.c)
@@ -106,6 +106,6 @@ tidy_paths = $$(grep -hoE -e '-D[A-Z_]+=.?"' $(srcdir)/test/*/local.mk | sed 's/
 tidy: $(BUILT_SOURCES) inventory-headers
 	printf '%s\n' $(TIDY_FILES) | xargs -P "$$(nproc)" -I {} \
 		$(CLANG_TIDY) --quiet --config-file=$(srcdir)/.clang-tidy --checks='$(TIDY_CHECKS)' {} -- \
-		-std=gnu11 -fno-caret-diagnostics $(AM_CPPFLAGS) $(CPPFLAGS) $(TIDY_CFLAGS) $(tidy_paths) \
+		-std=gnu2x -fno-caret-diagnostics $(AM_CPPFLAGS) $(CPPFLAGS) $(TIDY_CFLAGS) $(tidy_paths) \
 		-iquote contrib/inventory -iquote $(srcdir)/contrib/inventory
 .PHONY: tidy

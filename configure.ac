@@ -15,8 +15,9 @@ AS_IF([test -z "$PKG_CONFIG"], [AC_MSG_ERROR([pkg-config is missing: install the
 # begins here, also after one that failed.
 AC_CACHE_SAVE
 
+LBSTATE_C23
 # The flags of the user come last, so that they win.
-LBSTATE_CFLAGS="-std=gnu11 -pthread -fvisibility=hidden -fno-strict-aliasing"
+LBSTATE_CFLAGS="$C_STANDARD -pthread -fvisibility=hidden -fno-strict-aliasing"
 LBSTATE_LDFLAGS=""
 # libuv and the engine have an off_t of 64 bits. Few files include config.h, so a flag must say it.
 AC_SYS_LARGEFILE

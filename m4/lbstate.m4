@@ -1,5 +1,22 @@
 # Checks that are particular to lbstate.
 
+# LBSTATE_C23: sets C_STANDARD, the compiler's flag for C23. Debian 12's gcc and clang know that
+# standard only by the name of its draft.
+AC_DEFUN([LBSTATE_C23], [
+  lbstate_saved_cflags="$CFLAGS"
+  AC_MSG_CHECKING([for the flag of $CC for C23])
+  for C_STANDARD in -std=gnu23 -std=gnu2x none; do
+    CFLAGS="$C_STANDARD"
+    AS_IF([test "$C_STANDARD" = none], [break])
+    AC_COMPILE_IFELSE([AC_LANG_PROGRAM([], [])], [break])
+  done
+  CFLAGS="$lbstate_saved_cflags"
+  AC_MSG_RESULT([$C_STANDARD])
+  AS_IF([test "$C_STANDARD" = none],
+    [AC_MSG_ERROR([$CC can't compile C23: set CC to GCC 16, or to the gcc of Debian 12 or later])])
+  AC_SUBST([C_STANDARD])
+])
+
 # AX_LBSTATE_APPEND_FLAGS(FLAGS): adds each warning flag that the compiler takes. It is
 # asked for each only if it doesn't take them all.
 AC_DEFUN([AX_LBSTATE_APPEND_FLAGS], [

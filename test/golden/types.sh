@@ -5,7 +5,8 @@ set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 top=$(cd "$here/../.." && pwd)
 compiler=$(sed -n 's/^CC = //p' Makefile)
-compile="$compiler -std=gnu11 -D_GNU_SOURCE -Wall -Wextra -Werror -fsyntax-only -I$top -I$top/src"
+standard=$(sed -n 's/^C_STANDARD = //p' Makefile)
+compile="$compiler $standard -D_GNU_SOURCE -Wall -Wextra -Werror -fsyntax-only -I$top -I$top/src"
 failed=0
 
 for snippet in "$here"/selectors/*.c; do
