@@ -69,8 +69,10 @@ provide_kernel() {
     } 9>"$place.lock"
 }
 
-# Copies the libraries of programs into the root $1.
+# Copies the libraries of programs into the root $1. Only the loader's cache leads to those outside
+# the usual folders, such as the libstdc++ of a newer compiler.
 add_libraries() {
+    cp --parents /etc/ld.so.cache "$1"
     ldd "${@:2}" | sed -n 's|^\t[^/]*\(/[^ ]*\) (.*|\1|p' | sort -u | xargs cp --parents -L -t "$1"
 }
 
