@@ -320,7 +320,9 @@ def test_family_without_a_session_is_judged_without_a_self_test(site):
         """To the node, the route looks like a session over IPv4 that carries both families."""
         def attempt():
             await_outcomes(site.client, address, port, {"b1"})
-            if problems := read_status(node)["problems"]:
+            # Earlier tests have flushed the rules. That warning lasts while any record has NAT.
+            if problems := [problem for problem in read_status(node)["problems"]
+                            if problem["code"] != "reload_resets_connections"]:
                 raise Failure(problems)
             return True
         router.ip(f"route add {address} via {node.ipv6} metric 1")
