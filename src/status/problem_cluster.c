@@ -182,7 +182,15 @@ static void check_certificates(struct problem_search *search)
               CODE_CLIENT_CERTIFICATE_EXPIRED);
 }
 
-static void check_leases(struct problem_search *search)
+void problem_cluster_check(struct problem_search *search)
+{
+    check_members(search);
+    check_votes(search);
+    check_size(search);
+    check_certificates(search);
+}
+
+void problem_cluster_check_leases(struct problem_search *search)
 {
     const struct status_store *store = search->facts->store;
 
@@ -192,13 +200,4 @@ static void check_leases(struct problem_search *search)
 
         search_add_place(search, problem, &store->overdue[i]);
     }
-}
-
-void problem_cluster_check(struct problem_search *search)
-{
-    check_members(search);
-    check_votes(search);
-    check_size(search);
-    check_certificates(search);
-    check_leases(search);
 }

@@ -6,4 +6,8 @@
 
 void problem_cluster_check(struct problem_search *search);
 
+/* Warns of overdue backends. One outage causes many such warnings, and lbctl prints only the first
+ * few. So this comes after all other checks. */
+void problem_cluster_check_leases(struct problem_search *search);
+
 #endif

@@ -777,6 +777,9 @@ int problems_judge(const struct status_facts *facts, struct arena *arena,
     } else {
         check_empty_server(&search);
     }
+    if (facts->store != NULL) {
+        problem_cluster_check_leases(&search);
+    }
     hash_table_close(&search.counted);
     return search.lacks_memory ? error_no_memory(error) : ERROR_NONE;
 }

@@ -138,7 +138,7 @@ def test_the_warning_names_the_overdue_backends(member, lb):
         assert details in " ".join(printed.split()), printed
 
 
-def test_overdue_backends_leave_room_for_other_warnings(member):
+def test_ten_load_balancers_get_a_warning_of_their_own(member):
     balancers = [Balancer(member, backends=[target(name=f"b{i}", ttl=1)]) for i in range(13)]
     wait_for("the warnings", lambda: len(overdue(member)) == 13)
     equal(sorted(len(problem["places"]) for problem in member.get(STATUS)["problems"]

@@ -564,6 +564,19 @@ static void the_store_causes_only_warnings(void **state)
                                  "warning client_certificate_expires 0");
 }
 
+static void overdue_backends_come_after_other_warnings(void **state)
+{
+    const struct held_address places[] = {holdings[0].place, holdings[1].place};
+    static const char *const backends[] = {": \"a\"", ": \"b\""};
+
+    (void)state;
+    store = (struct status_store){.overdue = places, .overdue_backends = backends, .n_overdue = 2};
+    facts.store = &store;
+    set_lease(N2, FINDINGS(BLOCKED(A)));
+    assert_string_equal(judge(), "warning forwarding_off n2 1; warning backends_overdue 1; "
+                                 "warning backends_overdue 1");
+}
+
 static void a_removed_holder_may_have_a_silent_stand_in(void **state)
 {
     (void)state;
@@ -723,6 +736,7 @@ int main(void)
         TEST(a_silent_member_may_have_a_whole_route_unless_it_is_evacuated),
         TEST(an_evacuated_holder_says_why_it_keeps_addresses),
         TEST(the_store_causes_only_warnings),
+        TEST(overdue_backends_come_after_other_warnings),
         TEST(a_removed_holder_may_have_a_silent_stand_in),
         TEST(a_blocked_member_causes_a_warning),
         TEST(a_member_of_the_previous_release_is_told_to_upgrade),
