@@ -52,7 +52,11 @@ static int run(struct store_request *request, struct store_tx *tx, struct error 
                          "Can't issue token when server isn't listening on network: set "
                          "core.https_address, with another port than that of the cluster");
     }
-    return rv != ERROR_NONE ? rv : store_certificate_token_create(request, tx, error);
+    rv = rv != ERROR_NONE ? rv : store_certificate_token_create(request, tx, error);
+    if (rv == ERROR_NONE && certificate_has_additions(&t->request.body)) {
+        tx->needed_schema = SCHEMA_WITH_ADDITIONS;
+    }
+    return rv;
 }
 
 static void describe(const struct api_call *call, const struct store_request *done,
@@ -98,9 +102,7 @@ static int prepare(struct api_call *call, struct store_request *request, struct 
     if (body->certificate[0] != '\0') {
         return error_set(error, ERROR_INVALID, "Can't use certificate if token is requested");
     }
-    if (certificate_has_additions(body)) {
-        call->min_schema = SCHEMA_WITH_BACKEND_LEASES;
-    }
+    call->has_additions = certificate_has_additions(body);
     t->request.now_s = clock_wall_s();
     t->request.token_hash = t->hash;
     t->request.operation_id = t->operation_id;

@@ -4,7 +4,7 @@ from backends_common import LAN, TRANSACTIONS, Balancer, renewing, target
 from checks import SCHEMA, await_day, await_refusal
 from cluster import CURRENT, running_cluster, wait_for
 from other_programs import build_release
-from remote_common import make_certificate
+from remote_common import enable_https, make_certificate
 
 
 def test_leases_wait_for_the_upgrade():
@@ -35,6 +35,24 @@ def test_leases_wait_for_the_upgrade():
         equal(new.get(SCHEMA)["can_downgrade"], False)
         with renewing(cluster.members, lb.backend("b"), target(2, ttl=2)):
             wait_for("the expiry", lambda: lb.names() == ["b"])
+
+
+def test_only_an_issued_token_updates_the_schema():
+    token = {"name": "web", "type": "registration", "restricted": True, "token": True}
+    with running_cluster(build_release()) as cluster:
+        member, = cluster.members
+        member.restart(CURRENT)
+        await_day(member)
+        status, body = member.request("POST", "/1.0/certificates", token)
+        assert status == 400 and "core.https_address" in body["error"], body
+        enable_https(member)
+        status, body = member.request("POST", "/1.0/certificates", token | {"projects": ["none"]})
+        assert status in (400, 404) and "none" in body["error"], body
+        equal(member.get(SCHEMA)["can_downgrade"], True)
+
+        equal(member.request("POST", "/1.0/certificates", token)[0], 202)
+        equal(member.get(SCHEMA)["can_downgrade"], False)
+        equal(member.lbctl("trust", "list-tokens", "-f", "csv", "-c", "n"), "web\n")
 
 
 def test_a_spare_doesnt_take_a_missing_route_for_a_missing_backend():
