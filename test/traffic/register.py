@@ -277,6 +277,16 @@ def test_the_daemon_is_away(site, address, register):
     await_web(site, address, None)
 
 
+def test_a_failed_drain_is_told_after_failed_renewals(site, register):
+    running = register("--ttl 1 --drain-timeout 600")
+    running.await_said("is active")
+    with without_daemon(site):
+        running.await_said("needs another attempt")
+        running.send()
+        running.await_said("gets new clients until its drain is stored")
+    assert running.wait() == 0
+
+
 def test_a_removal_that_fails_is_an_error(site, address, register):
     running = register("--drain-timeout 1")
     running.await_said("is active")

@@ -232,7 +232,11 @@ static void note_outcome(struct lifetime *life, int code, const struct lbstate_e
         (life->failure.code == LBSTATE_OK ||
          (error->http_status != life->failure.http_status &&
           registration_is_refused(life->registration, error)))) {
-        tell(life, "Warning", "needs another attempt: %s", error->message);
+        tell(life, "Warning", "%s: %s",
+             life->phase == PHASE_DRAINING && has_state(life, "active")
+                 ? "gets new clients until its drain is stored"
+                 : "needs another attempt",
+             error->message);
     }
     life->failure = code == LBSTATE_OK ? (struct lbstate_error){0} : *error;
 }
@@ -307,6 +311,7 @@ static void await_turn(struct lifetime *life)
         enter(life, PHASE_DRAINING, life->drain_us);
         if (life->phase == PHASE_DRAINING) {
             tell(life, "Note", "is draining. A second signal ends the wait");
+            life->failure = (struct lbstate_error){0}; /* A failed drain gets its own warning. */
         }
     } else if (event == SUPERVISION_STOP && clock_monotonic_us() >= life->stop_us + ECHO_US) {
         enter(life, PHASE_REMOVING, 0);
