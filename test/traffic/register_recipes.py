@@ -36,6 +36,13 @@ def await_page(site, port=80):
         "curl", "-sm1", f"http://{ADDRESS}:{port}/"))
 
 
+def await_blue(site, port):
+    """await_outcomes() can't read python's page, so that must have gone first."""
+    wait_for("the end of python's page", lambda: "Directory listing" not in site.shell(
+        site.client, f"curl -sm1 http://{ADDRESS}:{port}/ || true", site.node))
+    await_outcomes(site.client, ADDRESS, port, {"b1"})
+
+
 def test_a_service_with_a_certificate(site):
     server, folder = site.backends[2], site.lab.folder
     on_node, on_server = recipe("Give the servers a certificate")
@@ -123,8 +130,9 @@ def test_blue_and_green(site):
             assert "Directory listing" in site.shell(site.client, switch, site.node)
             await_page(site)
             connections.check()
+        await_blue(site, 8000)
         site.shell(site.node, back)
-        await_outcomes(site.client, ADDRESS, 80, {"b1"})
+        await_blue(site, 80)
         assert running.stop() == 0
 
 
