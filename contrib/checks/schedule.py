@@ -5,7 +5,7 @@ from jobs import Job, Kind
 from times import Time, Times
 
 # A program that mostly waits works in bursts, so such programs fill only this part of a core.
-FILL = 0.8
+FILL = 0.9
 MIN_SHARE = 0.12  # Programs that begin together all compute at first.
 CONFLICTS = {
     Kind.COMPILING: {Kind.TIMED, Kind.ALONE},

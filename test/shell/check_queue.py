@@ -16,7 +16,7 @@ def make_jobs(*rows):
 
 
 @pytest.mark.parametrize("cpu_s, slowdown, n_admitted", [
-    (10, 1, 2), (4, 1, 4), (2, 1, 8), (2, 2, 4), (0, 1, 16), (19, 1, 1), (50, 1, 1)])
+    (10, 1, 2), (4, 1, 4), (2.5, 1, 7), (2, 2, 5), (0, 1, 16), (19, 1, 1), (50, 1, 1)])
 def test_programs_are_admitted_by_their_share(cpu_s, slowdown, n_admitted):
     jobs, times = make_jobs(*[(Kind.TIMED, cpu_s, 10)] * 30)
     queue = Queue(times, 2, slowdown)
