@@ -21,6 +21,7 @@ N_CORES = len(os.sched_getaffinity(0))
 LIMIT_S = 2 * 3600  # For a job that hangs.
 PROGRESS_S = 20
 N_SHOWN = 3  # Of the running jobs.
+MIN_PROGRAMS = 10  # For fewer, make's own time would count as that of the programs.
 MEASURE = pathlib.Path(__file__).with_name("measure.py")
 
 
@@ -105,7 +106,8 @@ class Run:
         if self.kept and job.is_check:
             self.kept.put(job, result)
         # A set-up without output had nothing to do, and a repeated build had less than usual.
-        is_usual = job.is_check or output and not started.is_repeated
+        is_usual = job.is_check or (output and not started.is_repeated and
+                                    not 0 < len(job.programs) < MIN_PROGRAMS)
         if status == 0 and is_usual and job.expected_cpu_s is None:
             cpu_s = float(self.file(job, "cpu").read_text())
             self.note_time(job, Time(cpu_s / job.n_units, wall_s / job.n_units))

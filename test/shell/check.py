@@ -124,6 +124,14 @@ def test_the_measured_time_includes_a_daemon(tmp_path):
     assert Times.read(run.measured_file).entries["a"].cpu_s >= 0.5
 
 
+def test_a_build_of_a_few_test_programs_is_not_measured(tmp_path):
+    run = make_run(tmp_path)
+    run.add([shell(name, "echo built", tmp_path, is_check=False, programs=["a"] * n_programs)
+             for name, n_programs in (("product", 0), ("few", 3), ("many", 300))])
+    run.wait()
+    assert set(Times.read(run.measured_file).entries) == {"product", "many"}
+
+
 def test_a_daemon_that_a_job_leaves_is_killed(tmp_path):
     run = make_run(tmp_path)
     run.add([shell("a", "setsid sleep 100000 & echo $! >pid", tmp_path)])
