@@ -170,7 +170,8 @@ class Sources:
         A pattern may also name a program. A file that only a wildcard matches is read, not run.
         """
         names = [pattern for pattern in patterns if not has_wildcard(pattern)]
-        code = self.programs.code_of([*names, *self.used_by(names)])
+        unread = [pattern for pattern in patterns if pattern.startswith("!")]
+        code = self.programs.code_of([*names, *self.used_by([*names, *unread])])
         fragments = {"/".join([*file.split("/")[:2], "local.mk"]) for file in code}
         return self.used_by(patterns) | code | fragments & self.files.keys()
 

@@ -193,6 +193,12 @@ def test_a_linter_reads_comments(top, reads, file, is_read):
     assert (Sources(top).hash(reads) != before) == is_read
 
 
+@pytest.mark.parametrize("unread, is_read", [("!src/entity/*", True), ("!src/store/*", False)])
+def test_a_part_of_a_named_folder_can_be_left_out(top, unread, is_read):
+    (top / "test/x/b.sh").write_text("cp -r 'src' copy")
+    assert ("src/store/store.c" in Sources(top).concerning(["test/x/b.sh", unread])) == is_read
+
+
 @pytest.mark.parametrize("file, old, new, is_same", [
     ("a.c", "int a; /* x */\nint b;", "/* y\n z */\nint a;  // w\n\nint b;", True),
     ("a.c", "f(a, /* it's */\n  b); /* b's */", "f(a, b);", True),
@@ -258,10 +264,10 @@ def test_lint_follows_moved_files_beyond_the_rename_limit(top, tmp_path):
             (top / f"src/{folder}/{folder}_{name}.c").write_text(
                 "".join(f"int {word * 9}{name * 9}{i};\n" for i in range(9)) + comment)
 
-    def lint(*options, only="--c"):
+    def lint(*options):
         """Returns the files that would get the analyzer, and those that would get less."""
         lines = subprocess.check_output(
-            ["bash", "contrib/lint", *options, only, tmp_path], cwd=top, text=True,
+            ["bash", "contrib/lint", *options, "--c", tmp_path], cwd=top, text=True,
             env=os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}", "MAKEFLAGS": ""})
         return [[os.path.basename(word) for line in lines.splitlines() for word in line.split()
                  if word.endswith(".c") and ("analyzer" in line) == is_added]
@@ -286,7 +292,6 @@ def test_lint_follows_moved_files_beyond_the_rename_limit(top, tmp_path):
     commit(top)
     assert lint() == [["new.c"], ["entity_a.c", "entity_b.c", "store.c"]]
     assert lint("--since", "HEAD~") == [["new.c"], []]
-    assert lint(only="--c=src/entity") == [[], ["entity_a.c", "entity_b.c"]]
     (top / "src/entity/entity_a.h").write_text("int declared(void);\n")
     assert lint("--changed") == [[], ["entity_a.c"]]
 
