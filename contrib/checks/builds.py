@@ -23,12 +23,12 @@ COMPILERS = {
 }
 SANITIZERS = {"gcc": "no", "asan": "address,undefined", "tsan": "thread"}
 # A compiler needs three times as long to optimize a file. Tests spend little time in these folders,
-# so they aren't optimized. gcc still optimizes all of src/, for its warnings.
-COLD_TESTS = ("test/golden", "test/integration", "test/unit")
-COLD_SOURCES = ("src/api/cluster", "src/client", "src/cluster", "src/ctl", "src/daemon",
-                "src/traffic/control/bgp", "src/traffic/dataplane/firewall",
-                "src/traffic/diagnosis/host", "src/traffic/diagnosis/ondemand",
-                "src/traffic/diagnosis/selftest")
+# so they aren't optimized. The machine's gcc still optimizes all of src/, for its warnings.
+COLD_TESTS = ("test/golden", "test/integration", "test/lib", "test/unit")
+COLD_SOURCES = ("src/api/cluster", "src/client", "src/cluster", "src/convert", "src/ctl",
+                "src/daemon", "src/generate", "src/traffic/control/bgp",
+                "src/traffic/dataplane/firewall", "src/traffic/diagnosis/host",
+                "src/traffic/diagnosis/ondemand", "src/traffic/diagnosis/selftest")
 # make's patterns of the test tools that no test of CI's core runs.
 LATER_TOOLS = ("bench/%", "test/torture/%", "test/upgrade/%", "test/traffic/%",
                "test/simulation/failover/with-%")
@@ -105,7 +105,10 @@ class Build:
             f"{self.name}-configure", Kind.COMPILING,
             ["sh", "-ec", 'mkdir -p "$0"; cd "$0"; exec "$@"', self.name, *self.prefix, *configure],
             archive.work, [archive.job, *([root] if root else [])], is_check=False)
-        cold = COLD_TESTS + (() if kind == "gcc" else COLD_SOURCES)
+        cold = {"gcc": COLD_TESTS,
+                # None of its tests balances traffic.
+                "gcc-dqlite": (*COLD_TESTS, *COLD_SOURCES, "src/traffic"),
+                }.get(self.name, COLD_TESTS + COLD_SOURCES)
         make = ["make", f"-j{N_CORES}",
                 *(f"--eval={folder}/%.o: private CFLAGS += -O0" for folder in cold)]
         later = " ".join(LATER_TOOLS + (() if kind == "gcc" else ("test/simulation/%",)))
@@ -134,9 +137,10 @@ class Build:
         """ARGUMENTS are those of build-release."""
         words = arguments.split()
         name = "-".join(["release", *(word.strip("-") for word in words or ["previous"])])
+        # The rest of the previous release goes on with the objects of its lbstated and lbctl.
+        need = self.release("") if words == ["--whole"] else self.configure
         job = self.job(name + ("-dqlite" if self.prefix else ""), Kind.COMPILING,
-                       [f"{self.source}/test/upgrade/build-release", *words], self.configure,
-                       is_check=False)
+                       [f"{self.source}/test/upgrade/build-release", *words], need, is_check=False)
         job.env = self.archive.history
         return job
 

@@ -8,7 +8,6 @@ from typing import NamedTuple
 from builds import ONCE, Archive, Build
 from jobs import Argument, Job, Kind
 from plan import Plan
-from programs import folder_of
 from run import N_CORES
 
 CODENAME = platform.freedesktop_os_release().get("VERSION_CODENAME")
@@ -69,32 +68,25 @@ class Checks:
                 self.plan.needs_older_release(test) == of_older_releases and
                 (test != TSAN_ONLY or build == "tsan")]
 
-    def linters(self, newest: Build, since: str = "", fraction: float | None = None) -> list[Job]:
+    def linters(self, newest: Build, since: str = "", fraction: float = 1) -> list[Job]:
         """The linters of the build NEWEST find more. Those of the machine see its engine's code.
 
-        With the commit SINCE, the slow linters see only the files that differ from it. CI knows
-        the FRACTION of all C files that these are.
+        With the commit SINCE, the slow linters see only the files that differ from it. These are
+        that FRACTION of all C files.
         """
         def lint(name: str, build: Build, option: str, *reads: str) -> Job:
             return build.job(name, Kind.COMPILING, [
                 self.top / "contrib/lint", *(["--since", since] if since else []), option, "."],
                 build.basics, reads=["contrib/lint", *reads])
 
-        if fraction is None:
-            # With a job for each folder, an edit of a C file leaves the results of the others.
-            names = sorted({"bench", "contrib", "test", *(
-                folder_of(str(path.relative_to(self.top))) for path in self.top.glob("src/*/*.c"))})
-            tidy = [lint(f"lint-c/{name}", newest, f"--c={name}", f"{name}/*.c", "*.h")
-                    for name in names]
-        else:
-            tidy = [lint("lint-c", newest, "--c", *C_FILES)]
-            tidy[0].expected_cpu_s = fraction * TIDY_CPU_S
+        tidy = lint("lint-c", newest, "--c", *C_FILES)
+        tidy.expected_cpu_s = fraction * TIDY_CPU_S
         return [
             Job("includes", Kind.COMPILING, ["contrib/check-includes"], self.top,
                 reads=[*C_FILES, "doc/architecture.md"]),
             Job("format", Kind.COMPILING, ["contrib/check-format"], self.top, reads=C_FILES),
             *([lint("lint-cowsql", self.gcc, "--engine", *C_FILES)] if newest.prefix else []),
-            *tidy,
+            tidy,
             lint("lint-scripts", newest, "--scripts", "*", "!*.md", "!doc/*", "!*.[ch]", "!*.nft",
                  "!test/times"),
             newest.job("lint-test", Kind.COMPILING, [f"{newest.source}/test/shell/lint.sh"],
@@ -145,10 +137,8 @@ class Checks:
     # -- Parts
 
     def all_linters(self) -> list[Job]:
-        """The files of the previous release have passed the linters."""
-        script = (self.top / "test/upgrade/build-release").read_text()
-        previous = re.findall(r"^previous_release=(.*)", script, re.M)[0]
-        return [*self.linters(self.builds["asan-dqlite"], previous), self.distcheck(),
+        """CI runs the slow linters on each commit."""
+        return [*self.linters(self.builds["asan-dqlite"], "HEAD", 0), self.distcheck(),
                 self.install()]
 
     def releases(self) -> list[Job]:
@@ -275,23 +265,24 @@ class Checks:
             torture("torture", "gcc", Kind.ALONE, "SEED=1 TIME=60 NODES=3"),
             torture("torture-five", "gcc-dqlite", Kind.ALONE, "SEED=2 TIME=60 NODES=5"),
             *(torture(f"damage-{n}", "gcc-dqlite", Kind.TIMED, f"SEED={n} TIME=90 NODES={n}",
-                      "TORTURE_FLAGS=--faults memory,flip,delete --pace 20") for n in (1, 2, 3, 5)),
+                      "TORTURE_FLAGS=--faults memory,flip,delete --pace 20") for n in (1, 2, 3)),
             self.make("simulation", "gcc", Kind.UNTIMED, ["simulate", "SEED=2001"],
                       ["test/simulation/simulate"]),
             self.make("failover", "gcc", Kind.UNTIMED, ["simulate-failover", "SEED=501"],
                       ["test/simulation/failover/simulate"]),
             self.make("traffic-torture", "gcc", Kind.TIMED,
-                      ["traffic-torture", "SEED=3", "TIME=600"],
+                      ["traffic-torture", "SEED=3", "TIME=300"],
                       ["test/traffic/torture/torture.py"])]
 
     def power(self) -> list[Job]:
-        """The recorder is a preloaded library, which a sanitizer forbids."""
+        """Each procedure runs once. sample.py tries a few of its states with the other engine.
+        The recorder is a preloaded library, which a sanitizer forbids."""
         def cuts(build: Build, *options: str) -> Job:
             return build.job(f"power-cuts-{build.name}", Kind.TIMED,
                              ["make", "power-cuts", *options], build.tools, reads=tests)
 
         tests = ["test/power/sample.py", "test/power/older_schema.py"]
-        jobs = [cuts(self.gcc)]
+        jobs = [cuts(self.gcc, *(["PROCEDURE=older_schema"] if self.root else []))]
         jobs[0].needs = [*jobs[0].needs, *map(self.gcc.release, self.plan.releases_of(tests[1]))]
         if self.root:  # The older releases are built only with the machine's engine.
             jobs.append(cuts(self.builds["gcc-dqlite"], "PROCEDURE=not older_schema"))

@@ -175,10 +175,12 @@ def run_level(arguments: argparse.Namespace, run: Run, checks: Checks,
                       [checks.short_torture()] if arguments.torture else [])
     assert run.kept
     parts = {name: part.checks(checks) for name, part in PARTS.items()}
+    if arguments.renew_times is not None:  # CI needs the times of the first level.
+        parts["gcc"] = list(dict.fromkeys([*parts["gcc"], *checks.first()]))
     closing = run_parts(run, {name: parts[name] for name in arguments.reported}, arguments.parts,
                         run.kept)
     if arguments.reported == ALL_PARTS:
-        closing += " A release also needs contrib/check --release."
+        closing += " A release also needs contrib/check --ci and --release."
     if arguments.renew_times is not None:
         jobs = with_needs([*itertools.chain(*parts.values()), checks.short_torture()])
         # Debian 13 lacks the jobs of the other engine, so it can't tell which lines are stale.

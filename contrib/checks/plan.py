@@ -41,7 +41,8 @@ class Plan:
                 for pattern in subject["files"]]
 
     def needs_older_release(self, test: str) -> bool:
-        return any(self.releases_of(test))
+        """The arguments for the previous release name no commit."""
+        return any(not word.startswith("--") for word in " ".join(self.releases_of(test)).split())
 
     def kind(self, test: str) -> Kind:
         if self.has("alone", test):
@@ -51,12 +52,12 @@ class Plan:
         return Kind.UNTIMED if self.has("untimed", test) else Kind.TIMED
 
     def runs_in(self, build: str, test: str) -> bool:
-        """Whether --all runs TEST in BUILD. A name without "-dqlite" has the machine's engine."""
+        """Whether --all runs TEST in BUILD. A name without "-dqlite" has the machine's engine.
+        CI runs the first level with gcc on each commit, so that is no reason here."""
         has_both = self.has("both_engines", test)
         is_sanitized = not self.has("unsanitized", test)
         return {
-            "gcc": has_both or self.has("first", test) or self.has("core_gcc", test) or
-            not is_sanitized or bool(self.releases_of(test)),
+            "gcc": has_both or not is_sanitized or bool(self.releases_of(test)),
             "gcc-dqlite": has_both and not is_sanitized,
             "asan-dqlite": is_sanitized and (has_both or not self.releases_of(test)),
             "tsan": self.has("tsan", test),

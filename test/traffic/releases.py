@@ -1,13 +1,5 @@
 """The lbtrafficd of an earlier release on a node."""
-import pathlib
-
-import other_programs
 from lab import wait_for
-
-
-def build_release(*commit):
-    """Returns the folder of the programs of COMMIT, or else of the previous release."""
-    return pathlib.Path(other_programs.build_release(*commit).lbstated).parent
 
 
 def restart(node, folder, while_stopped=lambda: None):

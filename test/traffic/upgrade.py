@@ -6,14 +6,14 @@ import pytest
 from cluster import Release
 from fixture import FAMILIES, Site, await_text, running_site
 from lab import running_lab, wait_for
-from other_programs import LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0
+from other_programs import LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0, build_whole
 from peers import UDP, Connections, connect, exchange
-from releases import build_release, restart, table_handle
+from releases import restart, table_handle
 
 
 @pytest.fixture(scope="module", params=[LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0])
 def released(request):
-    return build_release(request.param)
+    return build_whole(request.param)
 
 
 def test_takes_over_table_and_flows(keep_for_test, released):

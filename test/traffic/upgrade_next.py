@@ -6,8 +6,8 @@ import pytest
 
 from fixture import CHECKED, await_text, running_site
 from lab import wait_for
-from other_programs import NEXT
-from releases import build_release, restart
+from other_programs import NEXT, build_whole
+from releases import restart
 
 
 @pytest.fixture(scope="module")
@@ -59,7 +59,7 @@ def test_old_daemon_holds_nothing_that_it_misreads(site):
     node = site.node
     address = site.serve(site.backends)
     set_failover("3000")
-    restart(node, build_release())
+    restart(node, build_whole())
     await_release()
     set_failover("800")
     site.await_backends(address, *site.backends)

@@ -11,13 +11,14 @@ from fixture import CHECKED, FAMILIES, Site, await_text, backend, running_site
 from holders import translates
 from lab import Failure, running_lab, wait_for
 from leases import LEVEL
+from other_programs import build_whole
 from peers import Connections, LateServer
-from releases import build_release, restart
+from releases import restart
 
 
 @pytest.fixture(scope="module")
 def released():
-    return build_release()
+    return build_whole()
 
 
 @pytest.fixture(scope="module")

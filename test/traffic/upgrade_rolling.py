@@ -8,13 +8,14 @@ from cluster import Release, step
 from fixture import CHECKED, FAMILIES, Site, await_text
 from holders import translates
 from lab import LIMIT_S, running_lab, wait_for
+from other_programs import build_whole
 from peers import Connections, connect
-from releases import build_release, restart
+from releases import restart
 
 
 @pytest.fixture(scope="module")
 def released():
-    return build_release()
+    return build_whole()
 
 
 def test_connections_outlive_an_upgrade_the_way_back_and_another_upgrade(keep_for_test, released):

@@ -6,7 +6,7 @@ import pytest
 
 from cluster import CURRENT, running_cluster, wait_for
 from full_record import ADDRESS, RECORD
-from other_programs import LAST_0_1_0, LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0, build_library
+from other_programs import LAST_0_1_0, LAST_0_2_0, LAST_0_3_0, LAST_0_4_0, LAST_0_5_0, build_whole
 
 RELEASES = {"0.1.0": [LAST_0_1_0], "0.2.0": [LAST_0_2_0], "0.3.0": [LAST_0_3_0],
             "0.4.0": [LAST_0_4_0], "0.5.0": [LAST_0_5_0], "previous": []}
@@ -46,7 +46,7 @@ def test_the_record_has_each_field(cluster):
 
 @pytest.mark.parametrize("release", RELEASES)
 def test_the_library(cluster, release):
-    folder = build_library(*RELEASES[release])
+    folder = build_whole(*RELEASES[release])
     program = cluster.folder / "edit_record"
     run("cc", pathlib.Path(__file__).with_name("edit_record.c"), f"-I{folder}", f"-L{folder}",
         f"-Wl,-rpath,{folder}", "-llbstate", "-o", program)

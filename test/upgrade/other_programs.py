@@ -40,9 +40,9 @@ def build_release(*commit):
     return Release.in_folder(build(*commit))
 
 
-def build_library(*commit):
-    """Returns a folder with liblbstate.so and lbstate/, the headers."""
-    return build("--library", *commit)
+def build_whole(*commit):
+    """Returns a folder that also has lbtrafficd, liblbstate.so and lbstate/, its headers."""
+    return pathlib.Path(build("--whole", *commit))
 
 
 def build_lbctl(commit):
