@@ -32,6 +32,9 @@ COLD_SOURCES = ("src/api/cluster", "src/client", "src/cluster", "src/convert", "
 # make's patterns of the test tools that no test of CI's core runs.
 LATER_TOOLS = ("bench/%", "test/torture/%", "test/upgrade/%", "test/traffic/%",
                "test/simulation/failover/with-%")
+# Those that no test of a build runs.
+UNUSED_TOOLS = {"gcc": (), "asan": ("bench/%", "test/simulation/failover/with-%"),
+                "tsan": ("bench/%", "test/simulation/%")}
 PYTEST = ["env", "PYTHONDONTWRITEBYTECODE=1", "PYTEST_DISABLE_PLUGIN_AUTOLOAD=1", "pytest-3"]
 
 
@@ -111,14 +114,16 @@ class Build:
                 }.get(self.name, COLD_TESTS + COLD_SOURCES)
         make = ["make", f"-j{N_CORES}",
                 *(f"--eval={folder}/%.o: private CFLAGS += -O0" for folder in cold)]
-        later = " ".join(LATER_TOOLS + (() if kind == "gcc" else ("test/simulation/%",)))
-        self.basics = self.job(
-            f"{self.name}-build", Kind.COMPILING,
-            [*make, "check", "TESTS=", "check_LIBRARIES=$(test_libraries)",
-             f"check_PROGRAMS=$(filter-out {later},$(test_tools))"],
-            self.configure, is_check=False)
-        self.tools = self.job(f"{self.name}-test-tools", Kind.COMPILING, [*make, "test-tools"],
-                              self.basics, is_check=False)
+
+        def make_tools(name: str, left_out: Sequence[str], need: Job) -> Job:
+            return self.job(f"{self.name}-{name}", Kind.COMPILING, [
+                *make, "check", "TESTS=", "check_LIBRARIES=$(test_libraries)",
+                f"check_PROGRAMS=$(filter-out {' '.join(left_out)},$(test_tools))"],
+                need, is_check=False)
+
+        later = LATER_TOOLS + (() if kind == "gcc" else ("test/simulation/%",))
+        self.basics = make_tools("build", later, self.configure)
+        self.tools = make_tools("test-tools", UNUSED_TOOLS[kind], self.basics)
         self.programs = self.job(f"{self.name}-test-programs", Kind.COMPILING, make, self.basics,
                                  is_check=False)
         self.tools.lock = self.programs.lock = self.name  # They make some of the same objects.
