@@ -57,8 +57,8 @@ def test_only_balanced_connections_get_the_label_that_skips_the_traces(site, fam
             connect(site.client, getattr(node, family), 8080) as other:
         node.run("nft", "-f", "-", stdin=f"""table inet probe {{ chain probe {{
             type filter hook prerouting priority 0;
-            tcp sport {balanced.getsockname()[1]} ct label 126 counter
-            tcp sport {other.getsockname()[1]} ct label 126 counter
+            tcp sport {balanced.getsockname()[1]} ct original proto-dst 80 ct label 126 counter
+            tcp sport {other.getsockname()[1]} ct original proto-dst 8080 ct label 126 counter
         }}; }}""")
         try:
             labelled, _ = count_after_exchanges(balanced)
