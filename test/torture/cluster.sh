@@ -79,6 +79,7 @@ said 'node1 acknowledged a write'
 exits 0 break_it --quiet term 1 "$dir"
 [ ! -s "$work/out" ] || die "--quiet says something"
 exits 0 break_it --quiet heal "$dir"
+await_ready 1 # With --quiet, contrib/kill waits only for the process.
 [ "$(restarts)" = 1 ] || die "there were $(restarts) restarts, not 1"
 exits 1 break_it --quiet kill9 2 "$dir"
 exits 2 break_it --quiet sing 1 "$dir"
