@@ -121,7 +121,7 @@ def run_ci(run: Run, checks: Checks, sources: Sources, since: str, extra: list[J
     run.wait()
     if left_out := [job for job in changed if job not in chosen] + run.dropped:
         run.summary.say(f"No time was left for {name_some(left_out, 20)}.")
-    return "The next level takes about an hour: contrib/check --all"
+    return "The next level takes over an hour: contrib/check --all"
 
 
 def describe_state(parts: dict[str, list[Job]], kept: Kept) -> str:

@@ -54,6 +54,7 @@ await 'Survives 1 more failure' lb "$first" cluster list
 await "^node$dies,.*OFFLINE" lb "$first" cluster list --format csv
 write 5 02
 fault start "$dies"
+await_ready "$dies"
 await "^node$dies,.*ONLINE" lb "$first" cluster list --format csv
 await "^node$dies,.*database-standby" lb "$first" cluster list --format csv
 nothing_is_lost "$dies"
@@ -85,6 +86,7 @@ for ((i = 0; i < 4; i++)); do
             nothing_is_lost "$node"
         done
         fault start "$pair"
+        await_ready "${left[i]}" "${left[j]}"
         await 'Survives 2 more failures' lb 4 cluster list
     done
 done

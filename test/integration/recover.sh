@@ -46,6 +46,7 @@ join() {
     rm -rf "$dir/node$1/state"
     lb "$2" cluster add "node$1" | tail -n 1 >"$dir/node$1/token"
     cluster start-node "$1"
+    await_ready "$1"
     await "^node$1,.*ONLINE" lb "$2" cluster list --format csv
 }
 
@@ -97,7 +98,6 @@ join 1 3
 join 2 3
 await 'Survives 1 more failure' lb 3 cluster list
 write 1 32 33
-await_ready 2
 for k in 1 2 3; do
     nothing_is_lost "$k"
 done
