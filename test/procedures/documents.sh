@@ -194,6 +194,18 @@ lost_log() {
     has n2 a b
 }
 
+lost_log_of_single_server() {
+    renew n1
+    start n1
+    write n1 a
+    must block n1 'Back up' 1
+    write n1 b
+    stop n1
+    must rm -r "$(state_of n1)/engine"
+    must block n1 'Restore a damaged single server' 1
+    has n1 a
+}
+
 full_disk() {
     local disk=$work/n1/var/lib big i
     renew n1
@@ -277,6 +289,6 @@ if [[ -n ${OLD_COMMIT-} ]]; then
     exit
 fi
 run_cases '' backup_and_restore upgrade majority_lost undo reinstate state_directory_lost \
-    damaged_log lost_log full_disk all_machines_lost rehearsal pair
+    damaged_log lost_log lost_log_of_single_server full_disk all_machines_lost rehearsal pair
 missing=$(comm -23 <(ls "$work/blocks") <(ls "$work/done"))
 [[ -z $missing ]] || die "these blocks weren't run: $missing"
