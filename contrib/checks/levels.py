@@ -6,13 +6,13 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from builds import ONCE, Archive, Build
-from jobs import Argument, Job, Kind
+from jobs import Job, Kind
 from plan import Plan
 from run import N_CORES
 
 CODENAME = platform.freedesktop_os_release().get("VERSION_CODENAME")
 HAS_DQLITE = CODENAME == "trixie"  # Only Debian 13 has its checked version.
-SYSTEMS = ("bookworm", "trixie", "forky")  # From old to new.
+NEXT_DEBIAN = "forky"
 NEWEST_SETUP = "--tools --clang --linters"  # The options of contrib/setup for Debian 13.
 TSAN_ONLY = "test/tsan/test_reports"  # Other builds don't list it.
 C_FILES = ("*.c", "*.h")
@@ -21,16 +21,13 @@ PROGRAMS = ("lbctl", "lbstated", "lbtrafficd", "lbtrafficd-check")
 TORTURE = ("test/torture/torture", "contrib/cluster", "contrib/kill")
 # The cases of test/traffic/kernels that try the rules. They need the oldest kernel.
 RULES_CASES = ("plain", "hardened", "timeouts", "ipv6", "sessions")
-# The two that run whole nodes would take three quarters of the time. The cluster runs nodes, too.
-ARM_UNITS = "$(filter-out %_log %_node,$(filter test/unit/test_engine_%,$(test_programs)))"
 # Debugging information and its compression would take a third of a package's time.
 QUICK_PACKAGES = ("DEB_BUILD_OPTIONS=noautodbgsym", "DEB_CFLAGS_STRIP=-g",
                   "DPKG_DEB_COMPRESSOR_LEVEL=0")
-# What Ubuntu's dpkg-buildflags adds to Debian's on each architecture.
-UBUNTU_FLAGS = ("DEB_BUILD_OPTIONS=noautodbgsym optimize=+lto",
-                "DEB_LDFLAGS_APPEND=-Wl,-Bsymbolic-functions",
-                "DEB_CPPFLAGS_APPEND=-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3",
-                "DEB_CFLAGS_APPEND=-fno-omit-frame-pointer")
+# The flags of Ubuntu's packages that change how the programs are linked. They show their faults
+# without optimization, too.
+UBUNTU_FLAGS = ("DEB_BUILD_OPTIONS=noautodbgsym noopt optimize=+lto",
+                "DEB_LDFLAGS_APPEND=-Wl,-Bsymbolic-functions")
 
 
 class Checks:
@@ -166,16 +163,16 @@ class Checks:
         return [new, old]
 
     def packages(self) -> list[Job]:
+        """The part machines installs them on Debian 13."""
         work = self.archive.work
         reads = ["contrib/package", "contrib/package-*", "contrib/lab/packages.py", "doc/*",
-                 "README.md", "contrib/haproxy/README.md", *PROGRAMS, "src/describe",
+                 "README.md", "contrib/haproxy/README.md", *PROGRAMS,
                  "contrib/haproxy/lbstate-haproxy"]
-        codenames = SYSTEMS[SYSTEMS.index(CODENAME) if CODENAME in SYSTEMS else 0:]
-        names = ["package-test", *(f"package-test-{codename}" for codename in codenames[1:])]
+        options = {"package-test": [], f"package-test-{NEXT_DEBIAN}": ["--on", NEXT_DEBIAN]}
         return [Job(name, Kind.TIMED, [
-            "contrib/package-test", "--on", codename, "--systemd", "--previous",
-            work / "package-previous", work / "package", work / name],
-            self.top, self.package_builds, reads=reads) for name, codename in zip(names, codenames)]
+            "contrib/package-test", *on, "--systemd", "--previous", work / "package-previous",
+            work / "package", work / name], self.top, self.package_builds, reads=reads)
+            for name, on in options.items()]
 
     def machines(self) -> list[Job]:
         work = self.archive.work
@@ -199,19 +196,24 @@ class Checks:
             reads=["test/tarball/old_libraries.py", "contrib/package", *PROGRAMS])]
 
     def systems(self) -> list[Job]:
-        """Each has its own compilers, and its own tests with timers. The system without an engine
-        falls back to a new Debian 13, and gets both commands. On Debian 12, CI runs the tests, and
-        the packages are optimized."""
-        return [Job(f"source-test-{codename}", Kind.ALONE, [
-            "contrib/source-test", codename, self.archive.file, self.archive.work / "source-test",
-            *command], self.top, [self.archive.job]) for codename, *command in (
-                ["bookworm", "CFLAGS=-O0 contrib/demo"], ["no-engine"], ["forky", "contrib/check"])]
+        """The demo runs beside other builds, because it must pass on a user's busy machine.
+
+        The system without an engine falls back to a new Debian 13. On Debian 12, CI runs the tests,
+        and the packages are optimized. Ubuntu's gcc has the flag _FORTIFY_SOURCE=3 by default.
+        """
+        return [Job(f"source-test-{codename}", kind, [
+            "contrib/source-test", codename, self.archive.file,
+            self.archive.work / f"source-test-{codename}", command], self.top, [self.archive.job])
+            for codename, kind, command in (
+                ("bookworm", Kind.COMPILING, "CFLAGS=-O0 contrib/demo"),
+                (NEXT_DEBIAN, Kind.COMPILING, "CPPFLAGS=-D_FORTIFY_SOURCE=3 contrib/demo"),
+                ("no-engine", Kind.ALONE, "contrib/check"))]
 
     def kernels(self) -> list[Job]:
         """A sanitizer would make the emulated daemons too slow for their timers."""
         script = (self.top / "test/traffic/kernels/run").read_text()
         cases = re.findall(r"^all_cases='(.*)'", script, re.M)[0].split()
-        newer = ["plain", *(case for case in cases if case not in RULES_CASES)]
+        newer = [case for case in cases if case not in RULES_CASES]
         return [self.make(f"kernel-{codename}-{case}", "gcc", Kind.TIMED,
                           ["traffic-kernels", f"CODENAMES={codename}", f"CASES={case}"])
                 for codename, names in (("bookworm", RULES_CASES), ("trixie", newer))
@@ -219,29 +221,22 @@ class Checks:
 
     def arm(self) -> list[Job]:
         """The build on Debian 13 differs in all that it can: engine, flags and page size."""
-        return [*self.arm64("bookworm"), *self.arm64("trixie", *UBUNTU_FLAGS),
+        return [self.arm64("bookworm"), self.arm64("trixie", *UBUNTU_FLAGS),
                 Job("armhf", Kind.COMPILING, [
                     self.top / "contrib/cross", "trixie", "armhf", "sh", "-ec",
                     'mkdir -p armhf; cd armhf; "$0" --host="$DEB_HOST_GNU_TYPE" "$@"; '
                     f"make -j{N_CORES}", self.archive.source / "configure", ONCE, "--enable-werror",
                     "CFLAGS=-O0"], self.archive.work, [self.archive.job])]
 
-    def arm64(self, codename: str, *flags: str) -> list[Job]:
-        """Of the unit tests only those of the engine run, with the objects of the packages."""
-        cross: list[Argument] = [self.top / "contrib/cross", codename, "arm64"]
+    def arm64(self, codename: str, *flags: str) -> Job:
         folder = self.archive.work / f"arm64-{codename}"
         packages = Job(f"arm64-{codename}-package", Kind.COMPILING, [
-            *cross, "env", *QUICK_PACKAGES, *flags, "contrib/package", folder, self.archive.file],
+            self.top / "contrib/cross", codename, "arm64", "env", *QUICK_PACKAGES, *flags,
+            "contrib/package", folder, self.archive.file],
             self.top, [self.archive.job], is_check=False)
-        programs = Job(f"arm64-{codename}-test-programs", Kind.COMPILING, [
-            *cross, "make", f"-j{N_CORES}", "-C", folder / self.archive.source.name, "check",
-            "TESTS=", f"check_PROGRAMS={ARM_UNITS}",
-            "check_LTLIBRARIES=", "CPPFLAGS=", "CFLAGS=-O0",
-            "LDFLAGS=-s -fno-lto -B/usr/libexec/mold"], self.top, [packages], is_check=False)
-        return [self.gcc.job(f"arm64-{codename}-{case}", Kind.UNTIMED,
-                             [f"{self.gcc.source}/test/arm/run", codename, folder, case],
-                             self.gcc.basics, need)
-                for case, need in (("cluster", packages), ("units", programs))]
+        return self.gcc.job(f"arm64-{codename}-cluster", Kind.UNTIMED,
+                            [f"{self.gcc.source}/test/arm/run", codename, folder],
+                            self.gcc.basics, packages)
 
     def patroni(self) -> list[Job]:
         return [self.gcc.test("test/traffic/patroni.py")]

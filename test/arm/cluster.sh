@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# The case arm-cluster of guest.sh: n1 opens the state directory in /foreign, and n2 imports the backup
+# The case arm of guest.sh: n1 opens the state directory in /foreign, and n2 imports the backup
 # there. Then n1 founds a cluster of three, serves a client, and dies.
 
 # shellcheck source=test/traffic/kernels/lan.sh

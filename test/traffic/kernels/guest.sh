@@ -114,14 +114,14 @@ sessions)
         /usr/bin/python3 -uc \
         'import sessions; sessions.test_sessions_outlive_a_rolling_reboot_and_a_power_cut()')
     ;;
-arm-*)
+arm)
     # The engine writes to a disk in other ways than to memory.
     modprobe -a virtio_mmio virtio_blk ext4
     await mount -t ext4 -o noinit_itable /dev/vda /tmp
     chmod 1777 /tmp
     echo "Pages have $(awk '/^KernelPageSize/ { print $2; exit }' /proc/self/smaps) KiB."
-    # shellcheck source=/dev/null # The files are in test/arm.
-    . "/${1#arm-}.sh"
+    # shellcheck source=test/arm/cluster.sh
+    . /cluster.sh
     ;;
 connections | dns)
     # shellcheck source=test/traffic/kernels/loads.sh
