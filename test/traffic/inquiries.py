@@ -383,6 +383,8 @@ def test_no_majority_is_needed(site):
         if local["holder"]["member"] != holder.name:
             for node in rest:
                 node.store.start()
+            for node in rest:
+                node.await_ready()
             site.lab.await_serving()
             stalls.fail(f"{address} has left {holder}", start)
         return holder, rest

@@ -81,3 +81,4 @@ def test_proxy_skips_a_stopped_node(site, alice, tmp_path):
         for _ in site.nodes:  # The proxy takes the nodes in turn.
             assert names(json.loads(alice(LIST_NETWORKS))) == ["lan"]
     site.nodes[2].store.start()
+    site.nodes[2].await_ready()
