@@ -182,7 +182,8 @@ def assert_reuse(site, address, meanwhile=lambda: None):
     time.sleep(WAIT_S + 1)
     make_busy(site, address, meanwhile())
     second = ask_in_block(site, address, 7, 200)
-    assert not any(each.has_timestamps or each.is_repeated for each in first + second)
+    assert {i: each for i, each in enumerate(first + second)
+            if each.has_timestamps or each.is_repeated} == {}
     assert len({each[:2] for each in first} & {each[:2] for each in second}) >= 5
     in_block = collections.Counter((each.port - 1024) // BLOCK_PORTS for each in first + second)
     assert in_block[7] >= 390, in_block  # A SYN at the very end of a tick gets the next block.
@@ -300,12 +301,17 @@ def test_the_key_restores_kept_ports(site):
 
 
 def test_saved_ruleset_loads_over_a_later_order(site):
-    """As in a reload of a firewall whose file lacks `flush ruleset`."""
+    """As in a reload of a firewall whose file lacks `flush ruleset`. Until lbtrafficd has rebuilt
+    its table, each rule is there twice, and the two orders are mixed."""
+    def list_chain():
+        return site.node.run("nft", "list chain inet lbstate port_block")
+
     address = serve(site)
     make_busy(site, address)
-    saved = site.node.run("nft", "list ruleset")
+    saved, chain = site.node.run("nft", "list ruleset"), list_chain()
     time.sleep(TICK_S + 1)
     site.node.run("nft", "-f", "-", stdin=saved)
+    wait_for("the rebuilt table", lambda: list_chain() == chain)
     assert_reuse(site, address)
 
 
