@@ -152,9 +152,9 @@ def test_wait_covers_a_standby_until_the_holder_changes(site):
                                        *wait, "--timeout", "1")
             assert exchange(client).backend == "b1"
             assert "Not drained" in result.stderr, result
-            result = site.node.attempt(site.lab.build / "lbctl", "--socket", site.node.socket,
-                                       "host", "wait", b1.ipv4, "--timeout", "1")
-            assert "1 connection is still open" in result.stderr, result
+            await_text("host wait", lambda: site.node.attempt(
+                site.lab.build / "lbctl", "--socket", site.node.socket, "host", "wait", b1.ipv4,
+                "--timeout", "1").stderr, "1 connection is still open")
             kept.enter_context(stack.pop_all())
         return holder, standby
     holder, standby = site.unless_moved(open_on_standby)
