@@ -1,6 +1,7 @@
 """Least connections and slow start, on a pair."""
 import collections
 import contextlib
+import itertools
 import re
 import socket
 import time
@@ -120,7 +121,12 @@ def test_connections_that_the_server_has_closed_do_not_count(site):
 
 @pytest.mark.parametrize("family", FAMILIES)
 def test_a_pools_loss_is_counted_at_once(site, family):
-    """Without that, two changes of the shares are never closer than a round."""
+    """Without that, two changes of the shares are never closer than a round.
+
+    Where a count is slow, the limit of its CPU time allows two early ones only late in a round.
+    """
+    pauses_s = itertools.cycle((0, 0.1, 0.2, 0.3, 0.4))
+
     def changes_twice_in_a_round():
         holder = site.holder(address)
         with Pool(site, address) as pool:
@@ -128,6 +134,7 @@ def test_a_pools_loss_is_counted_at_once(site, family):
                 pool.grow(1)
             wait_for("an idle pool", lambda: f"{address} . 80" in holder.run(
                 "nft", f"list set inet lbstate idle_pools_{word(address)}"), COMMAND_PAUSE_S)
+            time.sleep(next(pauses_s))
             start = time.monotonic()
             for name in ("b3", "b2"):
                 with awaiting_new_slots(holder):
