@@ -4,6 +4,7 @@ Port 81 of each VIP takes the load that makes it busy. The tests watch port 80.
 """
 import collections
 import contextlib
+import itertools
 import os
 import re
 import signal
@@ -25,6 +26,7 @@ TICK_S, WAIT_S, N_BLOCKS, BLOCK_PORTS = 4, 5, 64, 1008
 TCP_REPAIR_QUEUE, TCP_QUEUE_SEQ, TCP_SEND_QUEUE = 20, 21, 2
 TCPI_OPT_TIMESTAMPS = 1
 FROM_NODE = {"traffic.source": "node"}
+OWN_PORTS = itertools.cycle(range(10000, 20000))
 
 Seen = collections.namedtuple("Seen", "source port has_timestamps is_repeated")
 
@@ -159,11 +161,16 @@ def choose_sequence(block):
 
 
 def ask_in_block(site, address, block, n):
-    """Stays below the rate at which a block counts as crowded."""
+    """Stays below the rate at which a block counts as crowded.
+
+    Linux may choose a client's port again within a second. That would replace the closed flow, and
+    free its source port within the tick. So each client gets a port of its own.
+    """
     answers = []
     for _ in range(n):
         time.sleep(0.007)
-        answers.append(ask(site.client, address, sequence=choose_sequence(block), timeout_s=10))
+        answers.append(ask(site.client, address, sequence=choose_sequence(block),
+                           own_port=next(OWN_PORTS), timeout_s=10))
     return answers
 
 
