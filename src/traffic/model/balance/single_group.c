@@ -214,18 +214,21 @@ bool single_group_choose(struct single_group *group,
     sort(group);
     for (size_t i = 0; i < group->n; i++) {
         const struct single_port *single = group->members[i]->single;
-        bool serves_all;
+        bool is_candidate;
+        bool is_ready = true;
 
         if (single_port_is_provisional(single) && has_firm) {
             break;
         }
         has_firm |= single->choice.generation != 0 && !single_port_is_provisional(single);
-        serves_all = spread(group, i, out_targets);
-        for (size_t k = 0; serves_all && k < group->n; k++) {
-            serves_all = single_port_is_ready(&group->members[k]->facts, out_targets[k]);
+        is_candidate = spread(group, i, out_targets);
+        for (size_t k = 0; is_candidate && k < group->n; k++) {
+            is_candidate = single_port_is_candidate(&group->members[k]->facts, out_targets[k]);
+            is_ready &= single_port_is_ready(&group->members[k]->facts, out_targets[k]);
         }
-        if (serves_all) {
-            return true;
+        /* Wait for its pending probes, or the fastest answer would decide instead of the order. */
+        if (is_candidate) {
+            return is_ready;
         }
     }
     return false;

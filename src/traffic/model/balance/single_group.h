@@ -36,7 +36,8 @@ void single_group_find(struct single_member *all, size_t n_all, struct single_me
 void single_group_advise(struct single_group *group, struct single_member *member);
 
 /* Finds a chosen server that passes the checks of all ports, and stores each member's target on it
- * in OUT_TARGETS, for single_port_join(). It reorders the members. False: there is no such server. */
+ * in OUT_TARGETS, for single_port_join(). It reorders the members. False: there is no such server,
+ * or a probe of the best one is pending. */
 bool single_group_choose(struct single_group *group,
                          const struct target *out_targets[SINGLE_GROUP_MAX]);
 

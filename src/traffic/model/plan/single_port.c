@@ -108,6 +108,12 @@ const struct target *single_port_find_first(const struct service_port *port,
     return first;
 }
 
+bool single_port_is_candidate(const struct single_facts *facts, const struct target *target)
+{
+    return target->state == TARGET_ACTIVE && !target_is_offline(facts->conditions, target) &&
+           facts->get_probe(facts->data, target) != SINGLE_PROBE_FAILED;
+}
+
 /* Returns the best-ranked target that hasn't failed. NULL: there is none, or its probe is pending;
  * the caller waits for that probe, or the fastest answer would decide instead of the rank. */
 static const struct target *find_successor(const struct single_facts *facts,
@@ -118,8 +124,7 @@ static const struct target *find_successor(const struct single_facts *facts,
     for (size_t i = 0; i < facts->port->n_targets; i++) {
         const struct target *target = &facts->port->targets[i];
 
-        if (target->state == TARGET_ACTIVE && !target_is_offline(facts->conditions, target) &&
-            facts->get_probe(facts->data, target) != SINGLE_PROBE_FAILED &&
+        if (single_port_is_candidate(facts, target) &&
             (first == NULL || rank_of(target, preferred) < rank_of(first, preferred))) {
             first = target;
         }

@@ -88,6 +88,9 @@ static inline bool single_port_is_provisional(const struct single_port *single)
 /* True: the port's check asks for a role. The port must have targets. */
 bool single_port_asks_role(const struct single_facts *facts);
 
+/* True: TARGET is active and hasn't failed. Its probe may be pending. */
+bool single_port_is_candidate(const struct single_facts *facts, const struct target *target);
+
 /* True: TARGET is usable, and has passed its last probe. */
 bool single_port_is_ready(const struct single_facts *facts, const struct target *target);
 

@@ -25,9 +25,13 @@ static struct {
 static struct single_member members[N_PORTS];
 static size_t n_members;
 static uint64_t now_us;
+static const struct target *unprobed; /* Its probe is pending. */
 
 static enum single_probe get_probe(const void *data, const struct target *target)
 {
+    if (target == unprobed) {
+        return SINGLE_PROBE_PENDING;
+    }
     return target_is_offline(data, target) ? SINGLE_PROBE_FAILED : SINGLE_PROBE_PASSED;
 }
 
@@ -39,6 +43,7 @@ static int tear_down(void **state)
     }
     memset(ports, 0, sizeof ports);
     memset(settings, 0, sizeof settings);
+    unprobed = NULL;
     return 0;
 }
 
@@ -224,6 +229,19 @@ static void a_port_that_returns_moves_no_other(void **state)
     assert_string_equal(settle("+++ +++"), "bb");
 }
 
+static void a_pending_probe_moves_no_port_that_has_served_longer(void **state)
+{
+    (void)state;
+    add(0, 80, "abc");
+    add(1, 80, "abc");
+    assert_string_equal(settle("+++ +++"), "aa");
+    assert_string_equal(settle("--- -++"), "ab");
+    unprobed = &ports[0].targets[1];
+    assert_string_equal(settle("+++ +++"), "AB");
+    unprobed = NULL;
+    assert_string_equal(settle("+++ +++"), "bb");
+}
+
 static void ports_without_a_common_server_stay_apart(void **state)
 {
     (void)state;
@@ -271,6 +289,7 @@ int main(void)
         cmocka_unit_test_teardown(an_added_port_takes_the_server_of_the_others, tear_down),
         cmocka_unit_test_teardown(ports_that_begin_together_find_a_server_for_all, tear_down),
         cmocka_unit_test_teardown(a_port_that_returns_moves_no_other, tear_down),
+        cmocka_unit_test_teardown(a_pending_probe_moves_no_port_that_has_served_longer, tear_down),
         cmocka_unit_test_teardown(ports_without_a_common_server_stay_apart, tear_down),
         cmocka_unit_test_teardown(a_role_is_shared_only_with_the_same_listen_port, tear_down),
         cmocka_unit_test_teardown(too_large_a_group_ends_at_the_record, tear_down),
