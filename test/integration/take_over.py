@@ -73,7 +73,7 @@ def test_tied_vips_change_together(member):
     apply(member, {})
     member.lbctl("forward", "set", "lan", second, f"traffic.with={first}")
     for named in [first], [second, third]:
-        result = attempt(member, "give-back", "lan", *named, "--timeout", "1")
+        result = attempt(member, "give-back", "lan", *named)
         assert (result.returncode, f"ties {second} to {first}" in result.stderr) == (1, True)
     assert stages(member) == [""] * 3
     assert attempt(member, "give-back", "lan", first, second, "--timeout", "1").returncode == 4
@@ -135,11 +135,11 @@ def test_limit(member):
     assert attempt(member, "apply", "-", records=[
         {"kind": "forward", "network": "big", "listen_address": f"198.18.{i // 200}.{i % 200 + 1}"}
         for i in range(1001)]).returncode == 0
-    result = attempt(member, "give-back", "--timeout", "1")
+    result = attempt(member, "give-back")
     assert result.returncode == 1 and "more than 1000" in result.stderr, result.stderr
     assert count_staged() == 0
 
     member.lbctl("forward", "delete", "big", "198.18.0.1")
-    result = attempt(member, "give-back", "--timeout", "1")
+    result = attempt(member, "give-back", "--timeout", "15")  # It includes the write.
     assert result.returncode == 4 and "and 992 more" in result.stderr, result.stderr
     assert count_staged() == 1000
