@@ -26,13 +26,17 @@ static struct single_member members[N_PORTS];
 static size_t n_members;
 static uint64_t now_us;
 static const struct target *unprobed; /* Its probe is pending. */
+static const struct target *silent;   /* Its probe has failed, even if it is still online. */
 
 static enum single_probe get_probe(const void *data, const struct target *target)
 {
     if (target == unprobed) {
         return SINGLE_PROBE_PENDING;
     }
-    return target_is_offline(data, target) ? SINGLE_PROBE_FAILED : SINGLE_PROBE_PASSED;
+    if (target == silent || target_is_offline(data, target)) {
+        return SINGLE_PROBE_FAILED;
+    }
+    return SINGLE_PROBE_PASSED;
 }
 
 static int tear_down(void **state)
@@ -43,7 +47,7 @@ static int tear_down(void **state)
     }
     memset(ports, 0, sizeof ports);
     memset(settings, 0, sizeof settings);
-    unprobed = NULL;
+    unprobed = silent = NULL;
     return 0;
 }
 
@@ -219,26 +223,58 @@ static void ports_that_begin_together_find_a_server_for_all(void **state)
     assert_string_equal(settle("+++ -++"), "bb");
 }
 
-static void a_port_that_returns_moves_no_other(void **state)
+/* Leaves the first port on a, and the second, which has served longer, on b. */
+static void add_ports_that_are_apart(void)
 {
-    (void)state;
     add(0, 80, "abc");
     add(1, 80, "abc");
     assert_string_equal(settle("+++ +++"), "aa");
     assert_string_equal(settle("--- -++"), "ab");
+}
+
+static void a_port_that_returns_moves_no_other(void **state)
+{
+    (void)state;
+    add_ports_that_are_apart();
     assert_string_equal(settle("+++ +++"), "bb");
 }
 
 static void a_pending_probe_moves_no_port_that_has_served_longer(void **state)
 {
     (void)state;
-    add(0, 80, "abc");
-    add(1, 80, "abc");
-    assert_string_equal(settle("+++ +++"), "aa");
-    assert_string_equal(settle("--- -++"), "ab");
+    add_ports_that_are_apart();
     unprobed = &ports[0].targets[1];
     assert_string_equal(settle("+++ +++"), "AB");
     unprobed = NULL;
+    assert_string_equal(settle("+++ +++"), "bb");
+}
+
+static void a_failed_probe_ends_the_wait(void **state)
+{
+    (void)state;
+    add_ports_that_are_apart();
+    unprobed = &ports[0].targets[1];
+    assert_string_equal(settle("+++ +++"), "AB");
+    silent = unprobed;
+    unprobed = NULL;
+    assert_string_equal(settle("+++ +++"), "aa");
+}
+
+static void draining_the_unprobed_target_ends_the_wait(void **state)
+{
+    (void)state;
+    add_ports_that_are_apart();
+    unprobed = &ports[0].targets[1];
+    assert_string_equal(settle("+++ +++"), "AB");
+    ports[0].targets[1].state = TARGET_DRAIN;
+    assert_string_equal(settle("+++ +++"), "aa");
+}
+
+static void a_group_waits_only_for_probes_of_the_server_that_it_takes(void **state)
+{
+    (void)state;
+    add_ports_that_are_apart();
+    unprobed = &ports[1].targets[0];
     assert_string_equal(settle("+++ +++"), "bb");
 }
 
@@ -290,6 +326,10 @@ int main(void)
         cmocka_unit_test_teardown(ports_that_begin_together_find_a_server_for_all, tear_down),
         cmocka_unit_test_teardown(a_port_that_returns_moves_no_other, tear_down),
         cmocka_unit_test_teardown(a_pending_probe_moves_no_port_that_has_served_longer, tear_down),
+        cmocka_unit_test_teardown(a_failed_probe_ends_the_wait, tear_down),
+        cmocka_unit_test_teardown(draining_the_unprobed_target_ends_the_wait, tear_down),
+        cmocka_unit_test_teardown(a_group_waits_only_for_probes_of_the_server_that_it_takes,
+                                  tear_down),
         cmocka_unit_test_teardown(ports_without_a_common_server_stay_apart, tear_down),
         cmocka_unit_test_teardown(a_role_is_shared_only_with_the_same_listen_port, tear_down),
         cmocka_unit_test_teardown(too_large_a_group_ends_at_the_record, tear_down),
