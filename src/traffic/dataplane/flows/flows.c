@@ -19,14 +19,16 @@ struct filter {
     struct error error; /* The first error of filter_message(). */
 };
 
-/* Applies VERDICT to the flow in MESSAGE. CTA_ID protects a newer flow with the same tuple from
- * deletion. */
+/* Applies VERDICT to the flow in MESSAGE. Another thread may have deleted that flow since, and the
+ * client's repeated SYN may have made a new one. CTA_ID alone doesn't protect the new flow: it is a
+ * hash of the original tuple and of the entry's place in memory, which the kernel reuses at once.
+ * So the request names the flow by its reply tuple, which has the target. */
 static void change_flow(struct filter *filter, const struct nlmsghdr *message,
                         enum flow_verdict verdict)
 {
     const bool deletes = verdict >= FLOWS_DELETE_SILENTLY;
     struct error *error = &filter->error;
-    static const uint16_t copied[] = {CTA_TUPLE_ORIG, CTA_ZONE, CTA_ID};
+    static const uint16_t copied[] = {CTA_TUPLE_REPLY, CTA_ZONE, CTA_ID};
     alignas(struct nlmsghdr) char buffer[NFNETLINK_REQUEST_SIZE];
     struct nlmsghdr *request = nfnetlink_begin(buffer, NFNL_SUBSYS_CTNETLINK,
                                                deletes ? IPCTNL_MSG_CT_DELETE : IPCTNL_MSG_CT_NEW,
@@ -39,7 +41,7 @@ static void change_flow(struct filter *filter, const struct nlmsghdr *message,
                                                     mnl_attr_get_payload_len(attribute),
                                                     mnl_attr_get_payload(attribute));
 
-        if (!is_copied && copied[i] == CTA_TUPLE_ORIG) {
+        if (!is_copied && copied[i] == CTA_TUPLE_REPLY) {
             /* Without a tuple, the request would delete all flows. */
             error_set(error, ERROR_IO, "netfilter: a flow has no tuple");
             return;

@@ -3,6 +3,7 @@
 #include "test/lib/cmocka_all.h"
 #include "test/unit/traffic/forwarding_fixture.h"
 #include "test/unit/traffic/plan_fixture.h"
+#include "traffic/dataplane/flows/flow_batch.h"
 #include "traffic/dataplane/flows/flow_reader.h"
 #include "traffic/net/sockets.h"
 
@@ -192,6 +193,49 @@ static void a_silent_deletion_of_a_key_resets_nobody(void **state)
     lan_close(connections[1]);
 }
 
+static struct flow_operation run_operation(enum flow_action action, const struct flow *flow)
+{
+    struct flow_operation operation = {.flow = *flow, .action = (uint8_t)action};
+    struct error error = ERROR_INIT;
+
+    assert_int_equal(flow_batch_run(flow_reader_get_socket(reader), &operation, 1, &error),
+                     ERROR_NONE);
+    return operation;
+}
+
+/* Another thread deletes FLOW before this verdict applies, and its client gets another target. */
+static enum flow_verdict delete_too_late(void *data, const struct flow *flow)
+{
+    struct flow successor = *flow;
+
+    (void)data;
+    successor.target = lan_address(SERVER_B);
+    assert_int_equal(run_operation(FLOW_DELETE, flow).result, FLOW_DONE);
+    assert_int_equal(run_operation(FLOW_INSERT, &successor).result, FLOW_DONE);
+    return FLOWS_DELETE_SILENTLY;
+}
+
+/* The kernel often gives the successor the memory of the deleted flow, and with it the same ID. */
+static void a_late_deletion_spares_a_flow_to_another_target(void **state)
+{
+    const struct flows_visitor visitor = {.visit = delete_too_late};
+    const struct ip other_target = lan_address(SERVER_B);
+    struct error error = ERROR_INIT;
+
+    (void)state;
+    for (int i = 0; i < 100; i++) {
+        const struct connection connection = open_connection();
+        const struct flow key = get_key(connection);
+        struct flow_operation found;
+
+        assert_int_equal(flows_look_up(&key, 1, &visitor, &error), ERROR_NONE);
+        found = run_operation(FLOW_LOOK_UP, &key);
+        assert_int_equal(found.result, FLOW_DONE);
+        assert_int_equal(ip_compare(&found.flow.target, &other_target), 0);
+        lan_close(connection);
+    }
+}
+
 static void the_budget_holds_back_only_requests_that_can_wait(void **state)
 {
     struct user costly = {.burns = true};
@@ -308,6 +352,8 @@ int main(void)
         IN_FAMILY(due_requests_share_a_dump_and_a_deletion_wins, 6),
         IN_FAMILY(a_silent_deletion_of_a_key_resets_nobody, 4),
         IN_FAMILY(a_silent_deletion_of_a_key_resets_nobody, 6),
+        IN_FAMILY(a_late_deletion_spares_a_flow_to_another_target, 4),
+        IN_FAMILY(a_late_deletion_spares_a_flow_to_another_target, 6),
         IN_FAMILY(the_budget_holds_back_only_requests_that_can_wait, 4),
         IN_FAMILY(a_long_dump_delays_no_other_thread_and_ends_at_the_close, 4),
         IN_FAMILY(a_logger_of_flows_is_not_conntrackd, 4),
