@@ -157,15 +157,20 @@ def test_verdict_needs_no_majority(site):
         await_verdict(holder, "served")
         await_offline(holder, 0)
 
-        # Another member knows the holder only from the link. It is the first that would stand in.
+        # Another member knows the holder only from the link.
         holder.store.stop(signal.SIGKILL)
-        witness = site.nodes[(site.nodes.index(holder) + 1) % len(site.nodes)]
+        witness, other = (node for node in site.nodes if node is not holder)
         witness.store.start()
         await_verdict(witness, "served", f"{holder.name} was just heard on the link")
         await_offline(witness, "unknown", f"what the checks of {holder.name} find now")
         holder.traffic.stop(signal.SIGKILL)
         status = await_verdict(witness, "served", f"stands in for the holder, {holder.name}")
         assert status["unheld_addresses"] == 0, status
+        # Either may stand in: a write between the two kills leaves one with older records.
+        if f"{other.name} stands in" in str(status["problems"]):
+            witness.store.stop(signal.SIGKILL)
+            witness = other
+            witness.store.start()
         await_offline(witness, 0, f"UTC; {witness.name} stands in\n")
     await_offline(witness, "2 on 1 host", dead)
     with Server(b1, 9001):
