@@ -67,7 +67,9 @@ break_it 0 --ms 120 delay "$late"
 said "frames from node$late are delayed by 120 ms"
 said "acknowledged a write"
 await '^yes$' rtt_is_at_least 100000 "$late"
-await '"Adjusted the timing of elections to the network","rtt_us":1[0-9]\{5\}' \
+# That round trip needs a latency of 80 ms. A node adjusts while its estimate still rises, and again
+# only if it needs over 50 % more. So it ends with at least 54 ms.
+await '"Adjusted the timing of elections to the network".*"latency_ms":\(5[4-9]\|[6-9][0-9]\|[12][0-9][0-9]\),' \
     cat "$dir/node1/log" "$dir/node2/log" "$dir/node3/log"
 # Cut off, it is so with the slow link, too.
 break_it 0 isolate "$late"
