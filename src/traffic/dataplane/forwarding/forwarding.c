@@ -381,6 +381,11 @@ void forwarding_set(struct forwarding *forwarding, const struct plan *plan)
     const struct service *service = plan->service;
     struct ruleset_entry *entry = ruleset_queue_get(&forwarding->queue, &service->address);
 
+    if (entry->noted.plan == NULL) {
+        /* The sweep for the loss of an earlier record would reset the first clients of PLAN. */
+        entry->has_loss = false;
+        sweeper_cancel_loss(forwarding->sweepers[SWEEPER_GENERAL], &service->address);
+    }
     note(forwarding, entry, (struct address_state){plan, entry->noted.is_held});
     if (timeouts_add_service(&forwarding->timeouts, service)) {
         request_limited_rebuild(forwarding);

@@ -89,7 +89,8 @@ void forwarding_set_weights(struct forwarding *forwarding, const struct plan *pl
 
 /* Call it when the clients of ADDRESS go to another node, although this node still holds it. Also
  * call it before forwarding_remove() if no node will serve them any more. Soon after the next commit,
- * their flows are deleted, and both ends are reset. */
+ * their flows are deleted, and both ends are reset. A forwarding_set() after the removal cancels
+ * what hasn't happened yet. */
 void forwarding_note_loss(struct forwarding *forwarding, const struct ip *address);
 
 /* Call it when flows of ADDRESS were inserted. ON_DRAINED is called anew for each drained backend. */

@@ -222,7 +222,6 @@ void sweeper_resume(struct sweeper *sweeper, const struct ip *address, const str
     }
     outdate(task);
     free(task->is_awaited);
-    task->is_lost &= task->plan != NULL || plan == NULL; /* A new record has new flows. */
     plan_ref(plan);
     plan_unref(task->plan);
     task->plan = plan;
@@ -263,6 +262,15 @@ void sweeper_note_loss(struct sweeper *sweeper, const struct ip *address)
 
     assert(task != NULL);
     task->is_lost = true;
+}
+
+void sweeper_cancel_loss(struct sweeper *sweeper, const struct ip *address)
+{
+    struct task *task = find_task(sweeper, address);
+
+    if (task != NULL) {
+        task->is_lost = false;
+    }
 }
 
 static bool is_own_address(const struct sweeper *sweeper, const struct ip *ip)

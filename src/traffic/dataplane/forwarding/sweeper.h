@@ -81,4 +81,7 @@ void sweeper_note_takeover(struct sweeper *sweeper, const struct ip *address);
  * If ADDRESS has no plan, it ends all its flows. */
 void sweeper_note_loss(struct sweeper *sweeper, const struct ip *address);
 
+/* Undoes sweeper_note_loss(), if any. A running sweep goes on until sweeper_pause(). */
+void sweeper_cancel_loss(struct sweeper *sweeper, const struct ip *address);
+
 #endif

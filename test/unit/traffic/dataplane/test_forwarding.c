@@ -387,6 +387,34 @@ static void both_ends_of_a_deleted_flow_are_reset(void **state)
     lan_close(connection);
 }
 
+/* The removal and the new record share a load. A client then connects before the sweep. */
+static void check_the_next_record(bool loads_loss_first)
+{
+    struct connection connection;
+    struct web web;
+
+    web_serve(&web);
+    fixture_await_sweep();
+    forwarding_note_loss(fixture.forwarding, &web.service.address);
+    if (loads_loss_first) {
+        fixture_commit();
+    }
+    forwarding_remove(fixture.forwarding, &web.service.address);
+    web_serve(&web);
+    connection = lan_connect(CLIENTS, 0, 80);
+    assert_int_equal(connection.error, 0);
+    fixture_await_sweep();
+    assert_int_equal(lan_send(connection.client, connection.server), 0);
+    lan_close(connection);
+}
+
+static void a_deleted_record_resets_no_client_of_the_next(void **state)
+{
+    (void)state;
+    check_the_next_record(false);
+    check_the_next_record(true);
+}
+
 /* A segment with SYN and FIN is invalid in every kernel; newer ones let those outside the window
  * pass. Both are sent into a connection, by either end. */
 static void inject(enum host host, int fd, uint8_t flags)
@@ -821,6 +849,7 @@ int main(void)
         IN_BOTH(a_udp_socket_follows_the_changes),
         IN_FAMILY(draining_waits_for_open_connections, 4),
         IN_BOTH(both_ends_of_a_deleted_flow_are_reset),
+        IN_FAMILY(a_deleted_record_resets_no_client_of_the_next, 4),
         IN_FAMILY(invalid_segments_cause_no_reset, 4),
         IN_FAMILY(clients_with_the_same_port_dont_collide, 4),
         IN_FAMILY(only_a_live_holder_translates_its_own_clients, 4),
