@@ -26,11 +26,14 @@ def growth(member, before, name):
 
 
 def await_leader(members):
-    """Returns the leader once all MEMBERS have stored an entry of its term."""
+    """Returns the leader once all MEMBERS have written through it, and are in its term."""
     for member in members:
         member.lbctl("config", "set", f"user.{member.name}", os.urandom(8).hex())
         member.get("/1.0")
     [leader] = [member for member in members if member.leads()]
+    # A member that has just started forwards requests before Raft has reached it.
+    wait_for("a flush", lambda: all(scrape(member)[f"{FLUSHES}_count"] for member in members))
+    wait_for("one term", lambda: len({scrape(member)[TERM] for member in members}) == 1)
     return leader
 
 
@@ -51,7 +54,6 @@ def test_each_member_counts_a_handover_once(cluster):
     for member in cluster.members:
         assert growth(member, before[member], CHANGES) == 1
         assert growth(member, before[member], TERM) >= 1
-    assert len({scrape(member)[TERM] for member in cluster.members}) == 1
 
 
 def test_the_death_of_the_leader_counts_and_its_return_does_not(cluster):
@@ -63,7 +65,7 @@ def test_the_death_of_the_leader_counts_and_its_return_does_not(cluster):
     await_leader(cluster.members)
     assert [growth(member, before[member], CHANGES) for member in before] == [1, 1]
     assert scrape(dead)[CHANGES] == 0
-    assert scrape(dead)[TERM] == scrape(leader)[TERM] > before[leader][TERM]
+    assert scrape(dead)[TERM] > before[leader][TERM]
 
 
 def test_flushes_are_counted_and_timed(cluster, monkeypatch):
