@@ -3,6 +3,7 @@
 #include "test/unit/traffic/forwarding_fixture.h"
 #include "test/unit/traffic/plan_fixture.h"
 #include "traffic/dataplane/flows/counters.h"
+#include "traffic/dataplane/flows/flows.h"
 #include "traffic/diagnosis/host/host_commands.h"
 
 #include <errno.h>
@@ -299,6 +300,24 @@ static void affinity_survives_a_new_table_and_a_failure(void **state)
     }
 }
 
+static enum flow_verdict find_udp_flow(void *data, const struct flow *flow)
+{
+    *(bool *)data |= flow->protocol == IPPROTO_UDP && flow->is_translated;
+    return FLOWS_KEEP;
+}
+
+static bool has_udp_flow(const struct ip *address)
+{
+    bool is_found = false;
+    const struct flows_visitor visitor = {.visit = find_udp_flow, .data = &is_found};
+    struct flows_scope scope = {0};
+    struct error error = ERROR_INIT;
+
+    flows_scope_add(&scope, address);
+    assert_int_equal(flows_dump(&scope, &visitor, &error), ERROR_NONE);
+    return is_found;
+}
+
 static void a_udp_socket_follows_the_changes(void **state)
 {
     int fd = open_udp(80);
@@ -320,10 +339,11 @@ static void a_udp_socket_follows_the_changes(void **state)
     fixture_await_sweep();
     assert_int_not_equal(lan_exchange(fd).target, first);
 
-    /* The closing sweeper deletes this flow, and may end after the general one. */
+    /* The closing sweeper deletes this flow, and may end after the general one. A datagram that is
+     * sent meanwhile could lose its answer. */
     web.service.n_ports = 1;
     fixture_serve(plan_web(&web));
-    while (lan_exchange(fd).error == 0) {
+    while (has_udp_flow(&web.service.address)) {
         fixture_await_sweep();
     }
     assert_int_equal(lan_exchange(fd).error, ECONNREFUSED);
