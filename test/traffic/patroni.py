@@ -18,6 +18,9 @@ PROGRAMS = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"))
 PRIMARY, REPLICAS, ALL = 5000, 5001, 5002
 RECIPE = "PostgreSQL: the primary and the replicas"
 ROLES = ("online", "other role", "online"), ("other role", "online", "online")
+# As process 1, Patroni 3.0 logs in a handler of SIGCHLD, which can deadlock it:
+# https://github.com/patroni/patroni/pull/3413. So a shell is the first process.
+INIT = ("sh", "-c", '"$@"; exit', "sh")
 
 
 class Cluster:
@@ -58,7 +61,7 @@ class Cluster:
                                    "replication": {"username": "replicator"}},
                 "parameters": {"unix_socket_directories": "", "fsync": "off",
                                "shared_buffers": "1MB"}}}))
-        self.commands[host] = (*PID_NAMESPACE, *user, "patroni", folder / "patroni.yml")
+        self.commands[host] = (*PID_NAMESPACE, *user, *INIT, "patroni", folder / "patroni.yml")
         self.start(host)
         stack.callback(self.kill, host)
 
