@@ -40,7 +40,9 @@ def check_no_rights(client):
     for request in (("GET", "/1.0/networks/ovn/state"),
                     ("POST", "/1.0/networks", {"name": "gained", "type": "lan"})):
         status, body = client.request(*request)
-        assert status in (403, 500, 503), (request, status, body)
+        # The old program also lacks the route on which a member asks for a client's rights.
+        lacks_route = (status, body.get("error")) == (404, "not found")
+        assert status in (403, 500, 503) or lacks_route, (request, status, body)
 
 
 def test_a_cluster_of_0_2_0_is_upgraded_with_a_stop(keep_for_test):
