@@ -16,7 +16,7 @@ import pytest
 
 from carried_lab import set_evacuated
 from fixture import CHECKED, COMMAND_PAUSE_S, await_text, backend, dropping, running_site
-from lab import LIMIT_S, wait_for
+from lab import LIMIT_S, Failure, wait_for
 from needs import is_root
 from peers import TCP_REPAIR, start_thread
 
@@ -73,10 +73,26 @@ class Backend:
 
 
 @contextlib.contextmanager
+def raised_priority():
+    """For this thread, and for the threads and programs that it starts.
+
+    The clients and the backend need a third of a slow core for the rate that makes a VIP busy.
+    With the usual priority, other tests may leave them less for minutes.
+    """
+    usual = os.getpriority(os.PRIO_PROCESS, 0)
+    with contextlib.suppress(PermissionError):  # A container's root may lack CAP_SYS_NICE.
+        os.setpriority(os.PRIO_PROCESS, 0, usual - 10)
+    try:
+        yield
+    finally:
+        os.setpriority(os.PRIO_PROCESS, 0, usual)
+
+
+@contextlib.contextmanager
 def running_busy_site():
     if not is_root():
         pytest.skip("in a user namespace, newer kernels let no rule change a TCP option")
-    with running_site(1) as site:
+    with running_site(1) as site, raised_priority():
         site.server, site.other_client, _ = site.backends
         for host in site.server, site.node:
             host.watched = Backend(host, TARGET_PORTS[WATCHED])
@@ -150,8 +166,12 @@ def ask_in_turns(site, address, n):
 def make_busy(site, address, node=None):
     """Returns when the ports of ADDRESS are reused, and will be for several seconds."""
     def attempt():
+        began = time.monotonic()
         ask_in_turns(site, address, 500)
-        return get_seconds_left(node or site.node, "reusing", address) >= 6
+        rate = 500 / (time.monotonic() - began)
+        if get_seconds_left(node or site.node, "reusing", address) < 6:
+            raise Failure(f"the clients made {rate:.0f} connections a second")
+        return True
     wait_for(f"the reuse of the ports of {address}", attempt, 0)
 
 
